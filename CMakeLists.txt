@@ -79,6 +79,7 @@ add_library(skein)
 add_library(skein::skein ALIAS skein)
 
 generate_export_header(skein EXPORT_FILE_NAME generated/skein/export.hpp)
+include(cmake/built_asio.cmake)
 # From the folder, so that no header can be left out of the package.
 file(GLOB_RECURSE public_headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/include/skein/*.hpp)
 set(web_headers ${public_headers})
@@ -94,7 +95,7 @@ target_sources(
         FILE_SET generated_headers
         TYPE HEADERS
         BASE_DIRS ${PROJECT_BINARY_DIR}/generated
-        FILES ${PROJECT_BINARY_DIR}/generated/skein/export.hpp
+        FILES ${PROJECT_BINARY_DIR}/generated/skein/export.hpp ${skein_built_asio_header}
 )
 add_subdirectory(src)
 if(SKEIN_BUILD_EXTENSION)
@@ -206,6 +207,7 @@ if(PROJECT_IS_TOP_LEVEL)
 
     # What a user of skein compiles with, without the library itself.
     add_library(skein_interface INTERFACE)
+    add_dependencies(skein_interface skein_built_asio)
     target_compile_definitions(
         skein_interface INTERFACE $<TARGET_PROPERTY:skein,INTERFACE_COMPILE_DEFINITIONS>
     )

@@ -1,40 +1,22 @@
-#include <skein/json.hpp>
 #include <skein/skein.hpp>
 
 #include <asio/co_spawn.hpp>
 #include <asio/io_context.hpp>
 #include <asio/signal_set.hpp>
-
-#include <exception>
 #include <iostream>
-#include <stop_token>
 
-using namespace std::chrono_literals;
-
-struct email {
-    std::string to;
-    std::string subject;
-};
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(email, to, subject)
-
-asio::awaitable<void> enqueue(skein::queue emails)
+asio::awaitable<void> produce(skein::queue orders)
 {
-    const email hello{"ann@example.org", "a spinning wheel"};
-    co_await emails.enqueue(hello);
-    const email later{"ann@example.org", "and wool for it"};
-    co_await emails.enqueue(later, {.due = 1s, .priority = 5});
+    co_await orders.enqueue(R"({"item": "a spinning wheel"})");
+    co_await orders.enqueue(R"({"item": "and wool for it"})", {.due = std::chrono::seconds{1}});
 }
 
-asio::awaitable<void> deliver(email outgoing) // once it returns, the job is done
+asio::awaitable<void> consume(skein::queue orders)
 {
-    std::cout << "to " << outgoing.to << ": " << outgoing.subject << std::endl;
-    co_return;
-}
-
-void rethrow(std::exception_ptr failure)
-{
-    if (failure) {
-        std::rethrow_exception(failure);
+    while (true) {
+        skein::job job = co_await orders.claim(); // waits until a job is due
+        std::cout << job.payload() << std::endl;
+        co_await job.ack(); // without this, the job comes back
     }
 }
 
@@ -42,13 +24,16 @@ int main()
 {
     asio::io_context io;
     const skein::database db{"app.db"};
-    const skein::queue emails = db.queue("emails");
+    skein::task_group tasks; // its stop lets the current job finish, and ends the next claim
+    tasks.start([&](std::stop_token) { return produce(db.queue("orders")); });
+    tasks.start([&](std::stop_token) { return consume(db.queue("orders")); });
 
-    std::stop_source stopper;
     asio::signal_set signals(io, SIGINT, SIGTERM);
-    signals.async_wait([&](asio::error_code, int) { stopper.request_stop(); });
-
-    asio::co_spawn(io, enqueue(emails), rethrow);
-    asio::co_spawn(io, skein::run(emails, deliver, {}, stopper.get_token()), rethrow);
+    signals.async_wait([&](asio::error_code, int) { tasks.request_stop(); });
+    asio::co_spawn(io, tasks.join(), [](std::exception_ptr failure) {
+        if (failure) {
+            std::rethrow_exception(failure);
+        }
+    });
     io.run();
 }

@@ -26,21 +26,24 @@ asio::awaitable<void> pause(std::chrono::microseconds length)
 }
 
 // A timeout needs no timer of your own.
-asio::awaitable<void> wait_within_a_limit(skein::transport jobs)
+asio::awaitable<void> wait_within_a_limit(skein::transport messages)
 {
-    const auto job = co_await jobs.claim_within(20ms);
-    std::cout << "within 20 ms there was " << (job ? "a job\n" : "nothing\n");
+    const auto message = co_await messages.claim_within(20ms);
+    std::cout << "within 20 ms there was " << (message ? "a message\n" : "nothing\n");
 }
 
 // Anything else a program waits for can race with a claim. If the claim already has its message
-// when the other side wins, the unused handle gives the message back at once.
-asio::awaitable<int> race(skein::transport jobs)
+// when the other side wins, the unused handle gives the message back at once. Without
+// `as_expected`, the operator would ignore an error of the claim, and wait for the other side.
+asio::awaitable<int> race(skein::transport messages)
 {
     int losses = 0;
     for (int tries = 0;; ++tries) {
-        auto winner = co_await (jobs.claim() || pause(std::chrono::microseconds(tries * 50)));
-        if (auto* job = std::get_if<skein::message>(&winner)) {
-            const bool acknowledged = co_await job->ack();
+        const std::chrono::microseconds limit(tries * 50);
+        auto winner = co_await (skein::as_expected(messages.claim()) || pause(limit));
+        if (winner.index() == 0) {
+            auto& claimed = std::get<0>(winner).value(); // throws the claim's error
+            const bool acknowledged = co_await claimed.ack();
             if (!acknowledged) {
                 throw std::logic_error("the lease was lost");
             }
@@ -50,15 +53,15 @@ asio::awaitable<int> race(skein::transport jobs)
     }
 }
 
-asio::awaitable<void> run(skein::transport jobs)
+asio::awaitable<void> run(skein::transport messages)
 {
-    co_await wait_within_a_limit(jobs);
+    co_await wait_within_a_limit(messages);
     for (int i = 0; i < 20; ++i) {
-        co_await jobs.publish("jobs", "one");
-        const int losses = co_await race(jobs);
+        co_await messages.publish("messages", "one");
+        const int losses = co_await race(messages);
         std::cout << losses << ' ';
     }
-    std::cout << "races were lost before each of 20 jobs was done, and no job with them\n";
+    std::cout << "races were lost before each of 20 messages was done, and no message with them\n";
 }
 
 int main(int argc, char* argv[])
@@ -66,7 +69,7 @@ int main(int argc, char* argv[])
     const temporary_directory directory(argc, argv);
 
     asio::io_context context;
-    const skein::database db(directory.path() / "jobs.db");
+    const skein::database db(directory.path() / "messages.db");
     asio::co_spawn(context, run(db.transport()), rethrow);
     context.run();
 }

@@ -65,7 +65,7 @@ skein_test(
     COMMAND ${here}/stop_after_output.py 2 $<TARGET_FILE:01_first_program>
     PROPERTIES
         WORKING_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/first
-        PASS_REGULAR_EXPRESSION "a spinning wheel\n.*and wool for it\n"
+        PASS_REGULAR_EXPRESSION "a spinning wheel.*and wool for it"
 )
 
 # Its CMake package also asks for an HTTP server and a client, which the examples do not use.

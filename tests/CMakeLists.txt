@@ -136,8 +136,6 @@ function(skein_suite suite)
         target_link_libraries(${target} PRIVATE skein_internals absl::inlined_vector)
     elseif(NOT suite IN_LIST suites_without_library)
         target_link_libraries(${target} PRIVATE skein::skein)
-    else() # the precompiled headers call its check
-        target_sources(${target} PRIVATE ${PROJECT_SOURCE_DIR}/src/runtime/asio.cpp)
     endif()
     if(TARGET skein::postgres AND suite IN_LIST suites_with_postgres)
         target_sources(${target} PRIVATE $<TARGET_OBJECTS:schema_cleanup>)

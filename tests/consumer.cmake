@@ -32,6 +32,17 @@ foreach(target skein skein_extension skein_postgres skein_web skein_command)
 endforeach()
 
 set(installed PROPERTIES FIXTURES_REQUIRED installed_skein)
+set(own_asio asio ${Asio_INCLUDE_DIR})
+if(SKEIN_USE_BOOST_ASIO)
+    set(own_asio boost ${Boost_INCLUDE_DIRS})
+endif()
+skein_test(
+    consumer.other_asio EXTENDED NEEDS python pkg-config
+    COMMAND
+        ${CMAKE_CURRENT_SOURCE_DIR}/consumer/other_asio_test.py ${CMAKE_CXX_COMPILER}
+        ${CMAKE_CURRENT_BINARY_DIR}/consumer/prefix ${own_asio}
+    ${installed}
+)
 if(SKEIN_USE_BOOST_ASIO)
     skein_consumer_test(boost ${installed})
     return() # the other consumers include standalone Asio

@@ -18,7 +18,7 @@ if(NOT symbols)
     message(FATAL_ERROR "${LIBRARY} exports nothing")
 endif()
 
-set(kind "_Z(GV|Thn[0-9]+_|T[A-Za-z])?Z*N?K?[RO]?")
+set(kind "_Z(GV|Thn[0-9]+_|T[A-Za-z])?(P?Fv)?Z*N?K?[RO]?") # Fv: the type of a callback
 set(known "S[a-z]|9__gnu_cxx|5skein|[0-9]+asio")
 list(FILTER symbols EXCLUDE REGEX "^(${kind}(${known})|asio_)")
 if(symbols)

@@ -7,10 +7,19 @@
 ///
 /// A source that has included only the other Asio before skein is refused, with a message that
 /// names the option. To use both Asios in one source, include skein or its Asio first.
+///
+/// A program must also use the same version of Asio as the library, and the same macros that change
+/// Asio's types, such as `ASIO_ENABLE_HANDLER_TRACKING`. Otherwise it does not compile.
 
+// clang-format off: this check must come before any header of Asio
 #include <skein/detail/wrong_asio.hpp>
+// clang-format on
+
+#include <skein/detail/asio_configuration.hpp>
+#include <skein/detail/built_asio.hpp>
 #include <skein/export.hpp>
 
+#include <string_view>
 #include <system_error>
 
 // clang-format off
@@ -19,13 +28,9 @@
 #include <boost/system/system_error.hpp>
 /// Names a header of the Asio that skein was built with: `#include SKEIN_ASIO_HEADER(ip/tcp.hpp)`.
 #define SKEIN_ASIO_HEADER(name) <boost/asio/name>
-/// Not for users: the namespace that tells the linker which Asio a source was compiled for.
-#define SKEIN_ASIO_LINK_CHECK built_with_boost_asio
 #else
 /// Names a header of the Asio that skein was built with: `#include SKEIN_ASIO_HEADER(ip/tcp.hpp)`.
 #define SKEIN_ASIO_HEADER(name) <asio/name>
-/// Not for users: the namespace that tells the linker which Asio a source was compiled for.
-#define SKEIN_ASIO_LINK_CHECK built_with_standalone_asio
 #endif
 // NOLINTEND(bugprone-macro-parentheses)
 // clang-format on
@@ -53,13 +58,7 @@ using asio_system_error = std::system_error;
 
 } // namespace skein::inline v0_4
 
-// The linker does not see return types, so it would let a source that was compiled for one Asio
-// await a library that was built with the other. Each source therefore calls a function that only
-// the right library has.
-namespace skein::detail::SKEIN_ASIO_LINK_CHECK {
-
-SKEIN_EXPORT bool is_linked() noexcept;
-
-inline const bool is_checked = is_linked();
-
-} // namespace skein::detail::SKEIN_ASIO_LINK_CHECK
+static_assert(std::string_view(SKEIN_DETAIL_BUILT_ASIO) == SKEIN_DETAIL_ASIO_CONFIGURATION,
+              "skein was built with " SKEIN_DETAIL_BUILT_ASIO
+              ", but this source is compiled with " SKEIN_DETAIL_ASIO_CONFIGURATION
+              "; use the same Asio and the same macros as skein, or build skein again with yours");

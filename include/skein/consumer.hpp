@@ -122,7 +122,7 @@ public:
     /// and the consumer commits the offset of the last returned event before each read. After a
     /// crash, the events that were returned since that commit are delivered again.
     /// Throws: `lagged` when events were removed before they were read. With automatic saving also
-    /// the error that prevents the save, such as `errc::busy`; the next call tries again.
+    /// the error that prevents the save, such as `errc::disk_full`; the next call tries again.
     /// Cancellation: possible at any time, with `asio::error::operation_aborted`. Nothing is lost:
     /// an event that was not returned comes next, and is not saved.
     [[nodiscard]] asio::awaitable<stream_event> next();
@@ -164,6 +164,8 @@ public:
     /// Returns: whether the saved offset has moved. It is false if any process has already saved
     /// this offset or a higher one. It is also false if no offset is given and no event has been
     /// returned.
+    /// Cancellation: ends the wait, but the call is a final decision, like `job::ack`. It also
+    /// works after the database has been closed, until the consumer next tries to read from it.
     [[nodiscard]] asio::awaitable<bool> save(std::optional<std::int64_t> offset = {});
 
     /// Saves the offset if and when the transaction commits: together with the effect of the

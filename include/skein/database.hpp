@@ -81,8 +81,17 @@ struct examination {
 ///
 /// This class is a handle, which is cheap to copy and safe to use from any thread and executor.
 /// `close()`, or the destruction of the last copy, closes the database. If the database has its own
-/// thread, that thread finishes its work and is joined. Queues, jobs and other handles made from it
-/// do not keep it open; once it is closed, their operations end with `errc::closed`.
+/// thread, the destructor waits for that. The operations of all handles then end with
+/// `errc::closed`, with one exception: the jobs, messages and locks that you still hold can be
+/// settled or released, and a consumer can save its offset. The connection stays open for them.
+///
+/// **Waits and decisions outlast a locked or absent database.** Calls that wait for something
+/// (`claim`, `acquire`, `take`, `next`, `results::wait`) and final decisions (such as `job::ack`)
+/// do not throw `errc::busy`, `errc::unavailable` or `errc::outcome_unknown`. They log a warning
+/// and try again. A wait with a time limit does so until that limit, and then throws only if the
+/// server is out of reach. A decision that nobody awaits is given up after five minutes. Once the
+/// database is being closed, each decision has one last attempt. If a decision is repeated because
+/// a server's answer was lost, it may return false although it has taken effect.
 ///
 /// A database belongs to the process that opened it. After a fork, the child gets `errc::forked`
 /// from everything, including making a transport and closing. Dropping handles there does nothing:
@@ -120,7 +129,11 @@ struct examination {
 ///   Earlier commits are in the old file. Close the database, and open the file that is there now;
 /// - `errc::forked`: the database was opened before a fork, and this is the child.
 ///
-/// `asio::error::operation_aborted` is thrown only if the caller has cancelled the operation.
+/// `asio::error::operation_aborted` is thrown only if the caller has cancelled the operation, or
+/// has stopped its `task_group`. `as_expected` returns any failure as a value.
+///
+/// Other threads resume your coroutines, so an `io_context` that was made with
+/// `ASIO_CONCURRENCY_HINT_UNSAFE` is refused with `errc::invalid_argument`.
 ///
 /// An operation that runs out of memory before its commit fails with `std::bad_alloc`, and nothing
 /// was done. Elsewhere, as in any Asio program, that exception leaves `io_context::run`, or ends
@@ -144,7 +157,10 @@ public:
     /// that count or list, `read_long`, `check` and `backup` use threads of their own. SQLite's
     /// reads and writes block the executor's thread; waiting for a lock does not.
     ///
-    /// The executor's context may be destroyed before or after the database.
+    /// The executor's context may be destroyed before or after the database. But the database
+    /// works only while that context runs: after `io_context::stop`, the jobs that coroutines still
+    /// hold stay leased until their leases end. Decisions that were already made are committed when
+    /// the context is destroyed.
     database(asio::any_io_executor executor, const std::filesystem::path& path,
              database_options options = {});
 
@@ -542,8 +558,9 @@ public:
     /// Closes the database for all its handles. Waiting operations, and reads on a thread of their
     /// own, end with `errc::closed`; a batch that has begun is finished. Idempotent.
     ///
-    /// Returns: nothing, once the file or all connections are closed.
-    /// Cancellation: not possible.
+    /// Returns: nothing, once all earlier decisions are committed or have failed. The file or the
+    /// connections are closed by then, unless a job, a message, a lock or a consumer still needs
+    /// them. Cancellation: not possible.
     [[nodiscard]] asio::awaitable<void> close() const;
 
     /// Returns the file's absolute path, without symbolic links. It is empty on PostgreSQL.

@@ -168,8 +168,8 @@ struct database_options {
     /// it, all operations fail with `errc::file_replaced`: open it again.
     bool read_only = false;
 
-    /// Receives log messages; silent by default.
-    log_function log = {};
+    /// Receives log messages; by default, warnings go to standard error. `.log = {}` is silent.
+    log_function log = log_to_stderr;
 
     /// Receives events of this database, for metrics and tracing; see <skein/observer.hpp>. None by
     /// default, which costs nothing. On PostgreSQL, a batch is one round trip to the server, and

@@ -5,6 +5,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <exception>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -36,7 +37,7 @@ enum class errc {
 [[nodiscard]] SKEIN_EXPORT const std::error_category& error_category() noexcept;
 [[nodiscard]] SKEIN_EXPORT std::error_code make_error_code(errc code) noexcept;
 
-/// Every failure that skein reports, except cancellation, which is an `asio_system_error`.
+/// Every failure that skein reports, except cancellation, for which see `is_cancellation`.
 ///
 /// A missing job, a stale claim or an empty queue is not a failure. Functions report those through
 /// their return values.
@@ -112,6 +113,13 @@ private:
     std::int64_t first_;
     std::int64_t last_;
 };
+
+/// Returns whether an exception says that an operation of skein or of Asio was cancelled. That is
+/// an `asio_system_error` with the code `asio::error::operation_aborted`, also as the first of the
+/// `asio::multiple_exceptions` that `||` and `&&` throw. It works with both Asios, and is false for
+/// a null pointer.
+[[nodiscard]] SKEIN_EXPORT bool is_cancellation(const std::exception& failure) noexcept;
+[[nodiscard]] SKEIN_EXPORT bool is_cancellation(const std::exception_ptr& failure) noexcept;
 
 } // namespace skein::inline v0_4
 

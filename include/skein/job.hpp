@@ -35,11 +35,21 @@ class queue;
 
 /// A claimed job and its lease. Move-only.
 ///
-/// Dropping an unsettled job gives it back at once: after a throw, when `claim() || timer` loses
-/// its race, or when a suspended coroutine is destroyed. The attempt counts only if the payload or
-/// the checkpoint was read, so a handler that always throws ends in the dead letters. Once `ack()`
-/// has been tried, the work counts as done: if `ack()` fails with an error, dropping the handle
-/// keeps the lease, which then runs out.
+/// **A decision is final.** Calling `ack`, `retry`, `fail`, `release` or `snooze` records the
+/// outcome at once, and awaiting the call only reports it. The outcome is committed even if the
+/// call is never awaited, the coroutine is cancelled, the handle is dropped, or the database is
+/// closed. So a `catch` block can settle the job with `std::ignore = job.retry(5s, error);`. A
+/// later decision does not replace it. `database` describes what happens while the database is
+/// locked or out of reach.
+///
+/// **Dropping an unsettled job** gives it back. If its payload or checkpoint was read, the attempt
+/// has failed: the job gets an error text, a warning is logged, and the job is due again after 5 s,
+/// which double with each attempt up to an hour. A destructor cannot see an exception, so that also
+/// holds if an Asio cancellation interrupts the work; call `release` then. The job comes back at
+/// once, and keeps its attempt, if it was not read, if the `task_group` of its claim was stopped,
+/// if the database is closed, or if its coroutine is destroyed with its `io_context`. An unread job
+/// that is dropped more than ten times pauses for up to a minute. If `ack` has failed with an
+/// error, dropping the handle keeps the lease, which then runs out.
 ///
 /// Functions that settle the job act only while it still belongs to this claim, and return whether
 /// they did. Even after its lease has lapsed, a job belongs to this claim until another worker
@@ -141,11 +151,9 @@ public:
     /// Returns: true when this call removed the job. False when the job no longer belongs to this
     /// claim: another worker claimed it, it was cancelled, or it was finished before. Nothing has
     /// changed then.
-    /// Throws: `skein::error` (see `database`). The lease is kept. Unless the code is `errc::busy`,
-    /// the job may or may not be gone. It throws `errc::invalid_argument` after a wait has
-    /// suspended the job.
-    /// Cancellation: possible, with any type of cancellation, until its batch begins. A cancelled
-    /// call has done nothing, and the lease is kept.
+    /// Throws: `skein::error` if the database refuses the write (see `database`), and the lease is
+    /// kept then. It throws `errc::invalid_argument` after a wait has suspended the job.
+    /// Cancellation: any type ends the wait, but does not take back the decision.
     /// Threads: resumes on the caller's executor.
     [[nodiscard]] asio::awaitable<bool> ack();
 
@@ -174,8 +182,9 @@ public:
     ///
     /// Returns: true if the lease was changed; `leased_until` then returns the new end. False when
     /// the job no longer belongs to this claim.
-    /// Throws, cancellation: the same as for `ack`, and `errc::invalid_argument` for a negative
-    /// length. The lease is unchanged then.
+    /// Throws: the errors of `database`, and `errc::invalid_argument` for a negative length. The
+    /// lease is unchanged then.
+    /// Cancellation: possible until its batch begins.
     [[nodiscard]] asio::awaitable<bool> extend(duration visibility);
 
     /// Reports how far the work has come, to those who inspect the job (`job_info::progress`) or
@@ -198,9 +207,9 @@ public:
     /// `state`: a value or JSON text, as for `queue::enqueue`.
     /// Returns: true when it is saved; false when the job no longer belongs to this claim; see
     /// `ack`. Nothing has changed then.
-    /// Throws: `errc::invalid_payload` and `errc::payload_too_large`; otherwise as `retry`. The
+    /// Throws: `errc::invalid_payload` and `errc::payload_too_large`; otherwise as `extend`. The
     /// lease is unchanged.
-    /// Cancellation: the same as for `ack`.
+    /// Cancellation: the same as for `extend`.
     [[nodiscard]] asio::awaitable<bool> save_checkpoint(const awaited_payload& state);
 
     /// Runs `function` and stores its value, unless an earlier claim has done so:
@@ -236,7 +245,7 @@ public:
     /// `length`: zero or negative does not wait. Later claims use the length of the first call, and
     /// a job that an operator makes due meanwhile keeps sleeping. If the clock is set back to
     /// before the start of the sleep, the sleep begins again.
-    /// Cancellation: the same as for `ack`.
+    /// Cancellation: the same as for `extend`.
     [[nodiscard]] asio::awaitable<void> sleep(std::string_view name, duration length);
 
     /// Suspends the job until a signal has been sent; see `database::signal`. It ends at once if
@@ -249,7 +258,7 @@ public:
     /// Returns: the value of the signal; nothing if the limit has passed first. Later claims return
     /// the same.
     /// Throws: `errc::invalid_payload` if the value cannot be decoded.
-    /// Cancellation: the same as for `ack`.
+    /// Cancellation: the same as for `extend`.
     template <class Value = std::string>
     [[nodiscard]] asio::awaitable<std::optional<Value>> wait_for(std::string_view signal,
                                                                  duration limit)
@@ -287,7 +296,7 @@ public:
     /// one exception: if one of the jobs did not finish successfully and no later step is stored,
     /// they check the jobs again. So you can redrive a child and then its parent.
     /// Throws: `permanent_failure` for this job's own id, and for an id that no job has had.
-    /// Cancellation: the same as for `ack`.
+    /// Cancellation: the same as for `extend`.
     /// Cost: linear in the number of jobs. The handler is called again only after the last job has
     /// ended.
     [[nodiscard]] asio::awaitable<std::vector<job_end>>

@@ -58,10 +58,17 @@ using message_destination = std::variant<to_dead_letters, to_group>;
 
 /// A claimed message and its lease. Move-only.
 ///
-/// Dropping an unsettled message gives it back at once: after a throw, when `claim() || timer`
-/// loses its race, or when a suspended coroutine is destroyed. Once `ack()` has been tried, the
-/// work counts as done: if `ack()` fails with an error, dropping the handle keeps the lease, which
-/// then runs out.
+/// **A decision is final.** Calling `ack`, `nack`, `snooze` or `fail` records the outcome at once,
+/// and awaiting the call only reports it. The outcome is committed even if the call is never
+/// awaited, the coroutine is cancelled, the handle is dropped, or the database is closed. So a
+/// `catch` block can settle the message with `std::ignore = message.nack(5s);`. A later decision
+/// does not replace it. `database` describes what happens while the database is locked or out of
+/// reach.
+///
+/// **Dropping an unsettled message** gives it back, by the same rules as a `job`. So if its payload
+/// was read and the service is not stopping, a warning is logged, and the message is parked with
+/// its group for 5 s, which double with each failure up to an hour. If `ack` has failed with an
+/// error, dropping the handle keeps the lease, which then runs out.
 ///
 /// Attempts are counted only by claims that ask for it (see
 /// `message_claim_options::counts_attempt`). Dropping a message whose payload was never read does
@@ -122,10 +129,9 @@ public:
     /// claim: it lapsed and another worker claimed the message, or the message was settled before.
     /// Nothing has changed then. A lapsed lease still belongs to this claim until another worker
     /// claims the message.
-    /// Throws: `skein::error` (see `database`). The lease is kept. Unless the code is `errc::busy`,
-    /// the message may or may not be gone.
-    /// Cancellation: possible, with any type of cancellation, until its batch begins. A cancelled
-    /// call has done nothing, and the lease is kept.
+    /// Throws: `skein::error` if the database refuses the write (see `database`), and the lease is
+    /// kept then.
+    /// Cancellation: any type ends the wait, but does not take back the decision.
     /// Threads: resumes on the caller's executor.
     [[nodiscard]] asio::awaitable<bool> ack();
 
@@ -160,8 +166,9 @@ public:
     ///
     /// Returns: true if the lease was changed; `leased_until` then returns the new end. False when
     /// the lease no longer belongs to this claim (see `ack`).
-    /// Throws, cancellation: the same as for `ack`, and `errc::invalid_argument` for a negative
-    /// length. The lease is unchanged then.
+    /// Throws: the errors of `database`, and `errc::invalid_argument` for a negative length. The
+    /// lease is unchanged then.
+    /// Cancellation: possible until its batch begins.
     [[nodiscard]] asio::awaitable<bool> extend(duration visibility);
 
     /// Like the overload without `tx`, but takes effect if and when the transaction commits. Call

@@ -48,8 +48,8 @@ public:
     lock_guard(const lock_guard&) = delete;
     lock_guard& operator=(const lock_guard&) = delete;
 
-    /// Releases the lock in the background and reports no error; if the release fails, the lock
-    /// expires after its `ttl`.
+    /// Releases the lock in the background and throws nothing; if the release fails, that is
+    /// logged, and the lock expires after its `ttl`.
     ~lock_guard();
 
     /// Returns the name of the lock; valid as long as the guard.
@@ -86,7 +86,8 @@ public:
     ///
     /// Returns: false if the lock was already lost or released. Another holder's lock is never
     /// released.
-    /// Errors, cancellation: after either, the guard still holds the lock.
+    /// Throws: the same errors as `job::ack`; the guard still holds the lock then.
+    /// Cancellation: ends the wait, but the call is a final decision, like `job::ack`.
     [[nodiscard]] asio::awaitable<bool> release();
 
     /// Releases the lock when the transaction commits.

@@ -12,11 +12,28 @@
 #include <type_traits>
 #include <utility>
 
+// Lets clang and MSVC warn about options that outlive a variable which they refer to.
+#if __has_cpp_attribute(clang::lifetimebound)
+#define SKEIN_DETAIL_LIFETIMEBOUND [[clang::lifetimebound]]
+#elif __has_cpp_attribute(msvc::lifetimebound)
+#define SKEIN_DETAIL_LIFETIMEBOUND [[msvc::lifetimebound]]
+#else
+#define SKEIN_DETAIL_LIFETIMEBOUND
+#endif
+
 namespace skein::detail {
 
 /// The value of a `required` member while its whole group of options is left out.
 struct left_out_t {};
 inline constexpr left_out_t left_out;
+
+/// A string, an array or a vector that is passed by name, as opposed to a view or a temporary.
+template <class Argument>
+concept named_container =
+    std::is_lvalue_reference_v<Argument> && std::ranges::contiguous_range<Argument> &&
+    !std::ranges::borrowed_range<std::remove_cvref_t<Argument>> &&
+    requires(Argument container) { container.max_size(); } &&
+    !std::derived_from<std::remove_cvref_t<Argument>, std::string_view>;
 
 } // namespace skein::detail
 
@@ -39,6 +56,14 @@ struct required : Value {
 
     /// Copies `value`.
     constexpr required(const Value& value) : Value(value) {} // NOLINT(google-explicit-constructor)
+
+    /// Refers to a named string or list.
+    template <detail::named_container Container>
+        requires std::convertible_to<Container, Value>
+    // NOLINTNEXTLINE(google-explicit-constructor, bugprone-forwarding-reference-overload)
+    constexpr required(Container&& container SKEIN_DETAIL_LIFETIMEBOUND) : Value(container)
+    {
+    }
 
     /// Not for users: skein makes empty options with it.
     // NOLINTNEXTLINE(google-explicit-constructor)
@@ -69,15 +94,29 @@ namespace skein::inline v0_4 {
 ///     const skein::enqueue_options options{.concurrency = {.key = tenant}};
 ///
 /// The string must live until the function that takes the options returns; that call copies it.
-/// Options own nothing because g++ 12 would destroy them twice inside a `co_await` expression.
+/// So do not return options that refer to a local string. clang warns about that for keys and
+/// names; g++ does not.
+///
+/// Options own nothing because g++ 12 would destroy them twice inside a `co_await` expression. A
+/// later release may let this type own its text. Rely only on making it from a string, and on
+/// converting it to a `std::string_view` that does not outlive it.
 class text_ref : public std::string_view {
 public:
     /// Refers to an empty string.
     constexpr text_ref() noexcept = default;
 
-    /// Refers to a literal, a named string, or the text of a view.
+    /// Refers to a named string.
     template <std::convertible_to<std::string_view> Text>
-        requires(!std::same_as<std::remove_cvref_t<Text>, text_ref> &&
+        requires detail::named_container<Text>
+    // NOLINTNEXTLINE(google-explicit-constructor)
+    constexpr text_ref(Text&& text SKEIN_DETAIL_LIFETIMEBOUND) : std::string_view(text)
+    {
+    }
+
+    /// Refers to a literal, or to the text of a view.
+    template <std::convertible_to<std::string_view> Text>
+        requires(!detail::named_container<Text> &&
+                 !std::same_as<std::remove_cvref_t<Text>, text_ref> &&
                  !std::same_as<std::remove_cvref_t<Text>, std::nullptr_t>)
     constexpr text_ref(Text&& text) // NOLINT(google-explicit-constructor)
         : std::string_view(std::forward<Text>(text))
@@ -97,9 +136,18 @@ public:
     /// Refers to an empty list.
     constexpr list_ref() noexcept = default;
 
-    /// Refers to a named array or vector, or to the elements of a span.
+    /// Refers to a named array or vector.
     template <std::convertible_to<std::span<const Element>> List>
-        requires(!std::same_as<std::remove_cvref_t<List>, list_ref>)
+        requires detail::named_container<List>
+    // NOLINTNEXTLINE(google-explicit-constructor)
+    constexpr list_ref(List&& list SKEIN_DETAIL_LIFETIMEBOUND) : std::span<const Element>(list)
+    {
+    }
+
+    /// Refers to the elements of a span.
+    template <std::convertible_to<std::span<const Element>> List>
+        requires(!detail::named_container<List> &&
+                 !std::same_as<std::remove_cvref_t<List>, list_ref>)
     constexpr list_ref(List&& list) // NOLINT(google-explicit-constructor)
         : std::span<const Element>(std::forward<List>(list))
     {

@@ -158,7 +158,8 @@ private:
 /// - resume on the caller's executor;
 /// - can be cancelled, with every type of cancellation, until their batch begins: they end with
 ///   `asio::error::operation_aborted` and have done nothing. After that they run to their end and
-///   return their result.
+///   return their result. A claim is different: it then gives its jobs back, and throws too. And
+///   settling jobs is a final decision; see `job`.
 class SKEIN_EXPORT queue : public database_handle {
 public:
     /// Returns the queue's name; valid as long as any handle of this queue.
@@ -252,7 +253,7 @@ public:
     /// Settles or extends several jobs in one commit, each as the `job` function of that name does.
     /// The jobs may be from any queues of this database.
     ///
-    /// `jobs`: the handles may be dropped once the operation is awaited. After an error, remaining
+    /// `jobs`: the handles may be dropped once the call has returned. After an error, remaining
     /// handles are unchanged, except that dropping them after a failed `ack_many` keeps their
     /// leases, as after a failed `job::ack`.
     /// Returns: for each job what the matching function of `job` would have returned.

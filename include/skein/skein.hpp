@@ -77,6 +77,7 @@
 // Utilities
 #include <skein/asio.hpp>       // selects standalone Asio or Boost.Asio
 #include <skein/clock.hpp>      // durations, times to live, and the clock that tests replace
+#include <skein/expected.hpp>   // the failure of an operation as a value
 #include <skein/list_page.hpp>  // one page of a list
 #include <skein/parameters.hpp> // strings and lists in options, and progress callbacks
 #include <skein/range_of.hpp>   // a parameter that accepts any range

@@ -189,7 +189,8 @@ private:
 /// - resume on the caller's executor;
 /// - can be cancelled, with every type of cancellation, until their batch begins: they end with
 ///   `asio::error::operation_aborted` and have done nothing. After that they run to their end and
-///   return their result.
+///   return their result. A claim is different: it then gives its messages back, and throws too.
+///   And settling messages is a final decision; see `message`.
 class SKEIN_EXPORT transport : public database_handle {
 public:
     /// Appends a message to a group.
@@ -259,7 +260,7 @@ public:
     /// Settles or extends several messages in one commit, each as the `message` function of that
     /// name does.
     ///
-    /// `messages`: the handles may be dropped once the operation is awaited.
+    /// `messages`: the handles may be dropped once the call has returned.
     /// Returns: for each message what the matching function of `message` would have returned.
     /// Throws: `errc::invalid_argument` for an empty handle, or one of another database.
     [[nodiscard]] asio::awaitable<std::vector<bool>>

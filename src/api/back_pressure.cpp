@@ -168,7 +168,7 @@ private:
         const status_request next = queue_->next_capacity_status(known, timeout);
         start(next.op, [this, next](const std::exception_ptr& failure) {
             watch_.reset();
-            if (failure && !runtime::is_cancellation(failure)) {
+            if (failure && !is_cancellation(failure)) {
                 fail_all(failure);
             }
             if (failure || !*next.result || !engine_.strand()) {

@@ -3,6 +3,7 @@
 #include "api/arguments/common.hpp"
 #include "api/arguments/streams.hpp"
 #include "runtime/await.hpp"
+#include "runtime/decision.hpp"
 #include "runtime/operation.hpp"
 
 #include <skein/consumer.hpp>
@@ -31,12 +32,26 @@ asio::awaitable<consumer> consumer_state::make(std::shared_ptr<const backend::to
     co_return consumer(std::make_shared<consumer_state>(topic, std::move(name), options, position));
 }
 
+asio::awaitable<bool> consumer_state::decide_to_save(std::optional<std::int64_t> offset) const
+{
+    auto make_save = [topic = topic_, name = name_, offset = offset ? offset : handed_out()] {
+        return topic->save_offset(name, offset);
+    };
+    return runtime::decide(std::make_shared<runtime::simple_decision>(
+        *topic_->engine(), "the offset of the consumer '" + name_ + "'", std::move(make_save)));
+}
+
 /// If the save fails or its caller is cancelled, the next call tries again.
-asio::awaitable<void> consumer_state::save_automatically(std::shared_ptr<consumer_state> self)
+asio::awaitable<void> consumer_state::save_automatically(std::shared_ptr<consumer_state> self,
+                                                         runtime::timeout timeout)
 {
     const std::int64_t last = self->offset();
     if (self->saves_itself_ && last > self->saved_ && self->handed_out()) {
-        co_await runtime::await_request(self->topic_->engine(), self->save(last));
+        // A call that does not wait must not outlast an outage, as a decision does.
+        auto saving = timeout.is_immediate()
+                          ? runtime::await_request(self->topic_->engine(), self->save(last))
+                          : self->decide_to_save(last);
+        co_await std::move(saving);
         self->saved_ = last;
     }
 }
@@ -48,7 +63,8 @@ consumer_state::next(std::shared_ptr<consumer_state> self, std::size_t max_count
     log_follower<stream_event>& follower = self->follower_;
     const log_follower<stream_event>::call_guard guard(follower);
     if (follower.is_empty()) {
-        co_await save_automatically(self);
+        co_await save_automatically(self, timeout);
+        self->hold_.end();
         const std::size_t ahead = self->read_ahead_ / max_count * max_count; // whole calls only
         const std::size_t page_size = std::max(std::max(max_count, min_page_size), ahead);
         co_await follower.fetch(page_size, timeout);
@@ -56,11 +72,15 @@ consumer_state::next(std::shared_ptr<consumer_state> self, std::size_t max_count
         const bool reads_ahead = follower.remaining() >= min_page_size && !self->saves_itself_;
         self->read_ahead_ = reads_ahead ? std::min(2 * follower.remaining(), max_page_size) : 0;
     } else {
-        co_await follower.suspend_once();
+        // A stop in the middle of a page would repeat the events that are not saved yet.
+        const runtime::timeout stoppable =
+            self->saves_itself_ ? runtime::timeout{std::chrono::seconds{0}} : timeout;
+        co_await follower.suspend_once(stoppable);
     }
     std::vector<stream_event> events = follower.take(max_count);
     if (!events.empty()) {
         self->handed_out_ = events.back().offset;
+        self->hold_.begin(*self->topic_->engine());
     }
     co_return events;
 }
@@ -151,7 +171,8 @@ asio::awaitable<std::vector<stream_event>> consumer::next_many_within(duration l
 
 asio::awaitable<bool> consumer::save(std::optional<std::int64_t> offset)
 {
-    return runtime::await_verb(state_->topic().engine(), [&] { return state_->save(offset); });
+    return runtime::await_verb(state_->topic().engine(),
+                               [&] { return state_->decide_to_save(offset); });
 }
 
 bool consumer::save(transaction& tx, std::optional<std::int64_t> offset)

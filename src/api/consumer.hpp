@@ -2,6 +2,7 @@
 
 #include "api/log_follower.hpp"
 #include "backend/stream.hpp"
+#include "runtime/engine_hold.hpp"
 
 #include <skein/consumer.hpp>
 
@@ -46,6 +47,9 @@ public:
         return topic_->save_offset(name_, offset ? offset : handed_out());
     }
 
+    /// Starts such a save as a `runtime::decision`.
+    [[nodiscard]] asio::awaitable<bool> decide_to_save(std::optional<std::int64_t> offset) const;
+
     /// Returns up to `max_count` events, or none on timeout.
     static asio::awaitable<std::vector<stream_event>>
     next(std::shared_ptr<consumer_state> self, std::size_t max_count, runtime::timeout timeout);
@@ -55,14 +59,16 @@ public:
                                           std::string name, consumer_options options);
 
 private:
-    static asio::awaitable<void> save_automatically(std::shared_ptr<consumer_state> self);
+    static asio::awaitable<void> save_automatically(std::shared_ptr<consumer_state> self,
+                                                    runtime::timeout timeout);
 
     const std::shared_ptr<const backend::topic> topic_;
     const std::string name_;
     const bool saves_itself_;
     log_follower<stream_event> follower_;
     const std::int64_t started_;
-    // The follower's `call_guard` protects these two.
+    // The follower's `call_guard` protects these three.
+    runtime::engine_hold hold_;  ///< lets the caller save the events that it is working on
     std::int64_t saved_;         ///< the last offset known to be saved
     std::size_t read_ahead_ = 0; ///< the size of the next read while it is behind
     std::atomic<std::int64_t> handed_out_;

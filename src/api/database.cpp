@@ -9,6 +9,7 @@
 #include "runtime/await.hpp"
 #include "runtime/engine.hpp"
 #include "runtime/operation.hpp"
+#include "runtime/wait.hpp"
 #include "text/database_names.hpp"
 
 #include <skein/database.hpp>
@@ -189,7 +190,12 @@ asio::awaitable<void> database::ping(duration limit) const
 asio::awaitable<std::int64_t> database::changed(std::int64_t seen) const
 {
     const driver& impl = driver::of(*this);
-    return runtime::await_verb(impl.engine(), [&] { return impl.changed(seen); });
+    return runtime::await_verb(impl.engine(), [&] {
+        return runtime::await_wait(impl.engine(), {},
+                                   [source = owner_->driver(), seen](runtime::timeout /*none*/) {
+                                       return source->changed(seen);
+                                   });
+    });
 }
 
 asio::awaitable<std::size_t> database::prune_rate_limits(duration older_than) const

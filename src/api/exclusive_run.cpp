@@ -25,7 +25,8 @@ std::string in_seconds(runtime::steady_time::duration length)
 } // namespace
 
 exclusive_run::exclusive_run(const asio::any_io_executor& executor, exclusive_run_settings settings)
-    : strand_(executor), settings_(std::move(settings)), pause_(settings_.initial_pause)
+    : strand_(runtime::without_stop_token(executor)), settings_(std::move(settings)),
+      pause_(settings_.initial_pause)
 {
 }
 

@@ -1,5 +1,6 @@
 #include "api/arguments/common.hpp"
 #include "api/arguments/jobs.hpp"
+#include "api/leases.hpp"
 #include "backend/queue.hpp"
 #include "core/envelope.hpp"
 #include "core/error.hpp"
@@ -52,11 +53,26 @@ runtime::request<bool> save_request(const job_lease_handle& lease, std::string_v
     return lease->queue->save_checkpoint(lease, std::string(state));
 }
 
+/// The body of each verb that ends the lease.
+template <class Convert, class MakeAction>
+auto settle(const job_lease_handle& lease, Convert convert, MakeAction make_action)
+{
+    return runtime::await_verb(lease->queue->engine(), [&] {
+        backend::job_updates updates;
+        updates.emplace_back(lease, lease->allowed_action(make_action()));
+        return runtime::decide(
+            std::make_shared<api::job_decision>(lease->queue, std::move(updates)), convert);
+    });
+}
+
 } // namespace
 
 job::job() noexcept = default;
 
-job::job(job_lease_handle lease) noexcept : lease_(std::move(lease)) {}
+job::job(job_lease_handle lease) noexcept : lease_(std::move(lease))
+{
+    lease_->hold.begin(lease_->engine());
+}
 
 job::job(job&& other) noexcept = default;
 
@@ -74,18 +90,10 @@ job::~job()
     drop();
 }
 
-/// Gives an unsettled job back, or suspends it. If even that cannot be submitted, it returns when
-/// its lease lapses.
 void job::drop() noexcept
 {
-    if (lease_ == nullptr || !lease_->is_unfinished()) {
-        return;
-    }
-    try {
-        backend::job_action action =
-            lease_->is_attempt_started ? job_actions::retry({}, {}) : job_actions::release();
-        lease_->queue->engine()->submit(finish_request(lease_, std::move(action)).op);
-    } catch (...) { // NOLINT(bugprone-empty-catch): see above
+    if (lease_ != nullptr) {
+        api::drop(lease_);
     }
 }
 
@@ -158,21 +166,17 @@ void job::set_progress(double fraction, std::string_view text)
 
 asio::awaitable<bool> job::ack()
 {
-    return runtime::await_verb(lease_->queue->engine(), was_applied,
-                               [&] { return finish_request(lease_, job_actions::ack()); });
+    return settle(lease_, was_applied, [&] { return job_actions::ack(); });
 }
 
 asio::awaitable<retry_outcome> job::retry(duration delay, std::string_view error)
 {
-    return runtime::await_verb(lease_->queue->engine(), runtime::only_one(), [&] {
-        return finish_request(lease_, job_actions::retry(delay, error));
-    });
+    return settle(lease_, runtime::only_one(), [&] { return job_actions::retry(delay, error); });
 }
 
 asio::awaitable<bool> job::fail(std::string_view error)
 {
-    return runtime::await_verb(lease_->queue->engine(), was_applied,
-                               [&] { return finish_request(lease_, job_actions::fail(error)); });
+    return settle(lease_, was_applied, [&] { return job_actions::fail(error); });
 }
 
 asio::awaitable<bool> job::extend(duration visibility)
@@ -184,14 +188,12 @@ asio::awaitable<bool> job::extend(duration visibility)
 
 asio::awaitable<bool> job::release()
 {
-    return runtime::await_verb(lease_->queue->engine(), was_applied,
-                               [&] { return finish_request(lease_, job_actions::release()); });
+    return settle(lease_, was_applied, [&] { return job_actions::release(); });
 }
 
 asio::awaitable<bool> job::snooze(duration delay)
 {
-    return runtime::await_verb(lease_->queue->engine(), was_applied,
-                               [&] { return finish_request(lease_, job_actions::snooze(delay)); });
+    return settle(lease_, was_applied, [&] { return job_actions::snooze(delay); });
 }
 
 asio::awaitable<bool> job::save_checkpoint(const awaited_payload& state)
@@ -248,6 +250,7 @@ job_fence job::detach()
 {
     job_fence detached = fence();
     lease_->advance_to(backend::lease_stage::left);
+    drop();
     lease_.reset();
     return detached;
 }

@@ -2,10 +2,12 @@
 #include "api/arguments/common.hpp"
 #include "runtime/asio.hpp"
 #include "runtime/await.hpp"
+#include "runtime/decision.hpp"
 #include "runtime/engine.hpp"
 #include "runtime/errors.hpp"
 #include "runtime/operation.hpp"
 #include "runtime/time.hpp"
+#include "runtime/wait.hpp"
 
 #include <skein/clock.hpp>
 #include <skein/error.hpp>
@@ -26,6 +28,14 @@ std::exception_ptr lost_failure(const backend::held_lock& held)
         error(errc::lock_lost,
               held.engine()->name() + ": lock '" + held.name() +
                   "': the lock was lost or released before the work under it had ended"));
+}
+
+std::shared_ptr<runtime::simple_decision>
+make_release(const std::shared_ptr<backend::held_lock>& held)
+{
+    return std::make_shared<runtime::simple_decision>(
+        *held->engine(), "the release of the lock '" + held->name() + "'",
+        [held] { return held->release(); });
 }
 
 /// Implements `lock_guard::run`. It runs two coroutines: the work, and a wait for the loss of the
@@ -138,8 +148,7 @@ private:
     /// does not.
     [[nodiscard]] std::exception_ptr outcome()
     {
-        const bool has_failed =
-            *work_result_ != nullptr && !runtime::is_cancellation(*work_result_);
+        const bool has_failed = *work_result_ != nullptr && !is_cancellation(*work_result_);
         std::exception_ptr failure =
             lock_failure_ && !has_failed ? std::move(lock_failure_) : std::move(*work_result_);
         work_result_.reset();
@@ -179,6 +188,7 @@ lock_guard::lock_guard() noexcept = default;
 
 lock_guard::lock_guard(std::shared_ptr<backend::held_lock> held) noexcept : held_(std::move(held))
 {
+    held_->hold.begin(*held_->engine());
 }
 
 lock_guard::lock_guard(lock_guard&& other) noexcept = default;
@@ -201,13 +211,18 @@ lock_guard::~lock_guard()
 /// it is no longer renewed.
 void lock_guard::drop() noexcept
 {
-    if (held_ == nullptr || !held_->end()) {
+    if (held_ == nullptr) {
         return;
     }
+    runtime::engine_hold until_submitted; // `end` gives up the lock's own hold
+    until_submitted.begin(*held_->engine());
     try {
-        held_->engine()->submit(held_->release().op);
+        if (held_->end()) {
+            api::make_release(held_)->start();
+        }
     } catch (...) { // NOLINT(bugprone-empty-catch): see above
     }
+    held_->hold.release();
 }
 
 std::string_view lock_guard::name() const noexcept
@@ -242,7 +257,8 @@ bool lock_guard::renew(transaction& tx)
 
 asio::awaitable<bool> lock_guard::release()
 {
-    return runtime::await_verb(held_->engine(), [&] { return held_->release(); });
+    return runtime::await_verb(held_->engine(),
+                               [&] { return runtime::decide(api::make_release(held_)); });
 }
 
 bool lock_guard::release(transaction& tx)
@@ -278,15 +294,17 @@ std::string_view named_lock::name() const noexcept
 
 asio::awaitable<lock_guard> named_lock::acquire() const
 {
-    return runtime::await_verb(state_->engine(), [&] {
-        return expect_guard(runtime::await_request(state_->engine(), state_->acquire({})));
-    });
+    return runtime::await_verb(state_->engine(),
+                               [&] { return expect_guard(acquire_within(forever)); });
 }
 
 asio::awaitable<std::optional<lock_guard>> named_lock::acquire_within(duration limit) const
 {
-    return runtime::await_verb(state_->engine(),
-                               [&] { return state_->acquire(arguments::checked_timeout(limit)); });
+    return runtime::await_verb(state_->engine(), [&] {
+        return runtime::await_wait(
+            state_->engine(), arguments::checked_timeout(limit),
+            [lock = state_](runtime::timeout timeout) { return lock->acquire(timeout); });
+    });
 }
 
 asio::awaitable<std::optional<lock_guard>> named_lock::try_acquire() const

@@ -3,6 +3,7 @@
 #include "backend/stream.hpp"
 #include "runtime/asio.hpp"
 #include "runtime/await.hpp"
+#include "runtime/wait.hpp"
 
 #include <skein/error.hpp>
 
@@ -66,17 +67,34 @@ public:
     /// `lagged` if entries were missed; the page can still be taken afterwards.
     asio::awaitable<void> fetch(std::size_t max_count, runtime::timeout timeout)
     {
-        const runtime::request<page_handle> wait = log_->next_page(cursor_, max_count, timeout);
-        co_await finish_uncancelled(runtime::await_operation(log_->engine(), wait.op));
-        set_page(*wait.result);
+        const auto next_page = [this, max_count](runtime::timeout time_left) {
+            return log_->next_page(cursor_, max_count, time_left);
+        };
+        const auto unless_cancelled = [](page_handle page, const runtime::wait_end& end) {
+            if (end.is_cancelled) { // the caller would not receive the result
+                std::rethrow_exception(runtime::cancelled_failure());
+            }
+            return page;
+        };
+        const page_handle page =
+            co_await runtime::await_wait(log_->engine(), timeout, next_page, unless_cancelled);
+        set_page(page);
     }
 
     /// Call this before taking entries from a page that an earlier call fetched. A coroutine that
     /// never suspends completes some time after it returns, and a cancellation in between would
-    /// lose its result.
-    asio::awaitable<void> suspend_once()
+    /// lose its result. It throws if the caller is cancelled meanwhile, or if the caller's
+    /// `task_group` has been stopped and the call is one that may wait.
+    asio::awaitable<void> suspend_once(runtime::timeout timeout)
     {
-        return finish_uncancelled(asio::post(asio::use_awaitable));
+        const asio::any_io_executor executor = co_await asio::this_coro::executor;
+        const asio::cancellation_state cancellation = co_await asio::this_coro::cancellation_state;
+        const asio::cancellation_type before = cancellation.cancelled();
+        co_await asio::post(asio::use_awaitable);
+        if (cancellation.cancelled() != before ||
+            (!timeout.is_immediate() && runtime::stop_token_of(executor).stop_requested())) {
+            std::rethrow_exception(runtime::cancelled_failure());
+        }
     }
 
     /// Takes up to `max_count` entries from the page. If it throws, they remain available.
@@ -103,18 +121,6 @@ public:
 
 private:
     using page_handle = typename followed_log::page_handle;
-
-    /// Throws if the caller was cancelled at any time during the wait, since it would not receive
-    /// the result. An earlier cancellation is ignored.
-    static asio::awaitable<void> finish_uncancelled(asio::awaitable<void> wait)
-    {
-        const asio::cancellation_state cancellation = co_await asio::this_coro::cancellation_state;
-        const asio::cancellation_type before = cancellation.cancelled();
-        co_await std::move(wait);
-        if (cancellation.cancelled() != before) {
-            std::rethrow_exception(runtime::cancelled_failure());
-        }
-    }
 
     void set_page(const page_handle& page)
     {

@@ -1,4 +1,5 @@
 #include "api/arguments/messages.hpp"
+#include "api/leases.hpp"
 #include "backend/transport.hpp"
 #include "core/envelope.hpp"
 #include "runtime/await.hpp"
@@ -40,11 +41,26 @@ backend::message_action fail_action(const backend::message_lease& lease, std::st
     return message_actions::fail(*lease.transport, lease.fence.group_id, error, destination);
 }
 
+/// The body of each verb that ends the lease.
+template <class Convert, class MakeAction>
+auto settle(const message_lease_handle& lease, Convert convert, MakeAction make_action)
+{
+    return runtime::await_verb(lease->transport->engine(), [&] {
+        backend::message_updates updates;
+        updates.emplace_back(lease, make_action());
+        return runtime::decide(
+            std::make_shared<api::message_decision>(lease->transport, std::move(updates)), convert);
+    });
+}
+
 } // namespace
 
 message::message() noexcept = default;
 
-message::message(message_lease_handle lease) noexcept : lease_(std::move(lease)) {}
+message::message(message_lease_handle lease) noexcept : lease_(std::move(lease))
+{
+    lease_->hold.begin(lease_->engine());
+}
 
 message::message(message&& other) noexcept = default;
 
@@ -62,19 +78,10 @@ message::~message()
     drop();
 }
 
-/// Gives an unsettled message back. If even that cannot be submitted, it returns when its lease
-/// lapses.
 void message::drop() noexcept
 {
-    if (lease_ == nullptr || !lease_->is_unfinished()) {
-        return;
-    }
-    try {
-        backend::message_action action = lease_->is_attempt_started
-                                             ? message_actions::nack(duration::zero())
-                                             : message_actions::snooze(duration::zero());
-        lease_->transport->engine()->submit(finish_request(lease_, std::move(action)).op);
-    } catch (...) { // NOLINT(bugprone-empty-catch): see above
+    if (lease_ != nullptr) {
+        api::drop(lease_);
     }
 }
 
@@ -116,29 +123,23 @@ clock::wall_time message::leased_until() const noexcept
 
 asio::awaitable<bool> message::ack()
 {
-    return runtime::await_verb(lease_->transport->engine(), runtime::only_one(),
-                               [&] { return finish_request(lease_, message_actions::ack()); });
+    return settle(lease_, runtime::only_one(), [&] { return message_actions::ack(); });
 }
 
 asio::awaitable<bool> message::nack(duration delay)
 {
-    return runtime::await_verb(lease_->transport->engine(), runtime::only_one(), [&] {
-        return finish_request(lease_, message_actions::nack(delay));
-    });
+    return settle(lease_, runtime::only_one(), [&] { return message_actions::nack(delay); });
 }
 
 asio::awaitable<bool> message::snooze(duration delay)
 {
-    return runtime::await_verb(lease_->transport->engine(), runtime::only_one(), [&] {
-        return finish_request(lease_, message_actions::snooze(delay));
-    });
+    return settle(lease_, runtime::only_one(), [&] { return message_actions::snooze(delay); });
 }
 
 asio::awaitable<bool> message::fail(std::string_view error, message_destination destination)
 {
-    return runtime::await_verb(lease_->transport->engine(), runtime::only_one(), [&] {
-        return finish_request(lease_, fail_action(*lease_, error, destination));
-    });
+    return settle(lease_, runtime::only_one(),
+                  [&] { return fail_action(*lease_, error, destination); });
 }
 
 asio::awaitable<bool> message::extend(duration visibility)
@@ -177,6 +178,7 @@ message_fence message::detach()
 {
     message_fence fence(seq(), lease_->fence.group_id, lease_->fence.locked_by);
     lease_->advance_to(backend::lease_stage::left);
+    drop();
     lease_.reset();
     return fence;
 }

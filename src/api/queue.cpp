@@ -4,6 +4,7 @@
 #include "api/arguments/rate_limits.hpp"
 #include "api/back_pressure.hpp"
 #include "api/bulk.hpp"
+#include "api/leases.hpp"
 #include "runtime/await.hpp"
 #include "runtime/operation.hpp"
 
@@ -34,8 +35,8 @@ to_handle(asio::awaitable<std::shared_ptr<backend::job_lease>> read)
 }
 
 /// Throws `errc::invalid_argument` for an empty handle or a job of another database.
-runtime::request<outcomes> finish_request(const backend::queue& queue, std::span<const job> jobs,
-                                          const backend::job_action& action)
+backend::job_updates updates_for(const backend::queue& queue, std::span<const job> jobs,
+                                 const backend::job_action& action)
 {
     backend::job_updates updates;
     updates.reserve(jobs.size());
@@ -49,13 +50,21 @@ runtime::request<outcomes> finish_request(const backend::queue& queue, std::span
         }
         updates.push_back({lease, lease->allowed_action(backend::job_action(action))});
     }
-    return queue.finish(std::move(updates));
+    return updates;
+}
+
+template <class Convert = runtime::whole_result>
+auto settle_many(const std::shared_ptr<const backend::queue>& queue, std::span<const job> jobs,
+                 const backend::job_action& action, Convert convert = {})
+{
+    return runtime::decide(
+        std::make_shared<api::job_decision>(queue, updates_for(*queue, jobs, action)), convert);
 }
 
 outcomes finish_many_in(runtime::open_transaction& tx, const backend::queue& queue,
                         std::span<const job> jobs, const backend::job_action& action)
 {
-    return runtime::run_in(tx, *queue.engine(), finish_request(queue, jobs, action));
+    return runtime::run_in(tx, *queue.engine(), queue.finish(updates_for(queue, jobs, action)));
 }
 
 /// Runs after the commit, so it must not throw; see `runtime::or_terminate`.
@@ -147,8 +156,9 @@ std::vector<enqueued_job> queue::enqueue_many(transaction& tx, range_of<new_job>
 
 asio::awaitable<std::vector<bool>> queue::ack_many(std::span<const job> jobs) const
 {
-    return runtime::await_verb(state_->engine(), were_applied,
-                               [&] { return finish_request(*state_, jobs, job_actions::ack()); });
+    return runtime::await_verb(state_->engine(), [&] {
+        return settle_many(state_, jobs, job_actions::ack(), were_applied);
+    });
 }
 
 std::vector<bool> queue::ack_many(transaction& tx, std::span<const job> jobs) const
@@ -160,7 +170,7 @@ asio::awaitable<std::vector<retry_outcome>>
 queue::retry_many(std::span<const job> jobs, duration delay, std::string_view error) const
 {
     return runtime::await_verb(state_->engine(), [&] {
-        return finish_request(*state_, jobs, job_actions::retry(delay, error));
+        return settle_many(state_, jobs, job_actions::retry(delay, error));
     });
 }
 
@@ -173,8 +183,8 @@ std::vector<retry_outcome> queue::retry_many(transaction& tx, std::span<const jo
 asio::awaitable<std::vector<bool>> queue::fail_many(std::span<const job> jobs,
                                                     std::string_view error) const
 {
-    return runtime::await_verb(state_->engine(), were_applied, [&] {
-        return finish_request(*state_, jobs, job_actions::fail(error));
+    return runtime::await_verb(state_->engine(), [&] {
+        return settle_many(state_, jobs, job_actions::fail(error), were_applied);
     });
 }
 
@@ -188,7 +198,7 @@ asio::awaitable<std::vector<bool>> queue::extend_many(std::span<const job> jobs,
                                                       duration visibility) const
 {
     return runtime::await_verb(state_->engine(), were_applied, [&] {
-        return finish_request(*state_, jobs, job_actions::extend(visibility));
+        return state_->finish(updates_for(*state_, jobs, job_actions::extend(visibility)));
     });
 }
 
@@ -200,8 +210,8 @@ std::vector<bool> queue::extend_many(transaction& tx, std::span<const job> jobs,
 
 asio::awaitable<std::vector<bool>> queue::release_many(std::span<const job> jobs) const
 {
-    return runtime::await_verb(state_->engine(), were_applied, [&] {
-        return finish_request(*state_, jobs, job_actions::release());
+    return runtime::await_verb(state_->engine(), [&] {
+        return settle_many(state_, jobs, job_actions::release(), were_applied);
     });
 }
 
@@ -213,8 +223,8 @@ std::vector<bool> queue::release_many(transaction& tx, std::span<const job> jobs
 asio::awaitable<std::vector<bool>> queue::snooze_many(std::span<const job> jobs,
                                                       duration delay) const
 {
-    return runtime::await_verb(state_->engine(), were_applied, [&] {
-        return finish_request(*state_, jobs, job_actions::snooze(delay));
+    return runtime::await_verb(state_->engine(), [&] {
+        return settle_many(state_, jobs, job_actions::snooze(delay), were_applied);
     });
 }
 

@@ -2,6 +2,7 @@
 
 #include "api/arguments/common.hpp"
 #include "api/arguments/jobs.hpp"
+#include "api/leases.hpp"
 #include "backend/queue.hpp"
 #include "runtime/await.hpp"
 #include "runtime/operation.hpp"
@@ -51,12 +52,18 @@ void require_choice(const queue_handles& queues)
     }
 }
 
-runtime::request<std::vector<job>> claim_request(const backend::claim_source& source,
-                                                 std::size_t max_count,
-                                                 const claim_options& options,
-                                                 runtime::timeout timeout)
+template <class Convert>
+auto claim_jobs(const std::shared_ptr<const backend::claim_source>& source, std::size_t max_count,
+                const claim_options& options, std::optional<duration> limit)
 {
-    return source.claim(arguments::checked_claim(*source.engine(), max_count, options), timeout);
+    return runtime::await_verb(source->engine(), [&] {
+        auto make_claim =
+            [source, request = arguments::checked_claim(*source->engine(), max_count, options)](
+                runtime::timeout timeout) { return source->claim(request, timeout); };
+        return runtime::await_wait(
+            source->engine(), limit ? arguments::checked_timeout(*limit) : runtime::timeout(),
+            std::move(make_claim), api::hand_out<backend::job_lease, Convert>());
+    });
 }
 
 } // namespace
@@ -80,8 +87,7 @@ queue_choice::queue_choice(std::initializer_list<queue> queues)
 
 asio::awaitable<job> queue_choice::claim(claim_options options) const
 {
-    return runtime::await_verb(claims_->engine(), runtime::only_one(),
-                               [&] { return claim_request(*claims_, 1, options, {}); });
+    return claim_jobs<runtime::only_one>(claims_, 1, options, std::nullopt);
 }
 
 asio::awaitable<job> queue_choice::claim(std::string_view worker) const
@@ -97,30 +103,24 @@ asio::awaitable<std::optional<job>> queue_choice::try_claim(claim_options option
 asio::awaitable<std::optional<job>> queue_choice::claim_within(duration limit,
                                                                claim_options options) const
 {
-    return runtime::await_verb(claims_->engine(), runtime::one_or_none(), [&] {
-        return claim_request(*claims_, 1, options, arguments::checked_timeout(limit));
-    });
+    return claim_jobs<runtime::one_or_none>(claims_, 1, options, limit);
 }
 
 asio::awaitable<std::vector<job>> queue_choice::claim_many(std::size_t max_count,
                                                            claim_options options) const
 {
-    return runtime::await_verb(claims_->engine(),
-                               [&] { return claim_request(*claims_, max_count, options, {}); });
+    return claim_jobs<runtime::whole_result>(claims_, max_count, options, std::nullopt);
 }
 
 asio::awaitable<std::vector<job>>
 queue_choice::claim_many_within(duration limit, std::size_t max_count, claim_options options) const
 {
-    return runtime::await_verb(claims_->engine(), [&] {
-        return claim_request(*claims_, max_count, options, arguments::checked_timeout(limit));
-    });
+    return claim_jobs<runtime::whole_result>(claims_, max_count, options, limit);
 }
 
 asio::awaitable<job> queue::claim(claim_options options) const
 {
-    return runtime::await_verb(state_->engine(), runtime::only_one(),
-                               [&] { return claim_request(*state_, 1, options, {}); });
+    return claim_jobs<runtime::only_one>(state_, 1, options, std::nullopt);
 }
 
 asio::awaitable<job> queue::claim(std::string_view worker) const
@@ -135,24 +135,19 @@ asio::awaitable<std::optional<job>> queue::try_claim(claim_options options) cons
 
 asio::awaitable<std::optional<job>> queue::claim_within(duration limit, claim_options options) const
 {
-    return runtime::await_verb(state_->engine(), runtime::one_or_none(), [&] {
-        return claim_request(*state_, 1, options, arguments::checked_timeout(limit));
-    });
+    return claim_jobs<runtime::one_or_none>(state_, 1, options, limit);
 }
 
 asio::awaitable<std::vector<job>> queue::claim_many(std::size_t max_count,
                                                     claim_options options) const
 {
-    return runtime::await_verb(state_->engine(),
-                               [&] { return claim_request(*state_, max_count, options, {}); });
+    return claim_jobs<runtime::whole_result>(state_, max_count, options, std::nullopt);
 }
 
 asio::awaitable<std::vector<job>> queue::claim_many_within(duration limit, std::size_t max_count,
                                                            claim_options options) const
 {
-    return runtime::await_verb(state_->engine(), [&] {
-        return claim_request(*state_, max_count, options, arguments::checked_timeout(limit));
-    });
+    return claim_jobs<runtime::whole_result>(state_, max_count, options, limit);
 }
 
 } // namespace skein::inline v0_4

@@ -3,6 +3,7 @@
 #include "runtime/await.hpp"
 #include "runtime/operation.hpp"
 #include "runtime/standing_clock.hpp"
+#include "runtime/wait.hpp"
 
 #include <skein/rate_limit.hpp>
 
@@ -24,8 +25,10 @@ asio::awaitable<void> expect_permit(asio::awaitable<bool> wait)
 
 asio::awaitable<bool> wait_for_permit(const limit_handle& state, runtime::timeout timeout)
 {
-    return runtime::await_request(state->engine(), state->take(timeout),
-                                  [](permit_outcome permit) { return permit.is_taken; });
+    return runtime::await_wait(
+        state->engine(), timeout,
+        [state](runtime::timeout time_left) { return state->take(time_left); },
+        [](permit_outcome permit, const runtime::wait_end& /*end*/) { return permit.is_taken; });
 }
 
 /// Moves a clock that nobody else would move, instead of waiting for it.

@@ -407,8 +407,9 @@ private:
         }
         const shield delivering(*self);
         const backend::topic& topic = *self->state_->topic;
-        co_await runtime::await_request(topic.engine(),
-                                        topic.save_offset(self->state_->name, self->delivered_));
+        const auto write = topic.save_offset(self->state_->name, self->delivered_);
+        write.op->allow_while_closing(); // the relay's lock keeps the connection
+        co_await runtime::await_request(topic.engine(), write);
         self->delivered_.reset();
         self->unsaved_since_ = topic.engine()->steady_now();
         self->reset_backoff();

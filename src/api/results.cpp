@@ -5,6 +5,7 @@
 #include "core/json.hpp"
 #include "runtime/await.hpp"
 #include "runtime/operation.hpp"
+#include "runtime/wait.hpp"
 
 #include <skein/error.hpp>
 #include <skein/results.hpp>
@@ -60,10 +61,24 @@ using job_ends = std::vector<std::optional<job_end>>;
 // The most jobs that are looked up together. On a server they share one round trip.
 constexpr std::size_t max_window = 128;
 
+asio::awaitable<std::optional<job_end>> wait_for_end(const results_handle& store,
+                                                     std::int64_t job_id, runtime::timeout timeout)
+{
+    return runtime::await_wait(
+        store->engine(), timeout,
+        [store, job_id](runtime::timeout time_left) { return store->wait(job_id, time_left); });
+}
+
 /// Waits for the jobs side by side, each for at most `timeout`. The ids must outlive the coroutine.
 asio::awaitable<job_ends> wait_together(results_handle store, std::span<const std::int64_t> job_ids,
                                         runtime::timeout timeout)
 {
+    if (job_ids.size() == 1) {
+        job_ends only(1);
+        std::optional<job_end> end = co_await wait_for_end(store, job_ids.front(), timeout);
+        only.front() = std::move(end);
+        co_return only;
+    }
     std::vector<runtime::request<std::optional<job_end>>> waits;
     std::vector<std::shared_ptr<runtime::operation>> reads;
     for (const std::int64_t job_id : job_ids) {
@@ -101,7 +116,14 @@ asio::awaitable<job_ends> wait_in_order(results_handle store, std::vector<std::i
             std::min(is_over ? max_window : window, job_ids.size() - ends.size());
         const auto next_ids = std::span(job_ids).subspan(ends.size(), count);
         const runtime::timeout patience = count == 1 ? time_left : at_once;
-        job_ends next_ends = co_await wait_together(store, next_ids, patience);
+        job_ends next_ends(1); // as if the first job were live, whose wait outlasts an outage
+        try {
+            next_ends = co_await wait_together(store, next_ids, patience);
+        } catch (const error&) {
+            if (is_over || count == 1 || !runtime::is_obstacle(std::current_exception())) {
+                throw;
+            }
+        }
         const auto first_live =
             std::ranges::find_if(next_ends, [](const auto& end) { return !end.has_value(); });
         window = first_live == next_ends.end() ? std::min(2 * window, max_window) : 1;
@@ -166,16 +188,16 @@ std::optional<std::string> results::get(transaction& tx, std::int64_t job_id) co
 
 asio::awaitable<job_end> results::wait(std::int64_t job_id) const
 {
-    return runtime::await_verb(state_->engine(), [&] {
-        return expect_end(runtime::await_request(state_->engine(), state_->wait(job_id, {})));
-    });
+    return runtime::await_verb(state_->engine(),
+                               [&] { return expect_end(wait_for_end(state_, job_id, {})); });
 }
 
 asio::awaitable<std::optional<job_end>> results::wait_within(duration limit,
                                                              std::int64_t job_id) const
 {
-    return runtime::await_verb(
-        state_->engine(), [&] { return state_->wait(job_id, arguments::checked_timeout(limit)); });
+    return runtime::await_verb(state_->engine(), [&] {
+        return wait_for_end(state_, job_id, arguments::checked_timeout(limit));
+    });
 }
 
 asio::awaitable<std::vector<job_end>> results::wait_all(std::span<const std::int64_t> job_ids) const
@@ -195,8 +217,12 @@ results::wait_all_within(duration limit, std::span<const std::int64_t> job_ids) 
 asio::awaitable<std::optional<job_progress>>
 results::next_progress(std::int64_t job_id, const std::optional<job_progress>& last) const
 {
-    return runtime::await_verb(state_->engine(),
-                               [&] { return state_->next_progress(job_id, last); });
+    return runtime::await_verb(state_->engine(), [&] {
+        return runtime::await_wait(state_->engine(), {},
+                                   [store = state_, job_id, last](runtime::timeout /*none*/) {
+                                       return store->next_progress(job_id, last);
+                                   });
+    });
 }
 
 asio::awaitable<std::size_t> results::prune(retention limits) const

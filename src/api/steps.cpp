@@ -103,11 +103,18 @@ std::int64_t microseconds_since(const backend::job_lease& lease, runtime::steady
 
 // ---- Steps --------------------------------------------------------------------------------------
 
+/// The step's work is done, so its value is stored even if the database is being closed.
+runtime::request<bool> make_step_save(const leased_job& lease, const core::finished_step& step)
+{
+    runtime::request<bool> save = lease->queue->make_workflows()->save_step(lease, step);
+    save.op->allow_while_closing();
+    return save;
+}
+
 /// Stores the value of a function that has returned. `call` must outlive the coroutine.
 asio::awaitable<void> save_value(leased_job lease, step_call* call, core::finished_step step)
 {
-    const auto workflows = lease->queue->make_workflows();
-    const auto save = workflows->save_step(lease, step);
+    const auto save = make_step_save(lease, step);
     const bool is_saved = co_await write_step(lease, save);
     if (!is_saved) {
         throw_lease_lost(*lease, step.key);
@@ -137,9 +144,9 @@ asio::awaitable<std::string> run_function(leased_job lease, std::string name,
         co_await save_value(lease, &call, step);
     } catch (...) {
         // The work is done, so its value is stored even though the handler cannot wait for that.
-        if (runtime::is_cancellation(std::current_exception())) {
+        if (is_cancellation(std::current_exception())) {
             lease->steps->give_up(std::current_exception());
-            lease->engine().submit(lease->queue->make_workflows()->save_step(lease, step).op);
+            lease->engine().submit(make_step_save(lease, step).op);
         }
         throw;
     }

@@ -2,6 +2,7 @@
 #include "api/arguments/common.hpp"
 #include "api/arguments/messages.hpp"
 #include "api/bulk.hpp"
+#include "api/leases.hpp"
 #include "backend/worker_registry.hpp"
 #include "runtime/await.hpp"
 #include "runtime/operation.hpp"
@@ -19,12 +20,17 @@ namespace {
 
 namespace message_actions = arguments::message_actions;
 
-runtime::request<std::vector<message>> claim_request(const backend::transport& transport,
-                                                     std::size_t max_count,
-                                                     const message_claim_options& options,
-                                                     runtime::timeout timeout)
+template <class Convert>
+auto claim_messages(const std::shared_ptr<const backend::transport>& source, std::size_t max_count,
+                    const message_claim_options& options, std::optional<duration> limit)
 {
-    return transport.claim(arguments::checked_claim(transport, max_count, options), timeout);
+    return runtime::await_verb(source->engine(), [&] {
+        auto make_claim = [source, request = arguments::checked_claim(*source, max_count, options)](
+                              runtime::timeout timeout) { return source->claim(request, timeout); };
+        return runtime::await_wait(
+            source->engine(), limit ? arguments::checked_timeout(*limit) : runtime::timeout(),
+            std::move(make_claim), api::hand_out<backend::message_lease, Convert>());
+    });
 }
 
 /// Throws `errc::invalid_argument` and `errc::payload_too_large`.
@@ -45,9 +51,9 @@ runtime::request<void> publish_request(const backend::transport& transport,
 }
 
 /// Throws `errc::invalid_argument` for an empty handle or a message of another database.
-runtime::request<std::vector<bool>> finish_request(const backend::transport& transport,
-                                                   std::span<const message> messages,
-                                                   const backend::message_action& action)
+backend::message_updates updates_for(const backend::transport& transport,
+                                     std::span<const message> messages,
+                                     const backend::message_action& action)
 {
     backend::message_updates updates;
     updates.reserve(messages.size());
@@ -61,14 +67,25 @@ runtime::request<std::vector<bool>> finish_request(const backend::transport& tra
         }
         updates.push_back({lease, action});
     }
-    return transport.finish(std::move(updates));
+    return updates;
+}
+
+template <class Convert = runtime::whole_result>
+auto settle_many(const std::shared_ptr<const backend::transport>& transport,
+                 std::span<const message> messages, const backend::message_action& action,
+                 Convert convert = {})
+{
+    return runtime::decide(std::make_shared<api::message_decision>(
+                               transport, updates_for(*transport, messages, action)),
+                           convert);
 }
 
 std::vector<bool> finish_many_in(runtime::open_transaction& tx, const backend::transport& transport,
                                  std::span<const message> messages,
                                  const backend::message_action& action)
 {
-    return runtime::run_in(tx, *transport.engine(), finish_request(transport, messages, action));
+    return runtime::run_in(tx, *transport.engine(),
+                           transport.finish(updates_for(transport, messages, action)));
 }
 
 asio::awaitable<std::optional<message>>
@@ -177,8 +194,7 @@ void transport::publish_many(transaction& tx, range_of<new_message> messages) co
 
 asio::awaitable<message> transport::claim(message_claim_options options) const
 {
-    return runtime::await_verb(state_->engine(), runtime::only_one(),
-                               [&] { return claim_request(*state_, 1, options, {}); });
+    return claim_messages<runtime::only_one>(state_, 1, options, std::nullopt);
 }
 
 asio::awaitable<message> transport::claim(std::string_view worker) const
@@ -194,32 +210,26 @@ asio::awaitable<std::optional<message>> transport::try_claim(message_claim_optio
 asio::awaitable<std::optional<message>> transport::claim_within(duration limit,
                                                                 message_claim_options options) const
 {
-    return runtime::await_verb(state_->engine(), runtime::one_or_none(), [&] {
-        return claim_request(*state_, 1, options, arguments::checked_timeout(limit));
-    });
+    return claim_messages<runtime::one_or_none>(state_, 1, options, limit);
 }
 
 asio::awaitable<std::vector<message>> transport::claim_many(std::size_t max_count,
                                                             message_claim_options options) const
 {
-    return runtime::await_verb(state_->engine(),
-                               [&] { return claim_request(*state_, max_count, options, {}); });
+    return claim_messages<runtime::whole_result>(state_, max_count, options, std::nullopt);
 }
 
 asio::awaitable<std::vector<message>>
 transport::claim_many_within(duration limit, std::size_t max_count,
                              message_claim_options options) const
 {
-    return runtime::await_verb(state_->engine(), [&] {
-        return claim_request(*state_, max_count, options, arguments::checked_timeout(limit));
-    });
+    return claim_messages<runtime::whole_result>(state_, max_count, options, limit);
 }
 
 asio::awaitable<std::vector<bool>> transport::ack_many(std::span<const message> messages) const
 {
-    return runtime::await_verb(state_->engine(), [&] {
-        return finish_request(*state_, messages, message_actions::ack());
-    });
+    return runtime::await_verb(
+        state_->engine(), [&] { return settle_many(state_, messages, message_actions::ack()); });
 }
 
 std::vector<bool> transport::ack_many(transaction& tx, std::span<const message> messages) const
@@ -231,7 +241,7 @@ asio::awaitable<std::vector<bool>> transport::nack_many(std::span<const message>
                                                         duration delay) const
 {
     return runtime::await_verb(state_->engine(), [&] {
-        return finish_request(*state_, messages, message_actions::nack(delay));
+        return settle_many(state_, messages, message_actions::nack(delay));
     });
 }
 
@@ -245,7 +255,7 @@ asio::awaitable<std::vector<bool>> transport::extend_many(std::span<const messag
                                                           duration visibility) const
 {
     return runtime::await_verb(state_->engine(), [&] {
-        return finish_request(*state_, messages, message_actions::extend(visibility));
+        return state_->finish(updates_for(*state_, messages, message_actions::extend(visibility)));
     });
 }
 

@@ -18,6 +18,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <future>
 #include <map>
 #include <memory>
 #include <optional>
@@ -164,7 +165,7 @@ private:
 class database_owner {
 public:
     /// `thread` runs the engine. It is null if the engine runs on the user's executor.
-    database_owner(std::unique_ptr<runtime::io_thread> thread, const asio::any_io_executor& strand,
+    database_owner(std::shared_ptr<runtime::io_thread> thread, const asio::any_io_executor& strand,
                    const backend::driver::factory& open);
     database_owner(const database_owner&) = delete;
     database_owner& operator=(const database_owner&) = delete;
@@ -176,9 +177,11 @@ public:
     }
 
 private:
-    // Declared first and so destroyed last, because it runs the close operation.
-    std::unique_ptr<runtime::io_thread> thread_;
+    // Declared first and so destroyed last, because it runs the close operation. Each
+    // `runtime::engine_hold` shares it.
+    std::shared_ptr<runtime::io_thread> thread_;
     std::shared_ptr<runtime::operation> closing_ = std::make_shared<runtime::operation>();
+    std::future<void> closed_;
     std::shared_ptr<const backend::driver> driver_;
 };
 

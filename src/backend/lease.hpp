@@ -1,6 +1,7 @@
 #pragma once
 
 #include "backend/handler_state.hpp"
+#include "runtime/engine_hold.hpp"
 #include "runtime/operation.hpp"
 #include "runtime/suspect_gate.hpp"
 #include "runtime/time.hpp"
@@ -11,7 +12,9 @@
 #include <atomic>
 #include <chrono>
 #include <exception>
+#include <memory>
 #include <optional>
+#include <stop_token>
 #include <utility>
 
 namespace skein::backend {
@@ -25,16 +28,13 @@ enum class lock_wait {
     unless_row_is_locked,
 };
 
-/// How far the holder of a lease has come. It only moves to the right, with one exception.
+/// The state of a lease. It only advances.
 ///
-///                ┌─────── that call fails ───────┐
-///                ▼                               │
-///     claim ─▶ held ── retry, fail, snooze ─▶ settling ─┐
-///                ├──── the worker does that ─▶ finishing ┼─ commit ─▶ acked, retried, failed, left
-///                └──── ack ──────────────────▶ done ─────┘
+///     claim ─▶ held ──────────────────────────┐
+///                ├─ the worker ─▶ finishing ──┼─ commit ─▶ acked, retried, failed, left
+///                └─ ack ────────▶ done ───────┘
 enum class lease_stage {
     held,
-    settling,  ///< the holder awaits an outcome, which may already have been committed
     finishing, ///< a worker records an outcome, and repeats that until it succeeds
     done,      ///< an ack has been tried, so the work is never given back, even if that fails
     acked,
@@ -84,22 +84,70 @@ public:
             if (stage_.compare_exchange_weak(current, next)) {
                 if (next >= lease_stage::acked) {
                     suspect_pass.reset(); // only one thread can end the lease
+                    hold.end();
                 }
                 return;
             }
         }
     }
 
-    void undo_settling() noexcept
+    /// Notes that the holder's decision, which leads to `outcome`, is being written. Returns false
+    /// if an earlier decision is still under way, and must not be overtaken.
+    [[nodiscard]] bool begin_decision(lease_stage outcome) noexcept
     {
-        lease_stage expected = lease_stage::settling;
-        stage_.compare_exchange_strong(expected, lease_stage::held);
+        lease_stage none = lease_stage::held;
+        const bool is_first = decision_.compare_exchange_strong(none, outcome);
+        if (is_first && outcome == lease_stage::acked) {
+            advance_to(lease_stage::done);
+        }
+        return is_first;
+    }
+
+    /// Called when that decision has been committed, or has failed for good.
+    void end_decision(runtime::engine& database) noexcept
+    {
+        if (!decision_wait_.expired()) {
+            database.recheck(decision_wait_);
+        }
+        decision_ = lease_stage::held;
+    }
+
+    [[nodiscard]] bool has_decision_under_way() const noexcept
+    {
+        return decision_ != lease_stage::held;
+    }
+
+    /// Returns an operation that completes when no decision is under way.
+    [[nodiscard]] static std::shared_ptr<runtime::operation>
+    wait_for_decision(const std::weak_ptr<lease>& weak)
+    {
+        const auto self = std::make_shared<std::weak_ptr<runtime::operation>>();
+        auto timer = runtime::engine::make_timer([weak, self] {
+            const std::shared_ptr<lease> held = weak.lock();
+            if (held == nullptr || !held->has_decision_under_way()) {
+                return std::chrono::nanoseconds::zero();
+            }
+            held->decision_wait_ = *self;
+            return std::chrono::nanoseconds::max();
+        });
+        *self = timer;
+        return timer;
+    }
+
+    /// The stage that the lease has once the decision under way, if any, is committed.
+    [[nodiscard]] lease_stage decided_stage() const noexcept
+    {
+        const lease_stage decided = decision_; // read first: a commit advances the stage first
+        return decided != lease_stage::held && !has_ended() ? decided : stage();
     }
 
     [[nodiscard]] bool has_ended() const noexcept { return stage_ >= lease_stage::acked; }
 
     /// Whether dropping the handle gives the job or message back.
-    [[nodiscard]] bool is_unfinished() const noexcept { return stage_ < lease_stage::done; }
+    [[nodiscard]] bool is_unfinished() const noexcept
+    {
+        return decided_stage() < lease_stage::done;
+    }
 
     /// Whether the heartbeat must extend it. That includes the time in which its outcome is
     /// written.
@@ -111,7 +159,7 @@ public:
     /// Whether a stale fence can only mean that the lease is lost, and not that it was settled.
     [[nodiscard]] bool is_being_handled() const noexcept
     {
-        return stage_ == lease_stage::held && !is_in_transaction;
+        return decided_stage() == lease_stage::held && !is_in_transaction;
     }
 
     /// When it was claimed. Set before the handle exists, and only if there is an observer.
@@ -123,6 +171,15 @@ public:
     /// Set before the handle exists, if a worker has claimed a crash suspect. It is dropped when
     /// the lease ends.
     runtime::suspect_gate::pass suspect_pass;
+
+    /// Lets the handle settle the lease after the database has been closed.
+    runtime::engine_hold hold;
+
+    /// Whether a user's own claim has returned it.
+    bool is_handed_out = false;
+
+    /// The stop of the `task_group` in which the user has claimed it; otherwise empty.
+    std::stop_token task_stop;
 
     /// Used only while a worker runs a handler for it.
     handler_state handler;
@@ -143,6 +200,8 @@ protected:
 
 private:
     std::atomic<lease_stage> stage_ = lease_stage::held;
+    std::atomic<lease_stage> decision_ = lease_stage::held; ///< `held` while there is none
+    std::weak_ptr<runtime::operation> decision_wait_; ///< set on the strand, where decisions end
     std::atomic<duration> steady_deadline_;
     std::atomic<duration> wall_deadline_;
 };
@@ -172,25 +231,8 @@ public:
                 asked_at_ = held->engine().read_clocks();
                 action.seconds = held->has_heartbeat ? std::max(action.seconds, held->visibility)
                                                      : action.seconds;
-            }
-        }
-    }
-
-    void awaited() noexcept final
-    {
-        for (const auto& [held, action] : updates_) {
-            if (action.what != kind::extend) {
-                held->advance_to(action.what == kind::ack ? lease_stage::done
-                                                          : lease_stage::settling);
-            }
-        }
-    }
-
-    void failed(const std::exception_ptr& /*failure*/) noexcept final
-    {
-        for (const auto& [held, action] : updates_) {
-            if (action.what != kind::extend) {
-                held->undo_settling();
+            } else {
+                this->allow_while_closing();
             }
         }
     }

@@ -89,6 +89,7 @@ bool held_lock::end() noexcept
             engine()->recheck(wait);
         }
     }
+    hold.end();
     return !was_over;
 }
 

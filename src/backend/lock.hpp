@@ -1,6 +1,7 @@
 #pragma once
 
 #include "runtime/engine.hpp"
+#include "runtime/engine_hold.hpp"
 #include "runtime/operation.hpp"
 #include "runtime/time.hpp"
 
@@ -108,6 +109,9 @@ public:
 
     /// Returns an operation that completes when the lock is no longer held.
     [[nodiscard]] std::shared_ptr<runtime::operation> wait_for_loss();
+
+    /// Lets the guard release the lock after the database has been closed.
+    runtime::engine_hold hold;
 
 protected:
     explicit held_lock(std::shared_ptr<const named_lock> lock);

@@ -47,7 +47,7 @@ void copy_job_options(schedule& result, core::job_options jobs)
 constexpr std::chrono::seconds max_pause{60};
 
 /// Further refusals in the same tick are only counted in the log.
-constexpr int max_logged_refusals = 10;
+constexpr int max_logged_refusals = 5;
 
 std::string next_try_text(const tick_backoff& pause)
 {

@@ -115,4 +115,14 @@ auto retry_transient(Start start) -> decltype(start())
     }
 }
 
+/// Returns the result of a decision such as an ack, which the library would repeat for as long as
+/// the database is locked or absent. Closing the database limits that to `--timeout`.
+template <class Result>
+asio::awaitable<Result> in_one_attempt(skein::database db, asio::awaitable<Result> decision)
+{
+    co_await db.close();
+    const Result result = co_await std::move(decision);
+    co_return result;
+}
+
 } // namespace skein::command

@@ -187,6 +187,7 @@ void call_function(sqlite3_context* context, int count, sqlite3_value** argument
         function_call call(context, signature.name,
                            std::span(signature.parameters).first(static_cast<std::size_t>(count)),
                            arguments, *target.host);
+        const sqlite::last_rowid_guard users_rowid(target.host->connection());
         target.host->run_call([&] { signature.run(call); });
     } catch (...) {
         const call_error error = current_error(signature.name);

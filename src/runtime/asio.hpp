@@ -16,6 +16,7 @@
 #include SKEIN_ASIO_HEADER(execution/outstanding_work.hpp)
 #include SKEIN_ASIO_HEADER(executor_work_guard.hpp)
 #include SKEIN_ASIO_HEADER(io_context.hpp)
+#include SKEIN_ASIO_HEADER(multiple_exceptions.hpp)
 #include SKEIN_ASIO_HEADER(post.hpp)
 #include SKEIN_ASIO_HEADER(prefer.hpp)
 #include SKEIN_ASIO_HEADER(steady_timer.hpp)

@@ -5,9 +5,11 @@
 #include "runtime/engine.hpp"
 #include "runtime/errors.hpp"
 #include "runtime/operation.hpp"
+#include "runtime/task_executor.hpp"
 
 #include <skein/detail/defer_errors.hpp>
 
+#include <atomic>
 #include <exception>
 #include <memory>
 #include <optional>
@@ -104,19 +106,19 @@ struct start_operation {
     static void start(asio::cancellation_slot slot, Handler handler, engine& owner,
                       std::shared_ptr<operation> op) noexcept
     {
+        const cancel_operation cancel{owner.weak_from_this(), op};
         try {
             owner.require_not_forked();
-            cancel_operation cancel{owner.weak_from_this(), op};
             if (slot.is_connected()) {
                 slot.assign([cancel](asio::cancellation_type /*any*/) { cancel(); });
             }
-            op->set_caller(std::move(handler), std::move(cancel));
+            op->set_caller(std::move(handler), cancel_operation(cancel));
         } catch (...) {
             // NOLINTNEXTLINE(bugprone-use-after-move): `set_caller` has not taken it
             fail_unsubmitted(std::move(handler), std::current_exception());
             return;
         }
-        op->awaited();
+        op->watch_stop_token(cancel);
         owner.submit(std::move(op));
     }
 };
@@ -127,12 +129,14 @@ struct start_closing {
     void operator()(Handler handler, const std::shared_ptr<engine>& engine,
                     std::shared_ptr<operation> close_op) const noexcept
     {
-        if (engine->is_forked_child()) {
-            fail_unsubmitted(std::move(handler),
-                             std::make_exception_ptr(forked_error(engine->name())));
+        try {
+            engine->require_not_forked();
+            close_op->set_caller(std::move(handler), [] {});
+        } catch (...) {
+            // NOLINTNEXTLINE(bugprone-use-after-move): the caller has not taken it
+            fail_unsubmitted(std::move(handler), std::current_exception());
             return;
         }
-        close_op->set_caller(std::move(handler), [] {});
         engine->close(std::move(close_op));
     }
 };
@@ -261,7 +265,15 @@ struct start_run {
                 }
             });
         }
-        run->start(make_caller(std::move(handler)));
+        auto waiting = std::make_unique<caller>();
+        try {
+            waiting->set(std::move(handler), [] {});
+        } catch (...) {
+            // NOLINTNEXTLINE(bugprone-use-after-move): the caller has not taken it
+            fail_unsubmitted(std::move(handler), std::current_exception());
+            return;
+        }
+        run->start(std::move(waiting));
     }
 };
 
@@ -274,8 +286,8 @@ asio::awaitable<void> await_run(std::shared_ptr<Run> run)
         start_run{}, asio::use_awaitable, std::move(run));
 }
 
-/// Like the above, but a stop token also calls `run->cancel()`: on any thread, possibly before
-/// `start` or after the task has ended.
+/// Runs a long-running task that `stop` or the coroutine's `task_group` can stop. The first of them
+/// calls `run->cancel()`: on any thread, possibly before `start` or after the task has ended.
 template <class Run>
 asio::awaitable<void> await_run(std::shared_ptr<Run> run, std::stop_token stop)
 {
@@ -283,12 +295,16 @@ asio::awaitable<void> await_run(std::shared_ptr<Run> run, std::stop_token stop)
     co_await asio::this_coro::reset_cancellation_state(asio::enable_total_cancellation());
     const asio::any_io_executor executor = co_await asio::this_coro::executor;
     const auto lifetime = context_lifetime::of(executor.context());
-    const std::stop_callback callback(std::move(stop), [&run, &lifetime] {
-        if (lifetime->pin()) { // fails if the context is ending, which ends the task anyway
+    std::atomic<bool> is_stopped = false;
+    const auto stop_once = [&] {
+        // Pinning fails if the context is ending, which ends the task anyway.
+        if (!is_stopped.exchange(true) && lifetime->pin()) {
             run->cancel();
             lifetime->unpin();
         }
-    });
+    };
+    const std::stop_callback on_own_stop(std::move(stop), stop_once);
+    const std::stop_callback on_task_stop(stop_token_of(executor), stop_once);
     co_await await_run(run);
 }
 

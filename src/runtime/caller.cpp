@@ -2,40 +2,48 @@
 
 #include "runtime/asio.hpp"
 
+#include <skein/error.hpp>
+
+#if SKEIN_DETAIL_ASIO_VERSION >= 103300
+#include SKEIN_ASIO_HEADER(config.hpp)
+#endif
+
 #include <algorithm>
 
 namespace skein::runtime {
 
-std::unique_lock<std::mutex> continuation_group::post(const asio::any_io_executor& executor)
-{
-    std::unique_lock fill_lock(fill_mutex_);
-    asio::post(executor, [self = shared_from_this()] { self->run(); });
-    return fill_lock;
-}
-
-void continuation_group::run()
-{
-    {
-        const std::lock_guard wait_until_filled(fill_mutex_);
-    }
-    std::unique_ptr<continuation> next = take();
-    if (next != nullptr && next_index_ < continuations_.size()) {
-        static_cast<void>(post(next->executor()));
-    }
-    while (next != nullptr) {
-        continuation& current = *next;
-        current.run(std::move(next));
-        next = take();
-    }
-}
-
-std::unique_ptr<continuation> continuation_group::take() noexcept
-{
-    const std::size_t index = next_index_++;
-    return index < continuations_.size() ? std::move(continuations_[index]) : nullptr;
-}
-
 namespace {
+
+thread_local int ending_contexts = 0;
+
+using continuation_list = std::vector<std::unique_ptr<continuation>>;
+
+/// Each continuation gets a handler of its own. On a thread pool, none of them then waits for a
+/// slow one, and Asio does not merge their exceptions into `multiple_exceptions`.
+/// They all have the same executor.
+void post_each(continuation_list& continuations) noexcept
+{
+    const asio::any_io_executor posting =
+        asio::require(continuations.front()->executor(), asio::execution::blocking.never);
+    for (std::unique_ptr<continuation>& entry : continuations) {
+        continuation& next = *entry;
+        posting.execute(
+            [&next, owner = std::move(entry)]() mutable { next.run(std::move(owner)); });
+    }
+}
+
+/// Whether a context was made without `ASIO_CONCURRENCY_HINT_UNSAFE`.
+bool has_locking(asio::execution_context& context)
+{
+#if SKEIN_DETAIL_ASIO_VERSION >= 103300
+    return asio::config(context).get("scheduler", "locking", true);
+#else
+    using scheduler = asio::detail::io_context_impl;
+    return !asio::has_service<scheduler>(context) ||
+           SKEIN_DETAIL_ASIO_MACRO(CONCURRENCY_HINT_IS_LOCKING)(
+               SCHEDULER, asio::use_service<scheduler>(context).concurrency_hint());
+#endif
+}
 
 /// Detects the end of a context: Asio shuts its services down before it frees anything.
 class lifetime_service final : public asio::execution_context::service {
@@ -45,12 +53,26 @@ public:
 
     explicit lifetime_service(asio::execution_context& owner) : service(owner)
     {
+        if (!has_locking(owner)) {
+            throw error(errc::invalid_argument,
+                        "executor: its io_context was made with ASIO_CONCURRENCY_HINT_UNSAFE, but "
+                        "skein's threads must post to it; use the hint 1 instead");
+        }
         // Asio shuts down the newest service first. This one must shut down before the service of
         // the strands, because other threads post to strands until it has.
         asio::use_service<asio::detail::strand_executor_service>(owner);
     }
 
-    void shutdown() override { lifetime->end(); }
+    lifetime_service(const lifetime_service&) = delete;
+    lifetime_service& operator=(const lifetime_service&) = delete;
+
+    // Asio destroys the waiting coroutines between these two calls.
+    ~lifetime_service() override { ending_contexts -= lifetime->has_ended() ? 1 : 0; }
+    void shutdown() override
+    {
+        ending_contexts += lifetime->has_ended() ? 0 : 1; // Asio may call it twice
+        lifetime->end();
+    }
 
     const std::shared_ptr<context_lifetime> lifetime = std::make_shared<context_lifetime>();
 };
@@ -62,6 +84,11 @@ asio::execution_context::id lifetime_service::id;
 std::shared_ptr<context_lifetime> context_lifetime::of(asio::execution_context& context)
 {
     return asio::use_service<lifetime_service>(context).lifetime;
+}
+
+bool context_lifetime::is_any_ending_here() noexcept
+{
+    return ending_contexts > 0;
 }
 
 void context_lifetime::watch(std::weak_ptr<context_listener> listener)
@@ -110,20 +137,19 @@ void context_lifetime::resume_next(caller_group& group) noexcept
         orphan.lifetime_.reset();
         return;
     }
-    // This pointer is released under the lock: its last owner frees the continuations and their
-    // strands, which must not outlive the context.
-    const auto continuations = std::make_shared<continuation_group>(group.size_);
+    continuation_list continuations;
+    continuations.reserve(group.size_);
     const asio::any_io_executor executor = group.first_->continuation_->executor();
-    const std::unique_lock fill_lock = continuations->post(executor);
-    // Nothing below can fail. Once `fill_lock` is released, the callers may be destroyed.
     while (group.first_ != nullptr && group.first_->lifetime_.get() == this &&
            group.first_->continuation_->executor() == executor) {
         caller& next = group.pop();
         unlink(next);
         next.continuation_->failure = std::move(next.failure_);
-        continuations->add(std::move(next.continuation_));
+        continuations.push_back(std::move(next.continuation_));
         next.lifetime_.reset();
     }
+    asio::post(executor,
+               [continuations = std::move(continuations)]() mutable { post_each(continuations); });
 }
 
 void context_lifetime::remove(caller& entry) noexcept

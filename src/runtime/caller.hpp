@@ -45,34 +45,6 @@ private:
     std::unique_ptr<continuation> next_; ///< in `context_lifetime::orphans_`
 };
 
-/// Continuations of one executor that share a single post, whose handler runs them in order.
-///
-/// If more than one is left when the handler begins, it first posts another handler for the rest.
-/// On a thread pool, no continuation therefore waits for a slow one; and if one throws, the others
-/// still run.
-class continuation_group : public std::enable_shared_from_this<continuation_group> {
-public:
-    /// `add` may be called up to `capacity` times.
-    explicit continuation_group(std::size_t capacity) { continuations_.reserve(capacity); }
-
-    /// Posts the handler, which waits until the returned lock is released. Add the continuations
-    /// while holding the lock. Has no effect if it throws `std::bad_alloc`.
-    [[nodiscard]] std::unique_lock<std::mutex> post(const asio::any_io_executor& executor);
-
-    void add(std::unique_ptr<continuation> next) noexcept
-    {
-        continuations_.push_back(std::move(next));
-    }
-
-private:
-    void run();
-    [[nodiscard]] std::unique_ptr<continuation> take() noexcept;
-
-    std::mutex fill_mutex_;
-    std::vector<std::unique_ptr<continuation>> continuations_;
-    std::atomic<std::size_t> next_index_ = 0;
-};
-
 /// An object that must stop using an execution context before the context is destroyed.
 class context_listener {
 public:
@@ -88,10 +60,15 @@ public:
 /// this object's lock, while the context is known to be alive.
 class context_lifetime {
 public:
+    /// Throws `errc::invalid_argument` for a context to which other threads must not post.
     [[nodiscard]] static std::shared_ptr<context_lifetime> of(asio::execution_context& context);
 
     /// Whether the context is ending or has ended. Safe from any thread.
     [[nodiscard]] bool has_ended() const noexcept { return ended_.load(std::memory_order_relaxed); }
+
+    /// Whether the calling thread is destroying a context, and with it the coroutines that wait
+    /// there.
+    [[nodiscard]] static bool is_any_ending_here() noexcept;
 
     /// Notifies `listener` when the context ends.
     void watch(std::weak_ptr<context_listener> listener);
@@ -196,7 +173,7 @@ private:
 };
 
 /// Collects callers and resumes them in its destructor. Consecutive callers with the same executor
-/// share one post.
+/// share one post from this thread, so that they wake their own thread only once.
 class caller_group {
 public:
     caller_group() = default;

@@ -1,11 +1,14 @@
 #include "runtime/time.hpp"
 
+#include "core/immortal.hpp"
 #include "runtime/asio.hpp"
 
 #include <skein/clock.hpp>
+#include <skein/error.hpp>
 #include <skein/testing/manual_clock.hpp>
 
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
 #include <map>
 #include <mutex>
@@ -86,8 +89,8 @@ public:
 
 std::shared_ptr<clock> system_clock()
 {
-    static const auto instance = std::make_shared<machine_clock>();
-    return instance;
+    static const core::immortal instance(std::make_shared<machine_clock>());
+    return *instance;
 }
 
 } // namespace skein::inline v0_4
@@ -167,6 +170,14 @@ manual_clock::manual_clock(wall_time start) : state_(std::make_shared<state>())
 }
 
 manual_clock::~manual_clock() = default;
+
+std::chrono::nanoseconds manual_clock::checked_step(duration step)
+{
+    if (std::isnan(step.count()) || step < duration::zero() || step > std::chrono::years{100}) {
+        throw error(errc::invalid_argument, "step: must be between zero and 100 years");
+    }
+    return std::chrono::round<std::chrono::nanoseconds>(step);
+}
 
 void manual_clock::advance(std::chrono::nanoseconds step)
 {

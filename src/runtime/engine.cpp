@@ -18,7 +18,7 @@ namespace skein::runtime {
 bool submission_queue::push(std::shared_ptr<operation>& op)
 {
     const std::lock_guard lock(mutex_);
-    if (is_closed_) {
+    if (op->is_allowed_while_closing() ? is_finished_ : is_closed_) {
         return false;
     }
     can_all_join_batch_ = can_all_join_batch_ && op->can_join_batch();
@@ -30,7 +30,7 @@ bool submission_queue::push(std::shared_ptr<operation>& op)
 void submission_queue::push_cancellation(std::weak_ptr<operation> cancelled)
 {
     const std::lock_guard lock(mutex_);
-    if (!is_closed_) {
+    if (!is_finished_) {
         contents_.cancelled.push_back(std::move(cancelled));
         wake_once();
     }
@@ -63,7 +63,7 @@ submission_queue::contents submission_queue::take()
     can_all_join_batch_ = true;
     contents taken = std::exchange(contents_, {});
     taken.is_closing = is_closed_;
-    taken.close_requests.swap(contents_.close_requests); // they stay queued until `finish`
+    taken.close_requests.swap(contents_.close_requests); // they stay queued
     return taken;
 }
 
@@ -75,6 +75,15 @@ std::vector<std::shared_ptr<operation>> submission_queue::take_late_arrivals()
         taken.swap(contents_.operations);
     }
     return taken;
+}
+
+std::optional<std::vector<std::shared_ptr<operation>>> submission_queue::take_close_requests()
+{
+    const std::lock_guard lock(mutex_);
+    if (!contents_.operations.empty()) {
+        return std::nullopt;
+    }
+    return std::exchange(contents_.close_requests, {});
 }
 
 submission_queue::contents submission_queue::finish()
@@ -117,6 +126,16 @@ namespace {
 
 constexpr nanoseconds max_sleep = std::chrono::seconds{60};
 
+std::shared_ptr<operation> make_call(std::function<void()> function)
+{
+    // No caller awaits the function, so an exception could not be reported.
+    auto call_once = [function = std::move(function)]() noexcept {
+        function();
+        return nanoseconds::zero();
+    };
+    return std::make_shared<local_operation>(std::move(call_once), true);
+}
+
 std::string make_instance_id()
 {
     constexpr std::string_view digits = "0123456789abcdefghijklmnopqrstuv";
@@ -133,8 +152,8 @@ std::string make_instance_id()
 engine::engine(std::string name, asio::any_io_executor strand, const database_options& options)
     : name_(std::move(name)), instance_id_(make_instance_id()),
       process_name_(platform::host_name() + ':' + std::to_string(platform::process_id())),
-      clock_(options.clock ? options.clock : system_clock()), log_(options.log),
-      closed_(closed_error(name_)), is_read_only_(options.read_only),
+      clock_(options.clock ? options.clock : system_clock()), logger_(name_, options.log, *clock_),
+      has_log_(options.log), closed_(closed_error(name_)), is_read_only_(options.read_only),
       events_(options.observer, [this](const std::string& text) { log(log_level::warning, text); }),
       strand_(std::move(strand)),
       // The queue calls this under its lock, so never after the context has ended. It is `noexcept`
@@ -187,24 +206,55 @@ void engine::recheck(const std::weak_ptr<operation>& timer)
 
 void engine::close(std::shared_ptr<operation> close_op)
 {
+    is_close_requested_ = true;
     if (is_forked_child() || !submissions_.push_close(close_op)) {
         close_op->complete();
     }
 }
 
+std::shared_ptr<io_thread> engine::add_hold() noexcept
+{
+    ++holds_;
+    return thread_.lock();
+}
+
+void engine::remove_hold() noexcept
+{
+    if (--holds_ == 0 && is_close_requested_ && !is_forked_child()) {
+        schedule_work();
+    }
+}
+
+std::int64_t engine::count_failure_of(const std::string& item)
+{
+    constexpr std::size_t max_items = 10'000; // other processes may have finished them
+    const std::lock_guard lock(failures_mutex_);
+    if (failures_.size() == max_items) {
+        failures_.clear();
+    }
+    return ++failures_[item];
+}
+
 void engine::post(std::function<void()> function)
 {
-    // No caller awaits the function, so an exception could not be reported.
-    auto call_once = [function = std::move(function)]() noexcept {
-        function();
-        return nanoseconds::zero();
-    };
-    submit(std::make_shared<local_operation>(std::move(call_once), true));
+    submit(make_call(std::move(function)));
 }
 
 void engine::log_soon(log_level level, std::string text)
 {
-    post([this, level, text = std::move(text)] { log(level, text); });
+    std::shared_ptr<operation> call =
+        make_call([this, level, text = std::move(text)] { log(level, text); });
+    call->allow_while_closing();
+    submit(std::move(call));
+} // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it loses track of std::function
+
+void engine::warn_of_loss(const std::string& text)
+{
+    std::shared_ptr<operation> call = make_call([this, text] { log(log_level::warning, text); });
+    call->allow_while_closing();
+    if (!is_forked_child() && !submissions_.push(call) && has_log_) {
+        log_to_stderr(log_level::warning, name_ + ": " + text);
+    }
 } // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it loses track of std::function
 
 std::shared_ptr<operation> engine::make_pause(timeout length, std::string warning)
@@ -242,6 +292,7 @@ void engine::drain()
     if (has_finished() || is_forked_child()) {
         return;
     }
+    logger_.summarize_due();
     const submission_queue::contents submitted = submissions_.take();
     accept_all(submitted.operations);
     for (const std::weak_ptr<operation>& entry : submitted.cancelled) {
@@ -355,16 +406,59 @@ std::vector<std::shared_ptr<operation>> engine::overdue_heartbeats()
 
 void engine::context_ended() noexcept
 {
-    if (!has_finished() && !is_forked_child()) {
-        finish();
+    if (has_finished() || is_forked_child()) {
+        return;
+    }
+    is_close_requested_ = true;
+    fail_timers(closed_); // a decision that is pausing submits its last attempt
+    const submission_queue::contents remaining = submissions_.finish();
+    forget_callbacks_if_disowned();
+    try {
+        commit_without_strand(remaining.operations);
+        if (holds_ != 0) {
+            log(log_level::warning,
+                "its executor has ended while work was in progress, whose leases stay until they "
+                "run out; let the coroutines end instead of stopping the io_context");
+        }
+    } catch (const std::exception&) { // NOLINT(bugprone-empty-catch): `finish` fails what is left
+    }
+    finish(remaining);
+}
+
+void engine::finish_closing() noexcept
+{
+    // A handle submits its decision before it removes its hold, so the holds are read first.
+    const bool is_held = holds_ != 0;
+    const auto close_requests = submissions_.take_close_requests();
+    if (!close_requests) {
+        return;
+    }
+    if (is_held) {
+        logger_.summarize_all();
+        forget_callbacks_if_disowned();
+    } else {
+        finish(submissions_.finish());
+    }
+    for (const std::shared_ptr<operation>& close_op : *close_requests) {
+        close_op->complete();
     }
 }
 
-void engine::finish() noexcept
+/// What the user's log and observer refer to may end together with the `database` object.
+void engine::forget_callbacks_if_disowned() noexcept
 {
-    const std::shared_ptr<engine> self =
-        shared_from_this(); // `release` may drop the last other owner
-    const submission_queue::contents remaining = submissions_.finish();
+    if (is_disowned_) {
+        logger_.fall_back_to_default();
+        events_.forget_observer();
+    }
+}
+
+/// Ends the engine. The remaining operations fail with `errc::closed`.
+void engine::finish(const submission_queue::contents& remaining) noexcept
+{
+    // `release` may drop the last other owner.
+    const std::shared_ptr<engine> self = shared_from_this();
+    logger_.summarize_all();
     fail_timers(closed_);
     for (const std::shared_ptr<operation>& op : remaining.operations) {
         op->complete(std::make_exception_ptr(closed_));
@@ -443,34 +537,6 @@ nanoseconds engine::time_since(const clock_reading& start) const noexcept
         wall_now().time_since_epoch().count(), start.wall.time_since_epoch().count()));
     return std::max<nanoseconds>(steady_now() - start.steady,
                                  std::clamp(wall_elapsed, -longest, longest));
-}
-
-/// Drops the line if logging fails, for example when memory runs out.
-void engine::log(log_level level, const std::string& text) const noexcept
-{
-    try {
-        if (log_) {
-            log_(level, name_ + ": " + text);
-        }
-    } catch (...) { // NOLINT(bugprone-empty-catch): see above
-    }
-}
-
-void engine::warn_occasionally(const std::string& text) noexcept
-{
-    const steady_time now = steady_now();
-    const auto is_old = [now](const auto& entry) {
-        return now - entry.second >= std::chrono::minutes{1};
-    };
-    if (const auto last = warned_at_.find(text); last != warned_at_.end() && !is_old(*last)) {
-        return;
-    }
-    try {
-        std::erase_if(warned_at_, is_old);
-        warned_at_.emplace(text, now);
-        log(log_level::warning, in_one_line(text));
-    } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): as in `log`
-    }
 }
 
 } // namespace skein::runtime

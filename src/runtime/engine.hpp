@@ -6,6 +6,7 @@
 #include "runtime/fork_detector.hpp"
 #include "runtime/lease_grace.hpp"
 #include "runtime/line_directory.hpp"
+#include "runtime/logger.hpp"
 #include "runtime/operation.hpp"
 #include "runtime/suspect_gate.hpp"
 #include "runtime/time.hpp"
@@ -16,14 +17,17 @@
 #include <skein/log.hpp>
 #include <skein/observer.hpp>
 
+#include <atomic>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <exception>
 #include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -47,12 +51,13 @@ public:
     /// entry after a `take`, and never after `finish`.
     explicit submission_queue(std::function<void()> wake) : wake_(std::move(wake)) {}
 
-    /// Moves from `op` and returns true, unless the queue is closed. If it throws, `op` is
+    /// Moves from `op` and returns true, unless the queue is closed to it. If it throws, `op` is
     /// unchanged.
     bool push(std::shared_ptr<operation>& op);
     void push_cancellation(std::weak_ptr<operation> cancelled);
 
-    /// Requests closing; the queue then accepts no more operations. Returns false after `finish`.
+    /// Requests closing; the queue then accepts only the operations that are allowed while
+    /// closing. Returns false after `finish`.
     bool push_close(std::shared_ptr<operation> close_op);
 
     /// Wakes the strand, even if nothing has arrived.
@@ -63,6 +68,9 @@ public:
     /// Takes only the operations, during a batch. Takes none if one of them cannot join a batch, or
     /// if the queue is closed; they then wait for `take`.
     [[nodiscard]] std::vector<std::shared_ptr<operation>> take_late_arrivals();
+
+    /// Takes the requests to close. Returns nothing while operations wait for `take`.
+    [[nodiscard]] std::optional<std::vector<std::shared_ptr<operation>>> take_close_requests();
 
     /// The final `take`; the strand is never woken again.
     [[nodiscard]] contents finish();
@@ -79,6 +87,7 @@ private:
     bool is_wake_pending_ = false;
 };
 
+class io_thread;
 class local_operation;
 
 /// Whether a user's callback runs, and what it may do.
@@ -103,7 +112,7 @@ public:
 ///   any thread            strand
 ///   submit ─┐                      ┌─▶ accept, withdraw, then work
 ///   cancel ─┼─▶ submission_queue ──┤
-///   close ──┘                      └─▶ once closing: shut_down ─▶ finish ─▶ release
+///   close ──┘                      └─▶ once closing: shut_down ─▶ finish_closing ─▶ release
 ///
 /// Public functions are safe from any thread unless they say otherwise. Check `is_forked_child`
 /// before anything that locks a mutex: in a child, the thread that held it does not exist.
@@ -118,12 +127,31 @@ public:
 
     /// Closes the database, then completes `close_op`.
     void close(std::shared_ptr<operation> close_op);
+    [[nodiscard]] bool is_close_requested() const noexcept { return is_close_requested_; }
+
+    /// Notes that the last `database` object is being destroyed. Call it before the last `close`.
+    void disown() noexcept { is_disowned_ = true; }
+
+    /// Stores the database's own thread. Call it before other threads can use the engine.
+    void set_thread(std::weak_ptr<io_thread> thread) noexcept { thread_ = std::move(thread); }
+
+    /// For `engine_hold`. `add_hold` returns the database's own thread, if it has one.
+    [[nodiscard]] std::shared_ptr<io_thread> add_hold() noexcept;
+    void remove_hold() noexcept;
+
+    /// Counts a failure of a job or message whose attempts the database does not count, and returns
+    /// how many it has had in this process.
+    [[nodiscard]] std::int64_t count_failure_of(const std::string& item);
 
     /// Calls a function on the strand soon, or not at all once the database is closed.
     void post(std::function<void()> function);
 
-    /// Logs a line on the strand soon, or not at all once the database is closed.
+    /// Logs a line on the strand soon, or not at all once the engine has finished.
     void log_soon(log_level level, std::string text);
+
+    /// Logs a warning soon. Once the engine has finished, the user's log may be gone, so the
+    /// warning goes to standard error.
+    void warn_of_loss(const std::string& text);
 
     /// An operation that waits for `length` by the database's clock; closing ends it. `warning` is
     /// logged when it begins, unless it is empty.
@@ -225,9 +253,9 @@ public:
     /// not called.
     void when_done(operation& op, std::function<void(const std::exception_ptr&)> on_done);
 
-    void log(log_level level, const std::string& text) const noexcept;
+    void log(log_level level, const std::string& text) const noexcept { logger_.log(level, text); }
     /// Logs a warning about a lasting condition, unless the same one was logged in the last minute.
-    void warn_occasionally(const std::string& text) noexcept;
+    void warn_occasionally(const std::string& text) noexcept { logger_.warn_occasionally(text); }
     [[nodiscard]] event_sink& events() noexcept { return events_; }
     [[nodiscard]] suspect_gate& suspects() noexcept { return suspects_; }
 
@@ -259,8 +287,14 @@ protected:
     virtual void withdraw(const std::shared_ptr<operation>& op) = 0;
     /// Runs the operations that can make progress now.
     virtual void work() = 0;
-    /// Called instead of `work` once closing is requested. It calls `finish` when it is done.
+    /// Called instead of `work` once closing is requested. It calls `finish_closing` whenever it
+    /// has nothing left to do.
     virtual void shut_down() = 0;
+    /// Called before `release` if the strand's context is being destroyed. An engine that can write
+    /// without it commits the operations that are allowed while closing: its own, and these.
+    virtual void commit_without_strand(std::span<const std::shared_ptr<operation>> /*unaccepted*/)
+    {
+    }
     /// Fails the remaining operations, and releases everything that belongs to the strand's
     /// context.
     virtual void release() noexcept = 0;
@@ -272,8 +306,9 @@ protected:
     /// any.
     bool accept_late_arrivals();
 
-    /// Ends the engine. Remaining operations fail with `errc::closed`.
-    void finish() noexcept;
+    /// Completes the requests to close, and ends the engine unless an `engine_hold` keeps it.
+    void finish_closing() noexcept;
+    [[nodiscard]] bool is_disowned() const noexcept { return is_disowned_; }
     [[nodiscard]] bool has_finished() const noexcept { return !strand_; }
 
     /// Fails all timers. Use it for a failure that every later operation would also meet.
@@ -292,12 +327,15 @@ protected:
     [[nodiscard]] const error& closed() const noexcept { return closed_; }
     [[nodiscard]] const fork_detector& forks() const noexcept { return fork_detector_; }
     [[nodiscard]] clock& time() const noexcept { return *clock_; }
+    [[nodiscard]] bool has_own_thread() const noexcept { return user_executor_ == nullptr; }
     [[nodiscard]] bool has_system_clock() const { return clock_ == system_clock(); }
 
 private:
     static void destroy(engine* doomed) noexcept;
 
     void drain();
+    void finish(const submission_queue::contents& remaining) noexcept;
+    void forget_callbacks_if_disowned() noexcept;
     void accept_all(const std::vector<std::shared_ptr<operation>>& operations);
     void update_timer(const std::shared_ptr<local_operation>& timer);
 
@@ -306,7 +344,8 @@ private:
     const std::string instance_id_;
     const std::string process_name_;
     const std::shared_ptr<clock> clock_;
-    const log_function log_;
+    mutable logger logger_;
+    const bool has_log_;
     const error closed_;
     const bool is_read_only_;
     event_sink events_;
@@ -317,7 +356,12 @@ private:
     lease_grace grace_{*clock_};
     suspect_gate suspects_;
     line_directory enqueue_lines_;
-    std::map<std::string, steady_time> warned_at_; ///< see `warn_occasionally`
+    std::atomic<bool> is_close_requested_ = false;
+    std::atomic<bool> is_disowned_ = false;
+    std::atomic<std::size_t> holds_ = 0;
+    std::weak_ptr<io_thread> thread_;
+    std::mutex failures_mutex_;
+    std::map<std::string, std::int64_t> failures_; ///< see `count_failure_of`
     // Both are null if the database has its own thread.
     std::shared_ptr<context_lifetime> user_context_;
     std::shared_ptr<const asio::any_io_executor> user_executor_;

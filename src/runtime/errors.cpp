@@ -1,8 +1,10 @@
 #include "runtime/errors.hpp"
 
+#include "core/immortal.hpp"
 #include "runtime/asio.hpp"
 
 #include <skein/error.hpp>
+#include <skein/expected.hpp>
 
 #include <algorithm>
 
@@ -58,8 +60,8 @@ public:
 
 const std::error_category& error_category() noexcept
 {
-    static const skein_category category;
-    return category;
+    static const core::immortal<skein_category> category;
+    return *category;
 }
 
 std::error_code make_error_code(errc code) noexcept
@@ -97,25 +99,68 @@ bool error::is_retryable() const noexcept
            primary == busy || primary == interrupted;
 }
 
+// NOLINTNEXTLINE(misc-no-recursion): as deep as the operators are nested
+bool is_cancellation(const std::exception& failure) noexcept
+{
+    if (const auto* const several = dynamic_cast<const asio::multiple_exceptions*>(&failure)) {
+        return is_cancellation(several->first_exception());
+    }
+    const auto* const with_code = dynamic_cast<const asio_system_error*>(&failure);
+    return with_code != nullptr && with_code->code() == asio::error::operation_aborted;
+}
+
+bool is_cancellation(const std::exception_ptr& failure) noexcept // NOLINT(misc-no-recursion)
+{
+    if (!failure) {
+        return false;
+    }
+    try {
+        std::rethrow_exception(failure);
+    } catch (const std::exception& thrown) {
+        return is_cancellation(thrown);
+    } catch (...) {
+        return false;
+    }
+}
+
 } // namespace skein::inline v0_4
+
+std::error_code skein::detail::code_of(const std::exception_ptr& failure) noexcept
+{
+    if (!failure) {
+        return {};
+    }
+    std::error_code code;
+    try {
+        std::rethrow_exception(failure);
+    } catch (const std::system_error& thrown) {
+        code = thrown.code();
+    } catch (const std::exception& thrown) {
+        if (const auto* const of_boost = dynamic_cast<const asio_system_error*>(&thrown)) {
+            code = of_boost->code();
+        }
+    } catch (...) { // NOLINT(bugprone-empty-catch): it has no code
+    }
+    return code ? code : std::make_error_code(std::errc::state_not_recoverable);
+}
 
 namespace skein::runtime {
 
 namespace {
 
-// Constructed once, because copying it does not allocate its text again.
-const asio_system_error cancellation(asio::error::operation_aborted);
-
-template <class Error = std::system_error>
-bool has_code(const std::exception_ptr& failure, auto code)
+/// Constructed once, because copying it does not allocate its text again.
+const asio_system_error& cancellation()
 {
-    try {
-        std::rethrow_exception(failure);
-    } catch (const Error& thrown) {
-        return thrown.code() == code;
-    } catch (...) {
-        return false;
-    }
+    static const core::immortal instance{asio_system_error(asio::error::operation_aborted)};
+    return *instance;
+}
+
+// The first cancellation may come when no memory is left.
+[[maybe_unused]] const asio_system_error& prepared_cancellation = cancellation();
+
+bool has_code(const std::exception_ptr& failure, errc code)
+{
+    return detail::code_of(failure) == code;
 }
 
 } // namespace
@@ -133,7 +178,7 @@ error forked_error(const std::string& database)
 
 std::exception_ptr cancelled_failure() noexcept
 {
-    return std::make_exception_ptr(cancellation);
+    return std::make_exception_ptr(cancellation());
 }
 
 std::string text_of(const std::exception_ptr& failure)
@@ -146,11 +191,6 @@ std::string text_of(const std::exception_ptr& failure)
     } catch (...) {
         return "unknown exception";
     }
-}
-
-bool is_cancellation(const std::exception_ptr& failure)
-{
-    return has_code<asio_system_error>(failure, asio::error::operation_aborted);
 }
 
 bool is_busy(const std::exception_ptr& failure)
@@ -166,6 +206,11 @@ bool is_queue_full(const std::exception_ptr& failure)
 bool is_outage(const std::exception_ptr& failure)
 {
     return has_code(failure, errc::unavailable) || has_code(failure, errc::outcome_unknown);
+}
+
+bool is_obstacle(const std::exception_ptr& failure)
+{
+    return is_busy(failure) || is_outage(failure);
 }
 
 bool is_final(const std::exception_ptr& failure)

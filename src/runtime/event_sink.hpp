@@ -20,6 +20,7 @@ public:
     }
 
     [[nodiscard]] bool has_observer() const noexcept { return observer_ != nullptr; }
+    void forget_observer() noexcept { observer_.reset(); }
 
     /// Calls `notify(observer)` if there is an observer, and swallows its exceptions.
     template <class Notify>

@@ -1,13 +1,14 @@
 #include "runtime/io_thread.hpp"
 
+#include "core/immortal.hpp"
+#include "platform/process.hpp"
 #include "runtime/fork_detector.hpp"
-
-#include <skein/error.hpp>
 
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
 #include <cstddef>
+#include <cstdlib>
 #include <mutex>
 #include <thread>
 #include <utility>
@@ -37,14 +38,14 @@ bool busy_poll_once(asio::io_context& context)
 
 thread_local bool is_io_thread = false;
 
-/// Counts the detached threads. The process waits for them when it exits, because they use static
-/// objects.
+/// Counts the detached threads. The process waits for them when it exits, because they may still be
+/// committing.
 class detached_threads {
 public:
     static detached_threads& instance()
     {
-        static detached_threads threads;
-        return threads;
+        static const core::immortal<detached_threads> threads;
+        return *threads;
     }
 
     void add()
@@ -55,6 +56,7 @@ public:
             count_ = 0;
         }
         ++count_;
+        is_awaited_ = is_awaited_ || std::atexit([] { instance().wait(); }) == 0;
     }
 
     void remove()
@@ -65,10 +67,7 @@ public:
     }
 
 private:
-    // The threads use the error category, so it must be constructed first and destroyed last.
-    detached_threads() { static_cast<void>(error_category()); }
-
-    ~detached_threads()
+    void wait()
     {
         // A forked child has none of its parent's threads, and a thread that calls exit() would
         // wait for itself.
@@ -77,12 +76,14 @@ private:
         }
         std::unique_lock lock(mutex_);
         changed_.wait(lock, [this] { return count_ == 0; });
+        is_awaited_ = false; // the destructor of a static object may detach another thread
     }
 
     fork_detector fork_detector_;
     std::mutex mutex_;
     std::condition_variable changed_;
     std::size_t count_ = 0;
+    bool is_awaited_ = false; ///< whether `wait` will run at the exit
 };
 
 } // namespace
@@ -104,14 +105,15 @@ void run_with_busy_poll(asio::io_context& context)
 
 io_thread::io_thread(idle_mode mode)
     : state_(std::make_shared<shared_state>()), work_(state_->context.get_executor()),
-      thread_(&run, state_, mode)
+      thread_(platform::start_background_thread(
+          "skein", [state = state_, mode]() mutable { run(std::move(state), mode); }))
 {
 }
 
 io_thread::~io_thread()
 {
     work_.reset();
-    if (thread_.get_id() == std::this_thread::get_id()) {
+    if (runs_here()) {
         detach(); // a callback held the last handle
     }
     if (thread_.joinable()) {

@@ -30,6 +30,12 @@ public:
     /// Whether the calling thread is an `io_thread`.
     [[nodiscard]] static bool is_current() noexcept;
 
+    /// Whether the calling thread is this one. False after `detach`.
+    [[nodiscard]] bool runs_here() const noexcept
+    {
+        return thread_.get_id() == std::this_thread::get_id();
+    }
+
     /// Lets the thread run until it has no more work. The destructor then does not wait for it, but
     /// the exit of the process does.
     void detach();

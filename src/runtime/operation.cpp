@@ -18,7 +18,11 @@ void operation::complete(std::exception_ptr failure, caller_group& group) noexce
     if (failure) {
         failed(failure);
     }
-    group.add(caller_, std::move(failure));
+    if (listener_) {
+        listener_->on_complete(std::move(failure), group);
+    } else {
+        group.add(caller_, std::move(failure));
+    }
 }
 
 void require_own(const open_transaction& tx, const engine& database)

@@ -10,7 +10,9 @@
 
 #include <atomic>
 #include <exception>
+#include <functional>
 #include <memory>
+#include <stop_token>
 #include <type_traits>
 #include <utility>
 
@@ -19,6 +21,16 @@ class Database;
 }
 
 namespace skein::runtime {
+
+/// Policy that learns of the end of an operation without a detour through an executor.
+class completion_listener {
+public:
+    virtual ~completion_listener() = default;
+
+    /// Called on the strand or, if the engine refuses the operation, inside `engine::submit`. The
+    /// listener lives as long as `callers`.
+    virtual void on_complete(std::exception_ptr failure, caller_group& callers) noexcept = 0;
+};
 
 /// One call by a user, from start to completion. It owns its arguments and its result.
 ///
@@ -36,6 +48,31 @@ public:
     void set_caller(Handler&& handler, OnContextEnd&& on_context_end)
     {
         caller_.set(std::forward<Handler>(handler), std::forward<OnContextEnd>(on_context_end));
+    }
+
+    /// Reports the completion to `listener` instead of a caller.
+    void set_listener(std::shared_ptr<completion_listener> listener) noexcept
+    {
+        listener_ = std::move(listener);
+    }
+
+    /// Makes a stop request cancel the operation, once it is awaited.
+    void set_stop_token(std::stop_token stop) noexcept { stop_ = std::move(stop); }
+
+    /// Calls `cancel` when that stop is requested. Call it after `set_caller`.
+    template <class Cancel>
+    void watch_stop_token(const Cancel& cancel) noexcept
+    {
+        if (stop_.stop_possible()) {
+            on_stop_ = std::make_unique<std::stop_callback<std::function<void()>>>(stop_, cancel);
+        }
+    }
+
+    /// Lets the operation run although the database is being closed; see `engine_hold`.
+    void allow_while_closing() noexcept { is_allowed_while_closing_ = true; }
+    [[nodiscard]] bool is_allowed_while_closing() const noexcept
+    {
+        return is_allowed_while_closing_;
     }
 
     /// Safe from any thread. The strand checks it before the operation begins.
@@ -56,9 +93,6 @@ public:
 
     /// Whether the engine may accept it in the middle of a batch, as a part of that batch.
     [[nodiscard]] virtual bool can_join_batch() const noexcept { return false; }
-
-    /// Called on the awaiting thread, before it is submitted.
-    virtual void awaited() noexcept {}
 
     /// Called if it fails, before the caller is resumed.
     virtual void failed(const std::exception_ptr& /*failure*/) noexcept {}
@@ -90,6 +124,10 @@ public:
 
 private:
     caller caller_;
+    std::shared_ptr<completion_listener> listener_;
+    std::stop_token stop_;
+    std::unique_ptr<std::stop_callback<std::function<void()>>> on_stop_;
+    bool is_allowed_while_closing_ = false;
     std::atomic<bool> cancel_requested_ = false;
     bool is_complete_ = false;
 };

@@ -1,4 +1,5 @@
 #include "runtime/standing_clock.hpp"
+#include "core/immortal.hpp"
 
 #include <skein/testing/manual_clock.hpp>
 
@@ -16,8 +17,8 @@ struct standing_clocks {
 
 standing_clocks& registry()
 {
-    static standing_clocks instance;
-    return instance;
+    static const core::immortal<standing_clocks> instance;
+    return *instance;
 }
 
 testing::manual_clock* manual_clock_of(const engine& database)

@@ -30,6 +30,13 @@ struct timeout {
     [[nodiscard]] bool is_immediate() const noexcept { return limit && *limit <= limit->zero(); }
 };
 
+/// The pause after this many attempts have found the database locked or out of reach. It is short,
+/// because each attempt has usually waited for seconds by itself.
+[[nodiscard]] inline steady_time::duration pause_after_obstacles(int attempts) noexcept
+{
+    return std::chrono::milliseconds{50} * std::min(attempts, 20);
+}
+
 /// Returns `end - start`, exactly where a plain difference would not overflow.
 [[nodiscard]] inline duration time_between(clock::wall_time start, clock::wall_time end) noexcept
 {

@@ -4,6 +4,7 @@
 
 #include <skein/web/dashboard.hpp>
 
+#include <asio/detail/signal_blocker.hpp>
 #include <asio/io_context.hpp>
 #include <asio/ip/address.hpp>
 #include <restinio/all.hpp>
@@ -169,6 +170,7 @@ public:
           http_(restinio::external_io_context(io_), settings(options))
     {
         http_.open_sync();
+        const asio::detail::signal_blocker for_new_thread; // signals belong to the user's threads
         thread_ = std::thread([this] { io_.run(); });
     }
 

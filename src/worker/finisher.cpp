@@ -18,8 +18,7 @@ bool withhold_result(ended_task& ended, const std::exception_ptr& failure)
         ended.decision.reason.clear();
         return false;
     }
-    if (!ended.decision.result || runtime::is_final(failure) || runtime::is_busy(failure) ||
-        runtime::is_outage(failure)) {
+    if (!ended.decision.result || runtime::is_final(failure) || runtime::is_obstacle(failure)) {
         return false;
     }
     ended.decision.reason = runtime::text_of(failure);
@@ -78,7 +77,7 @@ void finisher::on_written(write_batch& batch, bool is_retry, const std::exceptio
         is_writing_ = false;
         has_written_ = true;
     }
-    if (failure && runtime::is_cancellation(failure)) {
+    if (failure && is_cancellation(failure)) {
         retry_all(std::move(batch.tasks)); // a row is locked, or see `stop_waiting`
     } else if (failure) {
         on_write_failed(std::move(batch.tasks), is_retry, failure);
@@ -101,7 +100,7 @@ void finisher::on_write_failed(std::vector<ended_task> tasks, bool is_retry,
     const bool is_final = runtime::is_final(failure) || run_.settings.mode == run_mode::until_empty;
     // A fence holds until another worker takes the task, so an outcome outlasts any outage.
     // Only a stop does not wait that long.
-    const bool is_refusal = !runtime::is_busy(failure) && !runtime::is_outage(failure);
+    const bool is_refusal = !runtime::is_obstacle(failure);
     const bool ends_with_lease = is_refusal || run_.is_stop_requested;
     const runtime::clock_reading now = run_.engine().read_clocks();
     for (ended_task& task : tasks) {

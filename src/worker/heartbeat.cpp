@@ -157,7 +157,7 @@ void heartbeat::when_done(runtime::operation& awaited, Then then)
 {
     engine_->when_done(awaited, [self = shared_from_this(),
                                  then = std::move(then)](const std::exception_ptr& failure) {
-        if (failure && runtime::is_final(failure) && !runtime::is_cancellation(failure)) {
+        if (failure && runtime::is_final(failure) && !is_cancellation(failure)) {
             self->report_final(failure);
         } else {
             then(failure);
@@ -341,7 +341,7 @@ void heartbeat::on_completed(round& ended, const runtime::operation& completed)
     if (!ended.extends_all) {
         return;
     }
-    if (ended.failure && runtime::is_cancellation(ended.failure)) {
+    if (ended.failure && is_cancellation(ended.failure)) {
         return; // another round has replaced it
     }
     // A refused extension is retried at each tick, but does not make the heartbeat overdue.

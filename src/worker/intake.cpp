@@ -64,7 +64,7 @@ void intake::on_claim_completed(const std::exception_ptr& failure)
     if (!failure) {
         failures_ = 0;
         on_claimed(ended.take());
-    } else if (runtime::is_cancellation(failure)) {
+    } else if (is_cancellation(failure)) {
         run_.request_update();
     } else if (runtime::is_final_or_corrupt(failure) ||
                run_.settings.mode == run_mode::until_empty) {

@@ -67,7 +67,8 @@ asio::awaitable<void> run_until_stopped(std::shared_ptr<task_source> source, run
                                         std::stop_token stop)
 {
     const asio::any_io_executor executor = co_await asio::this_coro::executor;
-    const auto run = std::make_shared<worker_run>(executor, std::move(source), settings);
+    const auto run = std::make_shared<worker_run>(runtime::without_stop_token(executor),
+                                                  std::move(source), settings);
     co_await runtime::await_run(run, std::move(stop));
 }
 
@@ -91,7 +92,7 @@ asio::awaitable<bool> fire_schedules_of(std::shared_ptr<task_source> source)
             co_await fire_due_schedules(scheduler);
         }
     } catch (...) {
-        if (!runtime::is_cancellation(std::current_exception())) {
+        if (!is_cancellation(std::current_exception())) {
             throw;
         }
     }
@@ -111,7 +112,8 @@ asio::awaitable<testing::drain_report> run_until_empty(std::shared_ptr<task_sour
             co_return testing::drain_report();
         }
     }
-    const auto run = std::make_shared<worker_run>(executor, source, settings);
+    const auto run =
+        std::make_shared<worker_run>(runtime::without_stop_token(executor), source, settings);
     co_await runtime::await_run(run, std::stop_token());
     testing::drain_report report{run->counts(), run->failures()};
     co_return report;

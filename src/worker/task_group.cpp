@@ -103,7 +103,8 @@ void running_tasks::borrow(const shared_executor& executor)
 void running_tasks::begin(const asio::any_io_executor& executor, task_function task)
 {
     try {
-        asio::co_spawn(executor, run_task(std::move(task), stopper_.get_token()),
+        asio::co_spawn(runtime::with_stop_token(executor, stopper_.get_token()),
+                       run_task(std::move(task), stopper_.get_token()),
                        [tasks = shared_from_this()](std::exception_ptr failure) {
                            tasks->on_ended(std::move(failure));
                        });
@@ -150,7 +151,7 @@ std::exception_ptr running_tasks::end_join() noexcept
 /// Whether a task ended only because it was asked to stop.
 bool running_tasks::is_interruption(const std::exception_ptr& failure) const
 {
-    return stopper_.stop_requested() && runtime::is_cancellation(failure);
+    return stopper_.stop_requested() && is_cancellation(failure);
 }
 
 void running_tasks::start(std::unique_ptr<runtime::caller> waiter)
@@ -185,6 +186,8 @@ asio::awaitable<void> wait_for_all(std::shared_ptr<worker::running_tasks> tasks)
     const asio::any_io_executor current = co_await asio::this_coro::executor;
     const auto executor = std::make_shared<const asio::any_io_executor>(current);
     tasks->borrow(executor);
+    const std::stop_callback on_outer_stop(runtime::stop_token_of(current),
+                                           [&tasks] { tasks->request_stop(); });
     co_await runtime::await_run(tasks);
 }
 

@@ -223,10 +223,33 @@ void worker_run::take_lease_events()
 void worker_run::on_handled(std::shared_ptr<task> claimed, handled&& outcome, cancel_reason reason)
 {
     prefetched_.on_handler_ended();
-    if (claimed->is_moved_away() || claimed->lease().has_ended()) {
+    backend::lease& lease = claimed->lease();
+    if (claimed->is_moved_away() || !lease.has_decision_under_way()) {
+        conclude(std::move(claimed), std::move(outcome), reason);
+        return;
+    }
+    // The handler has not awaited its own decision. Until that is written, the task keeps its
+    // heartbeat and its slot.
+    ++deciding_;
+    auto wait = backend::lease::wait_for_decision(std::shared_ptr<backend::lease>(claimed, &lease));
+    runtime::perform(engine(), strand, std::move(wait),
+                     [run = self(), claimed, outcome = std::move(outcome),
+                      reason](const std::exception_ptr& /*closed*/) mutable {
+                         --run->deciding_;
+                         run->conclude(std::move(claimed), std::move(outcome), reason);
+                     });
+}
+
+void worker_run::conclude(std::shared_ptr<task> claimed, handled&& outcome, cancel_reason reason)
+{
+    if (reason == cancel_reason::none && engine().is_close_requested()) {
+        reason = cancel_reason::stopping; // the handler may have failed only because of that
+    }
+    const backend::lease_stage stage = claimed->lease().decided_stage();
+    if (claimed->is_moved_away() || stage >= backend::lease_stage::acked) {
         ++counts_.settled;
         if (reporter_) {
-            reporter_->record(*claimed, {}, end_of(claimed->lease().stage()));
+            reporter_->record(*claimed, {}, end_of(stage));
         }
         heartbeat_->remove(claimed->lease());
     } else {
@@ -385,13 +408,13 @@ void worker_run::claim_for_batch()
 /// Whether no handler runs, and all outcomes are written.
 bool worker_run::is_idle() const noexcept
 {
-    return handlers_.size() == 0 && prefetched_.is_empty() && filling_.is_empty() &&
-           finisher_.is_idle();
+    return handlers_.size() == 0 && deciding_ == 0 && prefetched_.is_empty() &&
+           filling_.is_empty() && finisher_.is_idle();
 }
 
 std::size_t worker_run::free_slots() const noexcept
 {
-    const std::size_t taken = handlers_.size() + finisher_.stuck();
+    const std::size_t taken = handlers_.size() + deciding_ + finisher_.stuck();
     return settings.concurrency - std::min(taken, settings.concurrency);
 }
 

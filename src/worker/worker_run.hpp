@@ -84,6 +84,7 @@ private:
     void leave();
     void listen_to_heartbeat();
     void take_lease_events();
+    void conclude(std::shared_ptr<task> claimed, handled&& outcome, cancel_reason reason);
     [[nodiscard]] verdict decide_call(const task& claimed, handled& outcome, cancel_reason reason);
     void finish(std::shared_ptr<task> claimed, verdict decision);
     void start_or_queue(std::shared_ptr<task> claimed);
@@ -122,6 +123,7 @@ private:
     bool must_write_first_ = false;
     testing::drain_counts counts_;
     std::vector<testing::failed_attempt> failures_;
+    std::size_t deciding_ = 0; ///< tasks whose handler has left a decision under way
     bool is_update_posted_ = false;
     runtime::steady_time stopped_at_;
     std::unique_ptr<skein::alarm> deadline_;

@@ -1,6 +1,7 @@
 // The code of the guide that no example program has.
 
 #include "support/asio.hpp"
+#include "support/temporary_directory.hpp"
 
 #include <skein/json.hpp>
 #include <skein/skein.hpp>
@@ -302,6 +303,25 @@ TEST(Guide, OnboardingWaitsThreeDaysOnlyForAUserWhoDoesNotConfirm)
     EXPECT_EQ(skein::sync_wait(skein::testing::drain(signups, onboard)).finished, 1U);
     clock->advance(72h);
     EXPECT_EQ(skein::sync_wait(skein::testing::drain(signups, onboard)).finished, 1U);
+}
+
+asio::awaitable<void> deliver_until_stopped(skein::queue emails)
+{
+    co_await skein::run(emails, deliver, {.concurrency = 8}); // awaits deliver(email) for each job
+}
+
+TEST(Guide, RunsAWorkerOnTheUsersExecutorUntilItsGroupStops)
+{
+    const skein::support::temporary_directory folder;
+    const std::filesystem::path file = folder / "app.db";
+    asio::io_context io;
+    const skein::database db{io.get_executor(), file}; // the strand runs on your io_context
+    skein::task_group tasks(io.get_executor());
+    tasks.start([&](const std::stop_token&) { return deliver_until_stopped(db.queue("emails")); });
+    io.poll();
+    EXPECT_FALSE(io.stopped());
+    tasks.request_stop();
+    io.run();
 }
 
 } // namespace

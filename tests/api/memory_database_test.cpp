@@ -71,6 +71,7 @@ TEST_F(MemoryDatabase, SupportsTransports)
     EXPECT_FALSE(db_.run(messages.try_claim()));
     EXPECT_TRUE(db_.run(first.ack()));
     EXPECT_EQ(db_.run(messages.claim()).payload(), "second");
+    db_.settle();
     db_.advance(31s);
     EXPECT_EQ(db_.run(messages.claim()).payload(), "second");
 }

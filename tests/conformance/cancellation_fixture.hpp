@@ -41,6 +41,7 @@ protected:
     struct trial {
         std::function<asio::awaitable<void>()> start;
         std::function<bool()> has_happened;
+        bool is_decision = false; ///< if so, it happens despite a cancellation
     };
 
     trial make(std::string_view verb)
@@ -67,11 +68,12 @@ protected:
         }
         kept_ = claim();
         if (verb == "ack") {
-            return {[this] { return expect_true(kept_->ack()); }, [this] { return stored() == 0; }};
+            return {[this] { return expect_true(kept_->ack()); }, [this] { return stored() == 0; },
+                    true};
         }
         if (verb == "nack") {
-            return {[this] { return expect_true(kept_->nack()); },
-                    [this] { return leased() == 0; }};
+            return {[this] { return expect_true(kept_->nack()); }, [this] { return leased() == 0; },
+                    true};
         }
         return {[this] { return expect_true(kept_->extend(1000s)); },
                 [this] { return db_.run(transport_.groups()).at(0).until > db_.now() + 500s; }};
@@ -81,13 +83,13 @@ protected:
     static void expect_one_or_the_other(const support::operation<void>& tried, const trial& attempt)
     {
         ASSERT_TRUE(tried.is_done());
-        EXPECT_NE(attempt.has_happened(), tried.has_failed());
+        EXPECT_EQ(attempt.has_happened(), attempt.is_decision || !tried.has_failed());
         if (tried.has_failed()) {
             EXPECT_EQ(tried.error(), support::operation_aborted);
         }
     }
 
-    /// Empties the transport. A handle whose ack was cancelled leaves its lease to lapse.
+    /// Empties the transport.
     void clear()
     {
         kept_.reset();

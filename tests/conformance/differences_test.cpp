@@ -162,9 +162,13 @@ TEST_F(Differences, OnlyAFileLetsAJobDieWhoseDependencyIsRedrivenBeforeTheNextCl
     EXPECT_EQ(db_.run(queue_.counts()).dead, is_file_ ? 1U : 0U);
 }
 
-TEST_F(Differences, OnlyAFileLetsItsContextRunOutOfWorkWhileItIsOpen)
+TEST_F(Differences, OnlyAFileLetsItsContextRunOutOfWorkRightAfterAWait)
 {
     EXPECT_FALSE(db_.run(queue_.try_claim()));
+    EXPECT_TRUE(db_.context().stopped());
+    auto waiting = db_.launch(queue_.claim());
+    waiting.cancel();
+    db_.settle();
     EXPECT_EQ(db_.context().stopped(), is_file_);
     db_.run(database_.close());
     EXPECT_TRUE(db_.context().stopped());

@@ -82,6 +82,17 @@ void rethrow(std::exception_ptr failure)
     }
 }
 
+/// Uses its database before `main`, and after the library's own statics would have ended.
+struct static_service {
+    ~static_service()
+    {
+        skein::sync_wait(db.queue("last words").enqueue("1"));
+        require(skein::sync_wait(db.queue("last words").counts()).pending != 0, "use at exit");
+    }
+
+    const skein::database db{"static.db"};
+} const service;
+
 } // namespace
 
 int main()

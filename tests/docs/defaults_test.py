@@ -63,7 +63,7 @@ def defaults_in_the_sources():
 
 
 def defaults_in_the_guide():
-    rows = re.findall(r"(?m)^\| (`.*?) \| (.*?) \|", prose_of(GUIDE / "19_defaults.md"))
+    rows = re.findall(r"(?m)^\| (`.*?) \| (.*?) \|", prose_of(GUIDE / "20_defaults.md"))
     return {name: value.strip("`") for names, value in rows for name in re.findall(r"`(.*?)`", names)}
 
 

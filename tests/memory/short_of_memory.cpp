@@ -51,6 +51,9 @@ void short_of_memory::note_failure(const std::function<void()>& rethrow)
 void short_of_memory::wait_for(const std::function<bool()>& is_over)
 {
     context_.restart();
+    // A database's thread that is about to terminate the program first destroys the handler that
+    // it could not post. Without other work, the context would stop, and that is not a hang.
+    const auto work = asio::make_work_guard(context_);
     while (!is_over()) {
         // The limit only turns a hang into a failure.
         if (context_.run_one_for(std::chrono::minutes{2}) == 0) {

@@ -190,7 +190,7 @@ TEST_F(PostgresSwitchover, ListensOnceItsStandbyIsPromoted)
                       line.find(" cannot listen") != std::string_view::npos;
     };
     const database db = postgres::open(standby_->connection(), {.log = log});
-    EXPECT_EQ(support::error_of(db.queue("q").try_claim()).sqlstate(), "25006");
+    EXPECT_EQ(support::error_of(db.queue("q").claim()).sqlstate(), "25006");
     support::wait_until([&] { return was_refused.load(); });
     standby_->promote();
     support::wait_until([&] { return has_listener(*standby_); });

@@ -18,7 +18,7 @@ file(STRINGS refusals/refusals.cpp includes REGEX "^#include")
 list(JOIN includes "\n" includes)
 file(CONFIGURE OUTPUT refusals.hpp CONTENT "${includes}\n")
 skein_test(
-    refusals.precompile_headers EXTENDED COMMAND ${compiler} refusals.hpp
+    refusals.precompile_headers EXTENDED BUILDS skein_built_asio COMMAND ${compiler} refusals.hpp
     PROPERTIES FIXTURES_SETUP refusal_headers
 )
 
@@ -119,6 +119,15 @@ refusal(task -DTASK_WITHOUT_TOKEN "a task takes a std::stop_token")
 refusal(relay -DTEMPORARY_SINK "Name the sink first")
 # This text is the compiler's: the guide quotes it, so that a search finds it.
 refusal(braced_list -DBRACED_LIST "array used as initializer")
+
+skein_test(
+    refusals.returned_options EXTENDED NEEDS clang
+    COMMAND
+        ${SKEIN_CLANG} -std=c++20 @refusals.flags -DASIO_HAS_CO_AWAIT=1 -fsyntax-only
+        ${CMAKE_CURRENT_SOURCE_DIR}/refusals/returned_options.cpp
+    PROPERTIES
+        PASS_REGULAR_EXPRESSION "'local_key'.*'local_name'.*'local_ids'.*\n3 warnings generated"
+)
 
 # These depend on the order of the includes, so they do without the precompiled headers.
 set(preprocess ${compiler} -M ${CMAKE_CURRENT_SOURCE_DIR}/refusals/wrong_asio.cpp)

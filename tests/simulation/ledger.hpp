@@ -68,6 +68,8 @@ public:
 
     /// Gets the events of the bounded queue, which the ledger does not follow.
     std::function<void(const process&, const job_event&)> on_bounded_job;
+    /// Gets the events of the plain claim loops, each with the name of its job or message.
+    std::function<void(const process&, const std::string&, const std::string&)> on_loop_event;
 
     limits rules;
     workflow_ledger flows;

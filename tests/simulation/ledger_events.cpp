@@ -38,6 +38,8 @@ public:
     {
         if (event.queue == bounded_queue) {
             owner_.on_bounded_job(host_, event);
+        } else if (event.queue == loop_source) {
+            owner_.on_loop_event(host_, name_of_job(event.id), to_string(event.what));
         } else {
             owner_.on_job(host_, event);
         }
@@ -168,14 +170,21 @@ void ledger::on_job_redriven(item_record& job)
 
 void ledger::on_message(process& host, const message_event& event)
 {
-    const auto record = [&](const auto& details) {
+    const auto name_of = [](const auto& details) {
         if constexpr (requires { details.seq; }) {
-            on_event(host, name_of_message(details.seq), to_string(event.what));
+            return name_of_message(details.seq);
         } else {
-            ++published_messages;
+            return std::string();
         }
     };
-    std::visit(record, event.what);
+    const std::string name = std::visit(name_of, event.what);
+    if (event.group.starts_with(loop_source)) {
+        on_loop_event(host, name, to_string(event.what));
+    } else if (name.empty()) {
+        ++published_messages;
+    } else {
+        on_event(host, name, to_string(event.what));
+    }
 }
 
 void ledger::on_event(process& host, const std::string& name, const std::string& what)

@@ -23,6 +23,7 @@ inline const std::string throttled_queue = "throttled";
 inline const std::string mixed_queue = "mixed"; ///< some of its workers do not know all its kinds
 inline const std::array all_queues{plain_queue, throttled_queue, mixed_queue};
 inline const std::string bounded_queue = "bounded"; ///< see capacities.hpp
+inline const std::string loop_source = "loops"; ///< a queue and a transport; see claim_loops.hpp
 
 /// The longest pauses of all workers, after the first failure and after many.
 inline constexpr instant first_backoff{200};

@@ -75,7 +75,7 @@ struct scenario {
           longest_work(chance.one_of<instant>({instant{200}, instant{3'000}, instant{40'000}})),
           ticks_per_request(chance.one_of<std::size_t>({3, 20, 200})),
           ticks_per_fault(chance.one_of<std::size_t>({60, 200, 100'000})),
-          has_workflows(seed % 3 != 0)
+          has_workflows(seed % 3 != 0), has_claim_loops(seed % 2 != 0)
     {
     }
 
@@ -102,6 +102,7 @@ struct scenario {
     /// Steps, waits, signals and `after`. It is not left to chance, so that the few seeds that run
     /// on a server have them.
     bool has_workflows;
+    bool has_claim_loops; ///< not left to chance either
 
     /// Runs with bursts take long enough without it.
     [[nodiscard]] bool has_bounded_queue() const { return !has_bursts; }

@@ -1,6 +1,7 @@
 #include "simulation/simulation.hpp"
 
 #include "simulation/capacities.hpp"
+#include "simulation/claim_loops.hpp"
 #include "simulation/ledger.hpp"
 #include "simulation/liveness.hpp"
 #include "simulation/requests.hpp"
@@ -70,12 +71,18 @@ private:
         if (!plan_.is_winding_down && plan_.has_bounded_queue()) {
             use_bounded_queue();
         }
+        loops_.note_faults(is_locked_);
         for (process* const host : living()) {
             host->wake_sleepers();
+            if (plan_.has_claim_loops && host->state() == condition::healthy) {
+                loops_.act(*host);
+            }
             host->blind_until = is_blind(*host) ? world_.now() : host->blind_until;
         }
         settle();
         book_.check_tick();
+        loops_.note_faults(is_locked_);
+        loops_.check_tick();
         liveness_.watch_slots();
         if (world_.now() % 1s == 0s) {
             client_.spawn(liveness_.inspect(client_.db()));
@@ -361,7 +368,8 @@ private:
         service_.upgrade();
         client_.spawn(wind_down(stage_, client_.db()));
         const instant deadline = world_.now() + time_to_finish;
-        while ((liveness_.has_work() || bounded_.has_work()) && !world_.failure()) {
+        while ((liveness_.has_work() || bounded_.has_work() || loops_.has_work()) &&
+               !world_.failure()) {
             pass_tick();
             if (world_.now() % 1s == 0s) {
                 client_.spawn(liveness_.look_for_work(client_.db()));
@@ -402,6 +410,7 @@ private:
     const stage stage_{world_, *storage_, book_, plan_};
     service service_{stage_};
     capacities bounded_{stage_};
+    claim_loops loops_{stage_};
     liveness liveness_{stage_, service_.workers()};
     std::multimap<instant, std::function<void()>> recoveries_;
     bool is_requesting_ = false;

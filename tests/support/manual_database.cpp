@@ -110,7 +110,8 @@ void manual_database::pass(duration length, duration step)
 void manual_database::keep_warnings()
 {
     options_.clock = clock_;
-    if (!options_.log) {
+    const auto* const function = options_.log.target<decltype(&log_to_stderr)>();
+    if (function != nullptr && *function == &log_to_stderr) {
         options_.log = [warnings = warnings_](log_level level, std::string_view text) {
             if (level == log_level::warning) {
                 warnings->emplace_back(text);

@@ -26,8 +26,8 @@ TEST_F(Closing, FinishesEarlierOperationsAndFailsWaitingClaims)
     auto waiting = db_.start(transport_.claim());
     auto brief = db_.launch(transport_.claim_within(1h));
     auto before = db_.start(transport_.publish("other", "before"));
-    auto ack = db_.start(held.ack());
     auto closing = start_closing();
+    auto ack = db_.start(held.ack());
     auto after = db_.launch(transport_.publish("g", "after"));
     EXPECT_FALSE(before.has_failed());
     EXPECT_TRUE(ack.result());
@@ -87,7 +87,7 @@ TEST_F(Closing, RefusesEveryOperationThatComesLater)
     expect_closed(transport_.claim_within(1s));
     expect_closed(transport_.attach(fence));
     expect_closed(held.extend(1s));
-    expect_closed(held.nack());
+    EXPECT_TRUE(db_.run(held.nack())) << "what is held can still be settled";
     expect_closed(held.ack());
     expect_closed(db_.database().transaction(work));
     expect_closed(db_.database().transport().publish("g", "m"));

@@ -39,6 +39,7 @@ asio::awaitable<void> handle(job held, std::minstd_rand& random, job_tally& coun
         break;
     case 1:
         EXPECT_EQ(held.payload(), "null");
+        static_cast<void>(held.retry()); // the handle is dropped before the commit
         break;
     case 2: {
         const skein::retry_outcome outcome = co_await held.retry();
@@ -101,11 +102,13 @@ asio::awaitable<void> enqueue(skein::queue queue, int count, job_tally& counts)
     }
 }
 
-asio::awaitable<int> count_the_rest(skein::queue_choice queues)
+/// Waits for the expected jobs, since one that was dropped many times pauses briefly.
+asio::awaitable<int> count_the_rest(skein::queue_choice queues, int expected)
 {
     int count = 0;
     for (;;) {
-        std::optional<job> held = co_await queues.try_claim();
+        const skein::duration patience = count < expected ? 60s : 0s;
+        std::optional<job> held = co_await queues.claim_within(patience);
         if (!held) {
             break;
         }
@@ -127,7 +130,9 @@ protected:
     static void expect_conserved(const skein::queue_choice& queues, const job_tally& counts)
     {
         asio::io_context context;
-        auto rest = asio::co_spawn(context, count_the_rest(queues), asio::use_future);
+        auto rest =
+            asio::co_spawn(context, count_the_rest(queues, counts.enqueued - counts.acknowledged),
+                           asio::use_future);
         context.run();
         EXPECT_EQ(counts.enqueued, counts.acknowledged + rest.get());
         EXPECT_GT(counts.claimed, counts.acknowledged) << "nothing was ever given back";

@@ -4,19 +4,12 @@
 #include <asio/io_context.hpp>
 #include <asio/signal_set.hpp>
 
-#include <iostream>
-
 using namespace std::chrono_literals;
-
-void print_log(skein::log_level level, std::string_view message)
-{
-    std::clog << to_string(level) << ": " << message << '\n';
-}
 
 int main()
 {
     asio::io_context io;
-    const skein::database db{"shop.db", {.log = print_log}};
+    const skein::database db{"shop.db"};
     const mailer send{.folder = "email"};
     const skein::worker_options options{.concurrency = 4, .backoff = {.initial = 1s}};
 

@@ -23,6 +23,9 @@ namespace skein::postgres {
 
 /// Opens a PostgreSQL database, and serves it on a strand over the caller's executor. Nothing
 /// blocks that executor, except that libpq looks up a host's name when it connects.
+///
+/// The database keeps the executor's context running for a second after its last wait has ended. It
+/// works only while that context runs, so `io_context::stop` loses the acks that are not sent yet.
 [[nodiscard]] SKEIN_EXPORT database open(const asio::any_io_executor& executor,
                                          std::string connection, database_options options = {});
 

@@ -3,6 +3,7 @@
 #include <skein/clock.hpp>
 
 #include <chrono>
+#include <concepts>
 #include <cstddef>
 #include <memory>
 
@@ -29,6 +30,15 @@ public:
     /// Moves the wall clock and the steady clock forward, and fires the alarms that are due.
     void advance(std::chrono::nanoseconds step);
 
+    /// Advances by a length with fractions, such as a `skein::duration`, rounded to nanoseconds.
+    ///
+    /// Throws: `errc::invalid_argument` unless the step is between zero and 100 years.
+    template <std::floating_point Number, class Period>
+    void advance(std::chrono::duration<Number, Period> step)
+    {
+        advance(checked_step(step));
+    }
+
     /// Sets the wall clock alone, forward or back, as an administrator would.
     void set_wall(wall_time now);
 
@@ -39,6 +49,8 @@ public:
     [[nodiscard]] std::chrono::steady_clock::time_point steady_now() const noexcept override;
 
 private:
+    [[nodiscard]] static std::chrono::nanoseconds checked_step(duration step);
+
     // A database calls it, through `clock`.
     [[nodiscard]] std::unique_ptr<alarm> make_alarm(asio::any_io_executor executor) override;
 

@@ -49,14 +49,22 @@ asio::awaitable<exit_code> claim(session ctx, claim_arguments args)
 {
     const skein::database db = ctx.open(intent::change);
     const claim_options options{.worker = args.worker, .visibility = args.lease};
-    std::optional<skein::job> job =
-        co_await db.queue(args.queue).claim_within(args.timeout, options);
+    const skein::queue source = db.queue(args.queue);
+    // Unlike a wait, this fails after --timeout if the database cannot be used.
+    std::optional<skein::job> job = co_await source.try_claim(options);
+    if (!job && args.timeout > duration::zero()) {
+        job = co_await source.claim_within(args.timeout, options);
+    }
     if (!job) {
         co_return exit_code::nothing;
     }
-    // Print before detaching, so that the job is given back if the output is closed.
-    print(ctx.out, *job,
-          text_of({args.queue, job->id(), job->fence().claim_number(), args.worker}));
+    try {
+        print(ctx.out, *job,
+              text_of({args.queue, job->id(), job->fence().claim_number(), args.worker}));
+    } catch (...) { // the output is closed, so nobody has the job
+        static_cast<void>(job->release());
+        throw;
+    }
     static_cast<void>(job->detach());
     co_return exit_code::done;
 }
@@ -83,7 +91,7 @@ asio::awaitable<exit_code> ack(session ctx, settle_arguments args)
 {
     const skein::database db = ctx.open(intent::change);
     skein::job job = co_await claimed_job(db, args.claim);
-    const bool is_ours = co_await job.ack();
+    const bool is_ours = co_await in_one_attempt(db, job.ack());
     co_return code_of(is_ours);
 }
 
@@ -91,7 +99,7 @@ asio::awaitable<exit_code> retry(session ctx, settle_arguments args)
 {
     const skein::database db = ctx.open(intent::change);
     skein::job job = co_await claimed_job(db, args.claim);
-    const retry_outcome outcome = co_await job.retry(args.time, args.error);
+    const retry_outcome outcome = co_await in_one_attempt(db, job.retry(args.time, args.error));
     if (outcome == retry_outcome::dead) {
         ctx.out.print("that was the last attempt: the job is a dead letter");
     }
@@ -102,7 +110,7 @@ asio::awaitable<exit_code> fail(session ctx, settle_arguments args)
 {
     const skein::database db = ctx.open(intent::change);
     skein::job job = co_await claimed_job(db, args.claim);
-    const bool is_ours = co_await job.fail(args.error);
+    const bool is_ours = co_await in_one_attempt(db, job.fail(args.error));
     co_return code_of(is_ours);
 }
 
@@ -111,10 +119,11 @@ asio::awaitable<exit_code> release(session ctx, settle_arguments args)
     const skein::database db = ctx.open(intent::change);
     skein::job job = co_await claimed_job(db, args.claim);
     if (args.time <= duration::zero()) {
-        const bool is_ours = co_await job.release(); // keeps its position in the queue
+        const bool is_ours =
+            co_await in_one_attempt(db, job.release()); // keeps its position in the queue
         co_return code_of(is_ours);
     }
-    const bool is_ours = co_await job.snooze(args.time);
+    const bool is_ours = co_await in_one_attempt(db, job.snooze(args.time));
     co_return code_of(is_ours);
 }
 

@@ -38,8 +38,12 @@ asio::awaitable<exit_code> run_locked(session ctx, lock_arguments args)
 {
     require_program(args.command.front());
     const skein::database db = ctx.open(intent::add);
-    std::optional<lock_guard> guard =
-        co_await db.lock(args.name, args.ttl, args.owner).acquire_within(args.timeout);
+    const named_lock lock = db.lock(args.name, args.ttl, args.owner);
+    // Unlike a wait, this fails after --timeout if the database cannot be used.
+    std::optional<lock_guard> guard = co_await lock.try_acquire();
+    if (!guard && args.timeout > duration::zero()) {
+        guard = co_await lock.acquire_within(args.timeout);
+    }
     if (!guard) {
         throw failure(exit_code::later, "somebody else holds the lock '" + args.name + "'");
     }
@@ -51,7 +55,7 @@ asio::awaitable<exit_code> run_locked(session ctx, lock_arguments args)
         leave_interrupts(ctx.out.signals());
     }
     const int code = co_await guard->run(run_child(child));
-    co_await guard->release();
+    co_await in_one_attempt(db, guard->release());
     co_return static_cast<exit_code>(code);
 }
 

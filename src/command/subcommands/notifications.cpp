@@ -77,7 +77,7 @@ asio::awaitable<void> print_notifications(session ctx, skein::database db, liste
 {
     listener inbox = co_await retry_transient([&] { return db.channel(args.channel).listen(); });
     for (std::size_t i = 0; i < args.count; ++i) {
-        const notification note = co_await retry_transient([&] { return inbox.next(); });
+        const notification note = co_await inbox.next();
         ctx.out.write_stored(line_of(ctx.out, note) + '\n');
     }
 }

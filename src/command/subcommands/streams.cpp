@@ -137,7 +137,7 @@ asio::awaitable<void> follow(session ctx, skein::database db, read_arguments arg
         auto events = co_await retry_transient(
             [&] { return stream.read_since(offset, std::min(args.count, largest_page)); });
         if (events.empty()) {
-            seen = co_await retry_transient([&] { return db.changed(seen); });
+            seen = co_await db.changed(seen);
         } else {
             offset = events.back().offset;
             filter_by_key(events, args);
@@ -176,7 +176,7 @@ asio::awaitable<std::vector<stream_event>> next_events(std::shared_ptr<skein::co
 {
     std::vector<stream_event> events;
     try {
-        events = co_await retry_transient([&] { return reader->next_many(limit); });
+        events = co_await reader->next_many(limit);
     } catch (const lagged& gap) {
         print_error(gap.what());
     }
@@ -205,7 +205,7 @@ asio::awaitable<void> follow_as_consumer(session ctx, skein::database db, read_a
         } else if (!lines.empty()) {
             co_await deliver(args.command, lines);
         }
-        co_await retry_transient([&] { return reader->save(); });
+        co_await reader->save();
     }
 }
 

@@ -69,7 +69,7 @@ asio::awaitable<void> watch_commits(skein::database db, std::shared_ptr<commit_s
 {
     try {
         for (std::int64_t seen = 0;;) {
-            seen = co_await retry_transient([&] { return db.changed(seen); });
+            seen = co_await db.changed(seen);
             commits->has_commit = true;
             commits->timer.cancel();
             asio::steady_timer pause(commits->timer.get_executor(), shortest_pause);

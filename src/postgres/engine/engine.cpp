@@ -27,6 +27,9 @@ constexpr std::chrono::milliseconds notification_interval{5};
 constexpr std::chrono::milliseconds max_notice_backoff{100};
 constexpr std::chrono::milliseconds max_gathering_time{2};
 
+// How long the engine listens without a waiter, on the user's executor.
+constexpr std::chrono::seconds max_idle_listening{1};
+
 /// Whether its answer decides nothing, so that a cancellation need not wait for it.
 bool is_plain_read(const op& operation) noexcept
 {
@@ -114,7 +117,7 @@ void server_engine::add(std::shared_ptr<command> arrived)
 
 void server_engine::add(std::shared_ptr<waiter> arrived)
 {
-    if (!listener_ && !arrived->sources().empty()) {
+    if (!listener_ && !arrived->timeout().is_immediate() && !arrived->sources().empty()) {
         start_listening();
     }
     waits_.add(std::move(arrived), steady_now());
@@ -176,23 +179,27 @@ void server_engine::work()
     give_up_hurried();
     start_transactions();
     start_batches();
+    stop_listening_if_idle();
     if (is_closing_) {
         end_abandoned_batches();
     }
     if (is_closing_ && is_idle()) {
-        finish();
+        alarm_->clear();
+        real_alarm_->clear();
+        finish_closing();
     } else {
         set_alarms();
     }
 }
 
-/// Waiters end first: a job that was claimed now could no longer be acknowledged.
+/// Waiters end first, so that no more jobs are claimed.
 void server_engine::shut_down()
 {
     if (!std::exchange(is_closing_, true)) {
         self_ = shared_from_this();
         waits_.close();
         retries_.end_pauses();
+        stop_listening();
         const auto end_wait = [this](op& operation) {
             if (!operation.is_sent && dynamic_cast<const waiter*>(&operation) != nullptr) {
                 operation.complete(closed_failure(name()));
@@ -248,9 +255,7 @@ void server_engine::release() noexcept
     }
     running_.clear();
     pool_.clear();
-    if (listener_) {
-        std::exchange(listener_, nullptr)->stop();
-    }
+    stop_listening();
 }
 
 /// The coroutine keeps the engine alive. Its exception leaves the `run` of the context.
@@ -280,7 +285,7 @@ void server_engine::set_alarms()
 
     // What is due but has no connection starts when a batch ends.
     const real_time now = std::chrono::steady_clock::now();
-    real_time next = retries_.next_due(looked_at_);
+    real_time next = std::min(retries_.next_due(looked_at_), listens_until_);
     for (const real_time due : {notifier_.next_due(), gathers_until(commands_, batch_role::general),
                                 gathers_until(lease_commands_, batch_role::leases)}) {
         next = due > looked_at_ ? std::min(next, due) : next;
@@ -481,6 +486,28 @@ void server_engine::start_listening()
             [this](const std::string& text) { log(log_level::info, text); }});
     spawn(commit_listener::run(created));
     listener_ = created;
+}
+
+/// Listening counts as work of the strand's context, so the user's `io_context::run` would never
+/// return. A test with a clock of its own must not depend on real time.
+void server_engine::stop_listening_if_idle() noexcept
+{
+    if (!listener_ || has_own_thread() || !has_system_clock() || !waits_.is_empty()) {
+        listens_until_ = real_time::max();
+        return;
+    }
+    listens_until_ = std::min(listens_until_, looked_at_ + max_idle_listening);
+    if (listens_until_ <= looked_at_) {
+        stop_listening();
+    }
+}
+
+void server_engine::stop_listening() noexcept
+{
+    listens_until_ = real_time::max();
+    if (listener_) {
+        std::exchange(listener_, nullptr)->stop();
+    }
 }
 
 void server_engine::on_notices(const std::vector<connection::notice>& notices)

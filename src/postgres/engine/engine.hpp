@@ -154,6 +154,8 @@ private:
     // Waking waiters, and the other connections.
     void wake(const std::string& source) noexcept;
     void start_listening();
+    void stop_listening_if_idle() noexcept;
+    void stop_listening() noexcept;
     void on_notices(const std::vector<connection::notice>& notices);
     void leave_server() noexcept;
     void make_room();
@@ -179,6 +181,7 @@ private:
     std::vector<shared_batch> running_;
     notifier notifier_;
     std::shared_ptr<commit_listener> listener_;
+    real_time listens_until_ = real_time::max(); ///< see `stop_listening_if_idle`
     transaction_pool transactions_;
     std::shared_ptr<command> barrier_; ///< see `start_transactions`
     runtime::steady_time next_log_line_at_ = runtime::steady_time::min();

@@ -1,5 +1,6 @@
 #include "postgres/engine/op.hpp"
 
+#include "core/immortal.hpp"
 #include "postgres/engine/engine.hpp"
 #include "postgres/engine/transaction.hpp"
 
@@ -27,8 +28,8 @@ void command::run_inside(server_transaction& tx, const std::shared_ptr<op>& self
 
 const std::string& command::lane() const noexcept
 {
-    static const std::string none;
-    return none;
+    static const core::immortal<std::string> none;
+    return *none;
 }
 
 std::string unique_wait_key()

@@ -1,5 +1,6 @@
 #include "postgres/engine/schema_module.hpp"
 
+#include "core/immortal.hpp"
 #include "postgres/sql/constants.hpp"
 #include "postgres/sql/functions/common/failover.hpp"
 #include "postgres/sql/functions/common/grants.hpp"
@@ -87,7 +88,7 @@ std::string schema_module::downgrade_guard() const
 const shared_module& common_schema()
 {
     namespace functions = sql::functions::common;
-    static const shared_module common = make_module(
+    static const core::immortal common(make_module(
         {.name = "common",
          .migrations = sql::migrations::common::all,
          .functions = {
@@ -99,8 +100,8 @@ const shared_module& common_schema()
              sql::functions::interface::options::statements,
              sql::functions::interface::messages::statements,
              sql::functions::interface::waiting::statements,
-             sql::functions::interface::workers::statements}});
-    return common;
+             sql::functions::interface::workers::statements}}));
+    return *common;
 }
 
 std::vector<std::string> migration_prologue(std::string_view new_schema)

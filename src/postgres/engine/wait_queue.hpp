@@ -79,6 +79,9 @@ public:
 
     [[nodiscard]] bool has_waiters() const noexcept;
 
+    /// Whether nobody waited or polled at the last `take_due`, or has arrived since.
+    [[nodiscard]] bool is_empty() const noexcept { return queues_.empty(); }
+
     /// When `on_alarm` must be called, at the latest.
     [[nodiscard]] time_point next_alarm() const;
 

@@ -1,6 +1,7 @@
 #include "postgres/operations/log.hpp"
 
 #include "backend/events.hpp"
+#include "core/immortal.hpp"
 #include "postgres/sql/notifications.hpp"
 
 namespace skein::postgres {
@@ -25,17 +26,18 @@ std::shared_ptr<const statement> log_statement(const query<Parameters, Result>& 
 
 const log_kind& log_kind::events()
 {
-    static const log_kind kind{"stream ", log_statement(sql::stream::publish),
-                               log_statement(sql::stream::read), backend::emit_event_published};
-    return kind;
+    static const core::immortal kind(log_kind{"stream ", log_statement(sql::stream::publish),
+                                              log_statement(sql::stream::read),
+                                              backend::emit_event_published});
+    return *kind;
 }
 
 const log_kind& log_kind::notifications()
 {
-    static const log_kind kind{"channel ", log_statement(sql::notifications::publish),
-                               log_statement(sql::notifications::read),
-                               backend::emit_notification_published};
-    return kind;
+    static const core::immortal kind(
+        log_kind{"channel ", log_statement(sql::notifications::publish),
+                 log_statement(sql::notifications::read), backend::emit_notification_published});
+    return *kind;
 }
 
 void add_entry(sql::stream::publish_parameters& arguments, const backend::new_event& entry)

@@ -1,6 +1,7 @@
 #include "postgres/operations/schema.hpp"
 
 #include "api/arguments/common.hpp"
+#include "core/immortal.hpp"
 #include "core/message.hpp"
 #include "postgres/operations/transport/transport.hpp"
 #include "postgres/sql/functions/interface/enqueue.hpp"
@@ -107,7 +108,7 @@ call encode_message_renewal(const schema_module& self, std::optional<double> clo
 const shared_module& queue_schema()
 {
     namespace functions = sql::functions::queues;
-    static const shared_module queues =
+    static const core::immortal queues(
         make_module({.name = "queues",
                      .migrations = sql::migrations::queues::all,
                      // A function in the language SQL must come after those that it calls.
@@ -140,52 +141,52 @@ const shared_module& queue_schema()
                                    sql::functions::interface::enqueue::statements,
                                    sql::functions::interface::leases::statements,
                                    sql::functions::interface::settings::statements},
-                     .encode_renewal = encode_job_renewal});
-    return queues;
+                     .encode_renewal = encode_job_renewal}));
+    return *queues;
 }
 
 const shared_module& lock_schema()
 {
-    static const shared_module locks =
+    static const core::immortal locks(
         make_module({.name = "locks",
                      .migrations = sql::migrations::locks::all,
                      .functions = {sql::functions::locks::locks::statements,
                                    sql::functions::interface::locks::statements},
-                     .encode_renewal = encode_lock_renewal});
-    return locks;
+                     .encode_renewal = encode_lock_renewal}));
+    return *locks;
 }
 
 const shared_module& rate_limit_schema()
 {
-    static const shared_module rate_limits =
+    static const core::immortal rate_limits(
         make_module({.name = "rate limits",
                      .migrations = sql::migrations::rate_limits::all,
                      .functions = {sql::functions::rate_limits::rate_limits::statements,
-                                   sql::functions::interface::rate_limits::statements}});
-    return rate_limits;
+                                   sql::functions::interface::rate_limits::statements}}));
+    return *rate_limits;
 }
 
 const shared_module& schedule_schema()
 {
-    static const shared_module schedules =
+    static const core::immortal schedules(
         make_module({.name = "schedules",
                      .migrations = sql::migrations::schedules::all,
                      .functions = {sql::functions::schedules::cron::statements,
                                    sql::functions::schedules::schedules::statements,
                                    sql::functions::interface::schedules::statements},
-                     .base = queue_schema()});
-    return schedules;
+                     .base = queue_schema()}));
+    return *schedules;
 }
 
 const shared_module& log_schema()
 {
     namespace functions = sql::functions::logs;
-    static const shared_module logs = make_module(
+    static const core::immortal logs(make_module(
         {.name = "logs",
          .migrations = sql::migrations::logs::all,
          .functions = {functions::events::statements, functions::notifications::statements,
-                       sql::functions::interface::logs::statements}});
-    return logs;
+                       sql::functions::interface::logs::statements}}));
+    return *logs;
 }
 
 shared_module transport_schema(const std::string& prefix)

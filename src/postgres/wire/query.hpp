@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/immortal.hpp"
 #include "core/query.hpp"
 #include "postgres/wire/call.hpp"
 #include "postgres/wire/rows.hpp"
@@ -114,8 +115,8 @@ struct query : core::query_text {
     [[nodiscard]] typed_call<Result> operator()(const Parameters& arguments = {}) const
     {
         // Every query has its own type of parameters, and so its own variable.
-        static const auto prepared = make_statement(statement_name(*this), text);
-        return with(prepared, arguments);
+        static const core::immortal prepared(make_statement(statement_name(*this), text));
+        return with(*prepared, arguments);
     }
 
     /// For a query that runs too seldom to stay prepared.

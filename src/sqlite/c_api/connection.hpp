@@ -100,4 +100,21 @@ private:
     sqlite3* handle_;
 };
 
+/// Restores `last_insert_rowid` at the end of its scope, so that skein's own inserts do not hide
+/// the row that the user has inserted before.
+class last_rowid_guard {
+public:
+    explicit last_rowid_guard(connection owner) noexcept
+        : connection_(owner), rowid_(owner.last_insert_rowid())
+    {
+    }
+    last_rowid_guard(const last_rowid_guard&) = delete;
+    last_rowid_guard& operator=(const last_rowid_guard&) = delete;
+    ~last_rowid_guard() { connection_.set_last_insert_rowid(rowid_); }
+
+private:
+    connection connection_;
+    std::int64_t rowid_;
+};
+
 } // namespace skein::sqlite

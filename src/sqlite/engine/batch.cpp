@@ -75,6 +75,7 @@ const runtime::engine& batch::owner() const noexcept
 
 void batch::run(const std::shared_ptr<runtime::operation>& op)
 {
+    const sqlite::last_rowid_guard users_rowid(connection());
     static_cast<file_operation&>(*op).run_inside(*this);
     runtime::or_terminate([&] {
         at_end([this, op] { static_cast<file_operation&>(*op).transaction_ends(*this); });

@@ -16,7 +16,7 @@ namespace skein::sqlite::engine {
 
 namespace {
 
-const std::string savepoint_name = "skein_unit";
+constexpr const char* savepoint_name = "skein_unit";
 
 // Other processes need the write lock too, so no batch may hold it for long.
 constexpr std::size_t max_batch_size = 1000;

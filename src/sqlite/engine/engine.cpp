@@ -39,7 +39,7 @@ file_engine::open_file::open_file(file_engine& owner, std::unique_ptr<SQLite::Da
               owner.work();
           }),
       lock(owner.time().make_alarm(owner.strand()), owner.read_clocks(),
-           [&owner] { owner.work(); }),
+           [&owner] { owner.is_close_requested() ? owner.schedule_work() : owner.work(); }),
       polls(waiters, tables, owner.time(), owner.name()),
       deadline(waiters, tables, owner.forks(), owner.time(),
                owner.time().make_alarm(owner.strand()), [&owner] { owner.work(); })
@@ -118,16 +118,52 @@ void file_engine::withdraw(const std::shared_ptr<runtime::operation>& op)
     op->complete(runtime::cancelled_failure());
 }
 
-/// Called again once the reads on other threads have ended.
+/// Called again once the reads on other threads have ended, for each attempt to take the lock, and
+/// for each later decision.
 void file_engine::shut_down()
 {
-    // Fail the waiters first, because a job claimed now could no longer be acknowledged.
+    self_ = shared_from_this(); // the last handle may be gone
     file_->waiters.fail_all(closed());
     finish_writes();
-    if (file_->reads.stop(closed())) {
-        finish();
-    } else {
-        self_ = shared_from_this(); // the last handle may be gone
+    // Nobody could advance a test's clock while the destructor of the database waits.
+    fail_writes(/*spares_decisions=*/has_system_clock() || !is_disowned());
+    file_->reads.fail_all(closed());
+    const bool have_reads_ended = file_->reads.stop(closed());
+    if (have_reads_ended && file_->pending_writes.empty()) {
+        file_->lock.reset_backoff();
+        arm_timers();
+        finish_closing();
+    }
+}
+
+void file_engine::fail_writes(bool spares_decisions) noexcept
+{
+    for (const std::shared_ptr<write_op>& op : file_->pending_writes) {
+        if (!spares_decisions || !op->is_allowed_while_closing()) {
+            op->complete(std::make_exception_ptr(closed()));
+        }
+    }
+    std::erase_if(file_->pending_writes, [](const auto& op) { return op->is_complete(); });
+}
+
+void file_engine::commit_without_strand(
+    std::span<const std::shared_ptr<runtime::operation>> unaccepted)
+{
+    file_->waiters.fail_all(closed());
+    fail_writes(/*spares_decisions=*/true);
+    for (const std::shared_ptr<runtime::operation>& op : unaccepted) {
+        if (op->is_allowed_while_closing() && !op->is_local()) {
+            accept(op);
+        }
+    }
+    if (has_system_clock()) { // no timer is left to wait for the lock
+        const duration patience =
+            std::min<duration>(options_.sqlite.busy_timeout, std::chrono::hours{1});
+        file_->database->setBusyTimeout(static_cast<int>(patience / std::chrono::milliseconds{1}));
+    }
+    for (bool has_lock = true; has_lock && !file_->pending_writes.empty();) {
+        file_->files.check();
+        has_lock = file_->commits.run(file_->pending_writes, file_->waiters);
     }
 }
 
@@ -247,7 +283,7 @@ bool file_engine::write_batch()
     is_lock_taken_ = true;
     const bool has_run = file_->commits.run(file_->pending_writes, file_->waiters);
     is_lock_taken_ = !has_run;
-    if (file_->commits.take_lack_of_space()) {
+    if (file_->commits.take_lack_of_space() && !is_disowned()) {
         file_->checkpoints.make_room();
     }
     if (!has_run) {
@@ -264,7 +300,9 @@ bool file_engine::write_batch()
     if (file_->other_commits.on_own_commit()) {
         file_->waiters.set_all_dirty();
     }
-    file_->checkpoints.run_if_due();
+    if (!is_disowned()) { // a checkpoint may call the user's `on_open`
+        file_->checkpoints.run_if_due();
+    }
     handle_outcome();
     return true;
 }
@@ -398,9 +436,7 @@ void file_engine::release() noexcept
 {
     self_.reset();
     is_lock_taken_ = false;
-    for (const std::shared_ptr<write_op>& op : file_->pending_writes) {
-        op->complete(std::make_exception_ptr(closed()));
-    }
+    fail_writes(/*spares_decisions=*/false);
     file_->reads.end(closed());
     file_->waiters.fail_all(closed());
     registry_.disconnect_all();

@@ -121,10 +121,13 @@ private:
     void withdraw(const std::shared_ptr<runtime::operation>& op) override;
     void work() override;
     void shut_down() override;
+    void
+    commit_without_strand(std::span<const std::shared_ptr<runtime::operation>> unaccepted) override;
     void release() noexcept override;
 
     void accept_write(std::shared_ptr<write_op> op);
     void finish_writes();
+    void fail_writes(bool spares_decisions) noexcept;
     void work_or_fail();
     void run_once();
     bool write_batch();
@@ -150,7 +153,7 @@ private:
     object_registry registry_;
     lease_renewer renewer_;
     std::atomic<bool> is_lock_taken_ = false;
-    std::shared_ptr<runtime::engine> self_; ///< set while closing waits for a read thread
+    std::shared_ptr<runtime::engine> self_; ///< set while it is closing
 };
 
 } // namespace skein::sqlite::engine

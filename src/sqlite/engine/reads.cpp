@@ -1,6 +1,7 @@
 #include "sqlite/engine/reads.hpp"
 
 #include "platform/paths.hpp"
+#include "platform/process.hpp"
 #include "runtime/asio.hpp"
 #include "runtime/errors.hpp"
 #include "sqlite/engine/engine.hpp"
@@ -108,7 +109,7 @@ bool read_thread::add(const std::shared_ptr<read_op>& op)
     }
     if (!is_alive_) {
         join(); // the old thread no longer needs the lock
-        thread_ = std::thread([this] { work(); });
+        thread_ = platform::start_background_thread("skein read", [this] { work(); });
         is_alive_ = true;
     }
     waiting_.splice(waiting_.end(), node);

@@ -1,4 +1,5 @@
 #include "backend/driver.hpp"
+#include "core/immortal.hpp"
 #include "runtime/await.hpp"
 #include "runtime/time.hpp"
 #include "sqlite/engine/engine.hpp"
@@ -319,10 +320,10 @@ database::database(asio::any_io_executor executor, const std::filesystem::path& 
 
 const std::filesystem::path& database::path() const noexcept
 {
-    static const std::filesystem::path empty_path;
+    static const core::immortal<std::filesystem::path> empty_path;
     const auto* const file =
         dynamic_cast<const sqlite::engine::file_engine*>(backend::driver::of(*this).engine().get());
-    return file == nullptr ? empty_path : file->path();
+    return file == nullptr ? *empty_path : file->path();
 }
 
 asio::awaitable<void> database::backup(const std::filesystem::path& to) const

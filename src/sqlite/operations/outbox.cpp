@@ -54,18 +54,15 @@ public:
     template <class Work>
     auto write(outbox_schema& tables, Work work)
     {
-        const std::int64_t saved_rowid = connection_.last_insert_rowid();
+        const sqlite::last_rowid_guard users_rowid(connection_);
         const auto add = [&](session& db, std::int64_t now) {
             auto result = work(db, now);
             space_.require_room_to_add();
             return result;
         };
         try {
-            auto result = write_with_retry(tables, add);
-            connection_.set_last_insert_rowid(saved_rowid);
-            return result;
+            return write_with_retry(tables, add);
         } catch (...) {
-            connection_.set_last_insert_rowid(saved_rowid);
             rethrow(std::current_exception());
         }
     }

@@ -1,5 +1,6 @@
 #include "web/pages/history.hpp"
 
+#include "core/immortal.hpp"
 #include "web/html/chart.hpp"
 #include "web/html/values.hpp"
 
@@ -249,11 +250,11 @@ markup span_links(const form& query)
 
 markup history_content(const form& query, const work_history& history, const source_history& source)
 {
-    static const history_series no_points;
+    static const core::immortal<history_series> no_points;
     const std::string kind(query["kind"]);
     const history_series& series = kind.empty()                  ? source.total
                                    : source.kinds.contains(kind) ? source.kinds.at(kind)
-                                                                 : no_points;
+                                                                 : *no_points;
     markup content = span_links(query);
     if (!kind.empty()) {
         content +=

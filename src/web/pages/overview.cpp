@@ -1,3 +1,4 @@
+#include "core/immortal.hpp"
 #include "text/estimates.hpp"
 #include "text/format.hpp"
 #include "text/inventories.hpp"
@@ -98,9 +99,9 @@ markup tiles(const page_context& ctx, const work_history& history)
 const history_series& total_of(const std::map<std::string, source_history>& sources,
                                const std::string& name)
 {
-    static const history_series unknown;
+    static const core::immortal<history_series> unknown;
     const auto found = sources.find(name);
-    return found == sources.end() ? unknown : found->second.total;
+    return found == sources.end() ? *unknown : found->second.total;
 }
 
 std::vector<column> with_throughput(std::vector<column> columns)

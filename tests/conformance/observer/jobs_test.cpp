@@ -145,7 +145,10 @@ TEST_F(ObservedJobs, AreReportedWhenTheirHandleIsDropped)
         EXPECT_EQ(read.payload(), "null");
     }
     db_.settle();
-    EXPECT_THAT(take_deeds(), ElementsAre("retried q#1 attempt 1 held 0 ms in 0 s: "));
+    EXPECT_THAT(
+        take_deeds(),
+        ElementsAre(
+            "retried q#1 attempt 1 held 0 ms in 5 s: it was dropped before it was settled"));
 }
 
 TEST_F(ObservedJobs, AreReportedAsLostOnAStaleExtendOrAck)

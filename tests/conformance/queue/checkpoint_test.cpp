@@ -116,7 +116,7 @@ TEST_F(Checkpoints, ReadingOneMakesTheAttemptCount)
         EXPECT_EQ(dropped.checkpoint(), std::nullopt);
     }
     db_.settle();
-    EXPECT_EQ(state_of(1), "dead: max attempts exceeded");
+    EXPECT_EQ(state_of(1), "dead: it was dropped before it was settled");
 }
 
 } // namespace

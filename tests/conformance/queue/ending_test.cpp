@@ -114,6 +114,7 @@ TEST_F(JobEnding, OnlyTheFirstOfTwoConcurrentSettlesWinsBesideAHeartbeat)
     const std::int64_t id = enqueue();
     job held = claim();
     support::operation beat(db_.context(), held.extend(1h));
+    db_.poll(1); // submits the heartbeat
     support::operation first(db_.context(), held.retry());
     support::operation second(db_.context(), held.fail("late"));
     db_.settle();
@@ -288,25 +289,26 @@ TEST_F(JobEnding, CommitsOrRollsBackWithItsTransaction)
     EXPECT_THAT(last_errors(), ElementsAre("a", "b"));
 }
 
-TEST_F(JobEnding, CancelledCallHasNoEffect)
+TEST_F(JobEnding, CancellationWithdrawsAnExtensionButNoDecision)
 {
-    const std::int64_t id = enqueue();
-    job claimed = claim();
-    const auto cancel = [&](auto finishing) {
-        auto cancelled = db_.start(std::move(finishing));
+    const auto state_after = [&](const job& claimed, auto call) {
+        auto cancelled = db_.start(std::move(call));
         cancelled.cancel();
         db_.settle();
         EXPECT_EQ(cancelled.error(), support::operation_aborted);
-        EXPECT_EQ(state_of(id), "processing");
+        return state_of(claimed.id());
     };
-    cancel(claimed.ack());
-    cancel(claimed.retry());
-    cancel(claimed.fail("x"));
-    cancel(claimed.extend(1h));
-    cancel(claimed.release());
-    cancel(claimed.snooze(1h));
-    EXPECT_EQ(claimed.leased_until(), db_.now() + 5min);
-    EXPECT_TRUE(db_.run(claimed.ack()));
+    for (int count = 0; count != 5; ++count) {
+        enqueue();
+    }
+    std::vector<job> held = db_.run(queue_.claim_many(5));
+    EXPECT_EQ(state_after(held[0], held[0].extend(1h)), "processing");
+    EXPECT_EQ(held[0].leased_until(), db_.now() + 5min);
+    EXPECT_EQ(state_after(held[0], held[0].ack()), "gone");
+    EXPECT_EQ(state_after(held[1], held[1].retry()), "pending");
+    EXPECT_EQ(state_after(held[2], held[2].fail("x")), "dead: x");
+    EXPECT_EQ(state_after(held[3], held[3].release()), "pending");
+    EXPECT_EQ(state_after(held[4], held[4].snooze(1h)), "scheduled");
 }
 
 TEST_F(JobEnding, CallThroughAnotherQueueWakesWaitersOfTheJobsQueue)

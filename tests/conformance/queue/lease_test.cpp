@@ -40,7 +40,7 @@ TEST_F(JobLease, DroppingAJobAfterReadingItUsesAnAttempt)
     enqueue("7", {.max_attempts = 2});
     EXPECT_EQ(claim().payload(), "7");
     db_.settle();
-    EXPECT_EQ(attempts(), "pending 1 of 2");
+    EXPECT_EQ(attempts(), "scheduled 1 of 2");
 }
 
 TEST_F(JobLease, DroppingAJobInItsLastAttemptMakesADeadLetter)
@@ -48,7 +48,7 @@ TEST_F(JobLease, DroppingAJobInItsLastAttemptMakesADeadLetter)
     const std::int64_t id = enqueue("7", {.max_attempts = 1});
     EXPECT_EQ(claim().payload(), "7");
     db_.settle();
-    EXPECT_EQ(state_of(id), "dead: max attempts exceeded");
+    EXPECT_EQ(state_of(id), "dead: it was dropped before it was settled");
 }
 
 asio::awaitable<void> handle_and_throw(skein::queue queue)
@@ -61,11 +61,11 @@ TEST_F(JobLease, HandlerThatAlwaysThrowsMakesADeadLetter)
 {
     const std::int64_t id = enqueue("7");
     for (int attempt = 1; attempt <= 3; ++attempt) {
-        EXPECT_EQ(state_of(id), "pending");
+        db_.advance(10s);
         EXPECT_THROW(db_.run(handle_and_throw(queue_)), std::runtime_error);
         db_.settle();
     }
-    EXPECT_EQ(state_of(id), "dead: max attempts exceeded");
+    EXPECT_EQ(state_of(id), "dead: an exception has dropped it before it was settled");
 }
 
 TEST_F(JobLease, DroppingTheHandleWakesAWaiter)
@@ -164,7 +164,8 @@ TEST_F(JobLease, OutlivesTheDatabase)
     job held = claim();
     db_.run(db_.database().close());
     EXPECT_EQ(held.payload(), "null");
-    EXPECT_THROW(db_.run(held.ack()), error);
+    EXPECT_THROW(db_.run(held.extend(1s)), error);
+    EXPECT_TRUE(db_.run(held.ack()));
     held = job();
     db_.settle();
 }
@@ -243,6 +244,7 @@ TEST_F(AttachedJob, IsGivenBackWhenItsHandleIsDropped)
     EXPECT_TRUE(is_empty());
     static_cast<void>(attach(fence));
     db_.settle();
+    db_.advance(5s);
     const job next = claim();
     EXPECT_EQ(next.attempt(), 2);
     EXPECT_EQ(next.max_attempts(), 3) << "the attempt counts";

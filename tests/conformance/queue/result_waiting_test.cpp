@@ -173,7 +173,7 @@ TEST_F(ResultWaiting, EndsWithADeathByAHandlerThatDropsItsLastAttempt)
         EXPECT_EQ(held.payload(), "null");
     }
     db_.settle();
-    EXPECT_EQ(outcome(wait), "dead: max attempts exceeded");
+    EXPECT_EQ(outcome(wait), "dead: it was dropped before it was settled");
 }
 
 TEST_F(ResultWaiting, EndsWhenTheLastLeaseLapsesWhileAClaimWaits)

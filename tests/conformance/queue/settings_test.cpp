@@ -188,16 +188,16 @@ TEST_F(QueueLimit, WakesAWaitingClaimAtEveryEndOfAnAttempt)
     configure({.concurrency = 1});
     add_plain(5);
     job running = claim();
-    const auto expect_successor = [&](auto ending) {
+    const auto expect_successor = [&](auto end_attempt) {
         auto waiting = db_.launch(queue_.claim());
         EXPECT_FALSE(waiting.is_done());
-        db_.run(std::move(ending));
+        db_.run(end_attempt());
         running = waiting.result();
     };
-    expect_successor(running.ack());
-    expect_successor(running.retry(1h));
-    expect_successor(running.fail("no"));
-    expect_successor(queue_.cancel(running.id()));
+    expect_successor([&] { return running.ack(); });
+    expect_successor([&] { return running.retry(1h); });
+    expect_successor([&] { return running.fail("no"); });
+    expect_successor([&] { return queue_.cancel(running.id()); });
 }
 
 class KeyLimit : public settings_fixture {};

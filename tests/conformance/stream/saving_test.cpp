@@ -236,7 +236,7 @@ TEST_F(StreamSaving, AutomaticSaveSkipsNoEventAtAnyCancellationPoint)
     db_.run(who.next_many(3));
     publish_many(2);
     std::set<std::int64_t> when_cancelled;
-    for (std::size_t steps = 1; who.offset() == 3 && steps < 100; ++steps) {
+    for (std::size_t steps = 0; who.offset() == 3 && steps < 100; ++steps) {
         auto call = db_.start(who.next());
         db_.poll(static_cast<int>(steps));
         call.cancel();

@@ -271,6 +271,9 @@ TEST_F(MessageAttempts, CountWhenSomebodyHasReadThePayload)
     EXPECT_EQ(next_attempt(), 1);
     EXPECT_EQ(next_attempt(), 1) << "nobody has looked at it";
     EXPECT_EQ(held_.payload(), "m");
+    held_ = message();
+    db_.settle();
+    db_.advance(6s);
     EXPECT_EQ(next_attempt(), 2);
 }
 

@@ -61,6 +61,7 @@ TEST_F(MessageLease, ConcurrentExtendAckAndNackSettleTheMessageOnce)
     publish("a", "2");
     message held = claim();
     support::operation beat(db_.context(), held.extend(1h));
+    db_.poll(1); // submits the heartbeat
     support::operation first(db_.context(), held.ack());
     support::operation second(db_.context(), held.nack(1h));
     db_.settle();
@@ -146,6 +147,7 @@ TEST_F(MessageHandle, IsReleasedWhenItsCoroutineThrows)
     publish("other", "thrown");
     EXPECT_THROW(db_.run(claim_and_throw(transport_)), std::runtime_error);
     db_.settle();
+    db_.advance(6s);
     EXPECT_EQ(peek(), "thrown");
 }
 
@@ -210,26 +212,16 @@ TEST_F(MessageHandle, DetachingKeepsTheLease)
     EXPECT_EQ(stored(), 0U);
 }
 
-TEST_F(MessageHandle, CancelledAckKeepsTheLease)
+TEST_F(MessageHandle, CancelledAckIsStillCommitted)
 {
     auto ack = db_.start(message_.ack());
-    db_.poll(1); // the coroutine has begun, its batch has not
     ack.cancel();
     db_.settle();
     EXPECT_EQ(ack.error(), support::operation_aborted);
     EXPECT_TRUE(message_);
     message_ = message();
     db_.settle();
-    EXPECT_EQ(leased(), 1U);
-}
-
-TEST_F(MessageHandle, CancelledAckCanBeRepeated)
-{
-    auto ack = db_.start(message_.ack());
-    db_.poll(1); // the coroutine has begun, its batch has not
-    ack.cancel();
-    db_.settle();
-    EXPECT_TRUE(db_.run(message_.ack()));
+    EXPECT_EQ(stored(), 0U);
 }
 
 TEST_F(MessageHandle, DroppingItLeavesAParkedMessageParked)
@@ -256,11 +248,11 @@ TEST_F(MessageHandle, OutlivesItsDatabase)
     db_.drop_database();
     EXPECT_EQ(message_.payload(), "m");
     auto ack = db_.launch(message_.ack());
-    EXPECT_EQ(ack.error(), errc::closed);
+    EXPECT_TRUE(ack.result());
     message_ = message();
     db_.reopen();
     transport_ = db_.database().transport();
-    EXPECT_EQ(leased(), 1U);
+    EXPECT_EQ(stored(), 0U);
 }
 
 class AttachedMessage : public conformance::transport_fixture {
@@ -329,6 +321,7 @@ TEST_F(AttachedMessage, IsGivenBackWhenItsHandleIsDropped)
     EXPECT_TRUE(is_empty());
     static_cast<void>(attach(fence));
     db_.settle();
+    db_.advance(6s);
     EXPECT_EQ(claim({.counts_attempt = true}).attempt(), 2) << "the attempt counts";
 }
 

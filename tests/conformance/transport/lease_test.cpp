@@ -288,6 +288,8 @@ TEST_P(TransportLease, IsNewWithEveryClaim)
     harness_.publish("g", "m");
     const message_fence first = claim_and_detach("same worker");
     static_cast<void>(attach(first)); // given back
+    db_.settle();
+    db_.advance(std::chrono::seconds{6});
     const message_fence second = claim_and_detach("same worker");
     EXPECT_EQ(first.seq(), second.seq());
     EXPECT_NE(first.token(), second.token());

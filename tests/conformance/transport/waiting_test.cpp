@@ -207,11 +207,11 @@ TEST_P(TransportWaiting, CloseIsIdempotent)
     db_.run(db_.database().close());
     EXPECT_EQ(support::code_of([&] { harness_.publish("g", "m"); }), make_error_code(errc::closed));
     EXPECT_EQ(support::code_of([&] { harness_.claim(); }), make_error_code(errc::closed));
-    EXPECT_EQ(support::code_of([&] { harness_.ack(claimed); }), make_error_code(errc::closed));
-    EXPECT_EQ(support::code_of([&] { harness_.nack(claimed); }), make_error_code(errc::closed));
     EXPECT_EQ(support::code_of([&] { harness_.extend(claimed, 10); }),
               make_error_code(errc::closed));
     EXPECT_EQ(other().claim_payload(), "none") << "the lease goes on";
+    EXPECT_NO_THROW(harness_.ack(claimed)) << "what is held can still be settled";
+    EXPECT_EQ(support::code_of([&] { harness_.nack(claimed); }), make_error_code(errc::closed));
 }
 
 INSTANTIATE_TEST_SUITE_P(Used, TransportWaiting, ::testing::ValuesIn(support::usages()),

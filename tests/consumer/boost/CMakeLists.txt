@@ -8,7 +8,7 @@ find_package(skein CONFIG REQUIRED)
 add_executable(consumer main.cpp ${EVERY_HEADER})
 target_link_libraries(consumer PRIVATE skein::skein)
 
-# The mistake that must not link.
+# The mistake that must not build.
 add_executable(mixed EXCLUDE_FROM_ALL mixed.cpp)
 target_link_libraries(mixed PRIVATE skein::skein)
 target_compile_options(mixed PRIVATE -USKEIN_USE_BOOST_ASIO)

@@ -106,7 +106,7 @@ void plain_engine::shut_down()
         }
     }
     run_all();
-    finish();
+    finish_closing();
 }
 
 void plain_engine::ring()

@@ -101,12 +101,13 @@ TEST_F(GroupCommit, CompletesAnOperationOnlyWhenOthersCanSeeItsEffect)
     EXPECT_EQ(payloads().size(), 100u);
 }
 
-TEST_F(GroupCommit, ResumesItsCallersByOneHandler)
+TEST_F(GroupCommit, ResumesItsCallersOneAfterTheOther)
 {
     const auto started = start_publishers(100);
     db_.context().restart();
     while (done(started) == 0 && db_.context().poll_one() != 0) {
     }
+    db_.poll(99);
     EXPECT_EQ(done(started), 100u);
 }
 

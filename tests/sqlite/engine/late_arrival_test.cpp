@@ -8,6 +8,7 @@
 #include <chrono>
 #include <filesystem>
 #include <functional>
+#include <thread>
 
 namespace {
 
@@ -17,7 +18,7 @@ using skein::support::statement_counter;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-/// Operations that are submitted while a batch runs, as by another thread.
+/// Operations that are submitted while a batch runs, by another thread.
 class Latecomer : public skein::support::running_queue {
 protected:
     /// It is submitted in `run_batch`.
@@ -31,7 +32,7 @@ protected:
     void run_batch(const std::function<void()>& then = [] {})
     {
         const operation<void> first = start_transaction([&](skein::transaction& /*tx*/) {
-            elsewhere_.poll();
+            std::thread([this] { elsewhere_.poll(); }).join();
             then();
         });
         db_.settle();

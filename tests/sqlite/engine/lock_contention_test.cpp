@@ -147,11 +147,11 @@ TEST_F(LockContention, TryClaimFailsWithBusyIfThereIsWork)
     EXPECT_EQ(peek(), "m");
 }
 
-TEST_F(LockContention, EndsAWaiterThatCannotTakeItsMessageWithBusy)
+TEST_F(LockContention, EndsAClaimThatDoesNotWaitWithBusy)
 {
     publish("m");
     lock();
-    auto claim = start_claim();
+    auto claim = db_.launch(queue_.try_claim());
     pass(5100ms);
     EXPECT_EQ(claim.error(), errc::busy);
     unlock();

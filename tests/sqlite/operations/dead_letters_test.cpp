@@ -209,6 +209,7 @@ TEST_F(DeadLetterSlices, StayRedrivenWhenTheDatabaseIsClosedBetweenTwoSlices)
     auto redriving = db_.start(letters_.redrive_many({.all = true}));
     run_until_commits(*statements, 2); // the bound, and one slice
     statements.reset();
+    db_.poll(2); // resumes the caller, which submits the next slice
     db_.run(db_.database().close());
     EXPECT_EQ(redriving.error(), errc::closed);
     // A slice that began before the closing is finished, too.

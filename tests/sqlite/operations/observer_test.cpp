@@ -106,7 +106,7 @@ TEST_F(ObservedBatch, ReportsHowManyOperationsTimedOutWaitingForTheLock)
     other_.sql("BEGIN IMMEDIATE");
     const auto first = db_.start(queue_.enqueue("1"));
     const auto second = db_.start(queue_.enqueue("2"));
-    const auto third = db_.launch(queue_.claim());
+    const auto third = db_.launch(queue_.try_claim());
     db_.advance(5s);
     EXPECT_EQ(first.error(), errc::busy);
     EXPECT_TRUE(third.has_failed());

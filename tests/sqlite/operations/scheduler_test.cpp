@@ -87,13 +87,14 @@ TEST_F(Failing, SchedulerRetriesAfterGrowingPauses)
     const auto running = serve();
     refuse_jobs();
     db_.advance(10s);
+    const support::statement_counter statements(db_.handle());
     std::vector<int> pauses;
     while (pauses.size() < 8) {
-        const std::size_t before = db_.warnings().size();
-        for (int seconds = 1; db_.warnings().size() == before; ++seconds) {
+        const std::size_t before = statements.count("BEGIN IMMEDIATE");
+        for (int seconds = 1; statements.count("BEGIN IMMEDIATE") == before; ++seconds) {
             ASSERT_LE(seconds, 60);
             db_.advance(1s);
-            if (db_.warnings().size() != before) {
+            if (statements.count("BEGIN IMMEDIATE") != before) {
                 pauses.push_back(seconds);
             }
         }
@@ -127,8 +128,9 @@ TEST_F(Failing, SchedulerRetriesAtTheEndOfTheClocksRange)
     add("s", "@every 1s");
     const auto running = serve();
     refuse_jobs();
+    const support::statement_counter statements(db_.handle());
     pass_seconds(40); // the last pause would end after it
-    EXPECT_EQ(db_.warnings().size(), 6U);
+    EXPECT_EQ(statements.count("COMMIT"), 6U);
     EXPECT_FALSE(running.is_done());
 }
 
@@ -306,19 +308,19 @@ TEST_F(RefusedSchedule, IsReportedInOneShortLineWhateverItsName)
     }
 }
 
-TEST_F(RefusedSchedule, WarningsBeyondTheFirstTenAreSummarized)
+TEST_F(RefusedSchedule, WarningsBeyondTheFirstFiveAreSummarized)
 {
     for (int number = 100; number < 115; ++number) {
         add_refused(std::to_string(number));
     }
     const auto running = serve();
     db_.advance(1s);
-    ASSERT_EQ(db_.warnings().size(), 11U);
+    ASSERT_EQ(db_.warnings().size(), 6U);
     EXPECT_THAT(db_.warnings().front(), HasSubstr("\"100\""));
     EXPECT_THAT(db_.warnings().back(),
-                HasSubstr("5 more schedules are not served; the next try is in 1 s"));
+                HasSubstr("10 more schedules are not served; the next try is in 1 s"));
     db_.advance(1s);
-    EXPECT_EQ(db_.warnings().size(), 22U);
+    EXPECT_EQ(db_.warnings().size(), 7U) << "the log omits the repeated ones";
 }
 
 class SchedulerCancellation

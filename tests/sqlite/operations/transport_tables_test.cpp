@@ -33,8 +33,12 @@ protected:
     static std::string claim(manual_database& database, const skein::transport& transport,
                              const message_claim_options& options = {})
     {
-        const auto claimed = database.run(transport.try_claim(options));
-        return claimed ? std::string(claimed->payload()) : "none";
+        auto claimed = database.run(transport.try_claim(options));
+        if (!claimed) {
+            return "none";
+        }
+        database.run(claimed->nack());
+        return std::string(claimed->payload());
     }
 
     support::temporary_directory directory_;
@@ -248,7 +252,7 @@ TEST_F(TransportTables, RowsAreCompatibleWithAnOlderProgramInBothDirections)
     EXPECT_EQ(claim(database, transport), "none");
     database.advance(std::chrono::seconds{11});
     EXPECT_EQ(claim(database, transport, {.visibility = std::chrono::hours{1}}), "l");
-    EXPECT_EQ(claim(database, transport), "l") << "the handle was dropped: given back at once";
+    EXPECT_EQ(claim(database, transport), "l") << "it was given back at once";
     const auto leased = database.run(transport.try_claim());
     database.advance(std::chrono::seconds{10});
     EXPECT_EQ(claim(database, transport), "p");

@@ -1,5 +1,6 @@
 #include "sqlite/store/schema/schema.hpp"
 
+#include "core/immortal.hpp"
 #include "core/message.hpp"
 #include "sqlite/sql/tables/capacities.hpp"
 #include "sqlite/sql/tables/dependencies.hpp"
@@ -59,36 +60,36 @@ script notifications_script()
 const schema& main_schema()
 {
     using enum optional_triggers;
-    static const schema instance{
-        .record = version_row{"main", 1},
-        .scripts = {versions_script(),
-                    {"retired", table_sql::retired::statements},
-                    {"jobs", table_sql::jobs::statements},
-                    {"older_honker", table_sql::older_honker::statements},
-                    {"job_attempts", table_sql::job_attempts::statements},
-                    {"job_ends", table_sql::job_ends::statements},
-                    {"finished_jobs", table_sql::finished_jobs::statements},
-                    {"message_letters", table_sql::message_letters::statements},
-                    script_of(unique_jobs),
-                    script_of(holds), // held_jobs reads its table
-                    script_of(held_jobs),
-                    {"queue_settings", table_sql::queue_settings::statements},
-                    script_of(stop_requests),
-                    script_of(job_notes),
-                    script_of(due_times),
-                    script_of(steps),
-                    script_of(dependencies),
-                    script_of(capacities),
-                    {"streams", table_sql::streams::statements},
-                    script_of(event_headers),
-                    notifications_script(),
-                    script_of(notification_headers),
-                    {"locks", table_sql::locks::statements},
-                    {"lock_renewals", table_sql::lock_renewals::statements},
-                    {"rate_limits", table_sql::rate_limits::statements},
-                    {"schedules", table_sql::schedules::statements},
-                    workers_script()}};
-    return instance;
+    static const core::immortal instance(
+        schema{.record = version_row{"main", 1},
+               .scripts = {versions_script(),
+                           {"retired", table_sql::retired::statements},
+                           {"jobs", table_sql::jobs::statements},
+                           {"older_honker", table_sql::older_honker::statements},
+                           {"job_attempts", table_sql::job_attempts::statements},
+                           {"job_ends", table_sql::job_ends::statements},
+                           {"finished_jobs", table_sql::finished_jobs::statements},
+                           {"message_letters", table_sql::message_letters::statements},
+                           script_of(unique_jobs),
+                           script_of(holds), // held_jobs reads its table
+                           script_of(held_jobs),
+                           {"queue_settings", table_sql::queue_settings::statements},
+                           script_of(stop_requests),
+                           script_of(job_notes),
+                           script_of(due_times),
+                           script_of(steps),
+                           script_of(dependencies),
+                           script_of(capacities),
+                           {"streams", table_sql::streams::statements},
+                           script_of(event_headers),
+                           notifications_script(),
+                           script_of(notification_headers),
+                           {"locks", table_sql::locks::statements},
+                           {"lock_renewals", table_sql::lock_renewals::statements},
+                           {"rate_limits", table_sql::rate_limits::statements},
+                           {"schedules", table_sql::schedules::statements},
+                           workers_script()}});
+    return *instance;
 }
 
 schema transport_schema(std::string_view prefix)
@@ -105,16 +106,17 @@ schema transport_schema(std::string_view prefix)
 
 const schema& worker_schema()
 {
-    static const schema instance{.record = version_row{"workers", 1},
-                                 .scripts = {versions_script(), workers_script()}};
-    return instance;
+    static const core::immortal instance(schema{.record = version_row{"workers", 1},
+                                                .scripts = {versions_script(), workers_script()}});
+    return *instance;
 }
 
 const schema& notification_schema()
 {
-    static const schema instance{.record = version_row{"notifications", 1},
-                                 .scripts = {versions_script(), notifications_script()}};
-    return instance;
+    static const core::immortal instance(
+        schema{.record = version_row{"notifications", 1},
+               .scripts = {versions_script(), notifications_script()}});
+    return *instance;
 }
 
 /// The names and versions are those that skein 0.2 and 0.3 record, which may share the file.

@@ -12,48 +12,29 @@
 
 namespace {
 
-using skein::runtime::continuation;
-using skein::runtime::continuation_group;
 using ::testing::ElementsAre;
 
 using test_step = std::function<void()>;
 
-class resumed_step final : public continuation {
-public:
-    resumed_step(const asio::any_io_executor& executor, test_step work)
-        : continuation(executor), work_(std::move(work))
-    {
-    }
-
-    void run(std::unique_ptr<continuation> self) override
-    {
-        const test_step work = std::move(work_);
-        self.reset();
-        work();
-    }
-    void discard() override {}
-
-private:
-    test_step work_;
-};
-
-void post(const asio::any_io_executor& executor, std::vector<test_step> steps)
+void post(const asio::any_io_executor& executor, const std::vector<test_step>& steps)
 {
-    const auto all = std::make_shared<continuation_group>(steps.size());
-    const auto adding = all->post(executor);
-    for (test_step& action : steps) {
-        all->add(std::make_unique<resumed_step>(executor, std::move(action)));
+    std::vector<std::unique_ptr<skein::runtime::caller>> callers;
+    skein::runtime::caller_group group;
+    for (const test_step& action : steps) {
+        callers.push_back(skein::runtime::make_caller(
+            asio::bind_executor(executor, [action](const std::exception_ptr&) { action(); })));
+        group.add(*callers.back(), nullptr);
     }
 }
 
-TEST(Resumptions, RunInOrderInOneFunction)
+TEST(Resumptions, RunInOrder)
 {
     asio::io_context context;
     std::vector<int> run;
     post(context.get_executor(),
          {[&] { run.push_back(1); }, [&] { run.push_back(2); }, [&] { run.push_back(3); }});
     EXPECT_THAT(run, ElementsAre());
-    context.run_one();
+    context.run();
     EXPECT_THAT(run, ElementsAre(1, 2, 3));
 }
 

@@ -1,0 +1,94 @@
+#pragma once
+
+#include <skein/asio.hpp>
+#include <skein/export.hpp>
+
+#include <exception>
+#include <optional>
+#include <system_error>
+#include <type_traits>
+#include <utility>
+#include <variant>
+
+namespace skein::detail {
+
+[[nodiscard]] SKEIN_EXPORT std::error_code code_of(const std::exception_ptr& failure) noexcept;
+
+} // namespace skein::detail
+
+namespace skein::inline v0_4 {
+
+/// The result of an operation, or the exception that it has thrown; see `as_expected`.
+template <class Value>
+class [[nodiscard]] expected {
+public:
+    /// `Value`, or `std::monostate` for an operation without a result.
+    using value_type = std::conditional_t<std::is_void_v<Value>, std::monostate, Value>;
+
+    /// Holds neither a result nor an exception. Asio's `co_spawn` and `||` need this constructor.
+    expected() = default;
+
+    /// Holds a result, or an exception.
+    expected(std::in_place_t /*tag*/, value_type result) : value_(std::move(result)) {}
+    explicit expected(std::exception_ptr failure) noexcept { failure_.swap(failure); }
+
+    /// Returns whether the operation has returned, whatever its result is.
+    [[nodiscard]] bool has_value() const noexcept { return value_.has_value(); }
+
+    /// Returns the result.
+    ///
+    /// Throws: the operation's exception, if it has failed.
+    value_type& value() & { return checked_value(*this); }
+    const value_type& value() const& { return checked_value(*this); } // NOLINT(*-use-nodiscard)
+    value_type value() && { return std::move(checked_value(*this)); }
+
+    /// Returns the operation's exception; null if it has succeeded.
+    [[nodiscard]] const std::exception_ptr& error() const noexcept { return failure_; }
+
+    /// Returns the code of that exception, such as `errc::closed`. The code is empty only after a
+    /// success: an exception without a code, which your own callback may throw, gives
+    /// `std::errc::state_not_recoverable`.
+    [[nodiscard]] std::error_code code() const noexcept { return detail::code_of(failure_); }
+
+private:
+    static auto& checked_value(auto& self)
+    {
+        if (self.failure_) {
+            std::rethrow_exception(self.failure_);
+        }
+        return self.value_.value();
+    }
+
+    std::optional<value_type> value_;
+    std::exception_ptr failure_;
+};
+
+/// Runs any operation, and returns its failure as a value instead of throwing it.
+///
+///     const auto added = co_await skein::as_expected(emails.enqueue(mail));
+///     if (added.code() == skein::errc::queue_full) { … }
+///
+/// Use it for each operation on either side of `||`. That operator waits for the first side that
+/// *succeeds*, so `claim() || timer` would hide every error of the claim behind a timeout.
+///
+/// Cancellation: is passed on to `operation`, and returned like any other failure; see
+/// `is_cancellation`. In a coroutine that was cancelled earlier, `co_await` itself throws.
+template <class Value>
+[[nodiscard]] asio::awaitable<expected<Value>> as_expected(asio::awaitable<Value> operation)
+{
+    std::exception_ptr failure;
+    try {
+        if constexpr (std::is_void_v<Value>) {
+            co_await std::move(operation);
+            co_return expected<Value>(std::in_place, {});
+        } else {
+            Value result = co_await std::move(operation);
+            co_return expected<Value>(std::in_place, std::move(result));
+        }
+    } catch (...) {
+        failure = std::current_exception();
+    }
+    co_return expected<Value>(std::move(failure));
+}
+
+} // namespace skein::inline v0_4

@@ -1,0 +1,185 @@
+#include "api/leases.hpp"
+
+#include "api/arguments/jobs.hpp"
+#include "api/arguments/messages.hpp"
+
+#include <skein/retry.hpp>
+
+#include <chrono>
+#include <cstdint>
+#include <optional>
+
+namespace skein::api {
+
+namespace {
+
+std::string name_of_lease(const backend::job_lease& lease)
+{
+    return "job " + std::to_string(lease.fence.id) + " of '" + lease.queue->name() + "'";
+}
+
+std::string name_of_lease(const backend::message_lease& lease)
+{
+    return "message " + std::to_string(lease.fence.seq) + " of '" + lease.transport->prefix() + "'";
+}
+
+/// What becomes of a job or message whose handle is dropped.
+struct drop_verdict {
+    bool is_failure = false; ///< whether it uses an attempt
+    duration delay{0};
+    std::string error = {};
+    std::string warning = {};
+};
+
+/// A few such drops are normal, for example when a claim loses a race. But a loop that always fails
+/// before it reads the payload must not spin.
+drop_verdict judge_unread(runtime::engine& database, const std::string& name)
+{
+    constexpr backoff pauses{.initial = std::chrono::milliseconds{100},
+                             .max = std::chrono::minutes{1}};
+    constexpr std::int64_t free_drops = 10;
+    const std::int64_t repetitions = database.count_failure_of("unread " + name) - free_drops;
+    if (repetitions <= 0) {
+        return {};
+    }
+    return {.delay = pauses.delay(repetitions, 1),
+            .warning = name + " keeps being dropped before its payload is read"};
+}
+
+template <class Lease>
+drop_verdict judge_drop(const Lease& lease)
+{
+    runtime::engine& database = lease.engine();
+    const bool is_unwinding = std::uncaught_exceptions() != 0;
+    if (lease.task_stop.stop_requested() || database.is_close_requested() ||
+        runtime::context_lifetime::is_any_ending_here()) {
+        return {};
+    }
+    if (!lease.is_attempt_started) {
+        return lease.is_handed_out ? judge_unread(database, name_of_lease(lease)) : drop_verdict();
+    }
+    const std::string name = name_of_lease(lease);
+    const std::optional<std::int64_t> counted = lease.attempt;
+    const std::int64_t attempt = counted ? *counted : database.count_failure_of(name);
+    const std::string error = is_unwinding ? "an exception has dropped it before it was settled"
+                                           : "it was dropped before it was settled";
+    return {.is_failure = true,
+            .delay = backoff().delay(attempt, 1),
+            .error = error,
+            .warning = name + " has failed in attempt " + std::to_string(attempt) + ": " + error};
+}
+
+void give_back(const std::shared_ptr<backend::job_lease>& lease)
+{
+    namespace actions = arguments::job_actions;
+    drop_verdict verdict = lease->ending() != nullptr ? drop_verdict() : judge_drop(*lease);
+    backend::job_action action = actions::release();
+    if (verdict.is_failure) {
+        action = actions::retry(verdict.delay, verdict.error);
+        verdict.warning += lease->attempt >= lease->max_attempts ? "; it is a dead letter" : "";
+    } else if (verdict.delay > duration::zero()) {
+        action = actions::snooze(verdict.delay);
+    }
+    backend::job_updates updates{{lease, lease->allowed_action(std::move(action))}};
+    std::make_shared<job_decision>(lease->queue, std::move(updates), verdict.warning)->start();
+}
+
+void give_back(const std::shared_ptr<backend::message_lease>& lease)
+{
+    namespace actions = arguments::message_actions;
+    const drop_verdict verdict = judge_drop(*lease);
+    backend::message_updates updates{{lease, verdict.is_failure ? actions::nack(verdict.delay)
+                                                                : actions::snooze(verdict.delay)}};
+    std::make_shared<message_decision>(lease->transport, std::move(updates), verdict.warning)
+        ->start();
+}
+
+template <class Lease>
+void drop_lease(const std::shared_ptr<Lease>& lease) noexcept
+{
+    try {
+        if (lease->is_unfinished() && !lease->engine().is_forked_child()) {
+            give_back(lease);
+        }
+    } catch (...) { // NOLINT(bugprone-empty-catch): the lease lapses
+    }
+    lease->hold.release();
+}
+
+} // namespace
+
+void drop(const std::shared_ptr<backend::job_lease>& lease) noexcept
+{
+    drop_lease(lease);
+}
+
+void drop(const std::shared_ptr<backend::message_lease>& lease) noexcept
+{
+    drop_lease(lease);
+}
+
+template <class Source, class Update, auto Stale>
+lease_decision<Source, Update, Stale>::lease_decision(std::shared_ptr<const Source> source,
+                                                      runtime::small_vector<Update>&& updates,
+                                                      std::string warning)
+    : decision(*source->engine()), result(updates.size(), Stale), source_(std::move(source)),
+      updates_(std::move(updates)), warning_(std::move(warning))
+{
+    for (Update& update : updates_) {
+        if (!update.lease->begin_decision(update.action.final_stage())) {
+            update.lease.reset();
+        }
+    }
+}
+
+template <class Source, class Update, auto Stale>
+std::shared_ptr<runtime::operation> lease_decision<Source, Update, Stale>::make_attempt()
+{
+    runtime::small_vector<Update> copies;
+    for (const Update& update : updates_) {
+        if (update.lease) {
+            copies.push_back(update);
+        }
+    }
+    auto attempt = source_->finish(std::move(copies));
+    attempt_result_ = attempt.result;
+    return std::move(attempt.op);
+}
+
+template <class Source, class Update, auto Stale>
+void lease_decision<Source, Update, Stale>::on_end(bool is_committed) noexcept
+{
+    std::size_t next_result = 0;
+    for (std::size_t index = 0; is_committed && index != updates_.size(); ++index) {
+        if (updates_[index].lease) {
+            result[index] = (*attempt_result_)[next_result++];
+        }
+    }
+    if (!warning_.empty() && result.front() != Stale) { // so this runs on the strand
+        source_->engine()->log(log_level::warning, runtime::in_one_line(std::move(warning_)));
+    }
+    forget_leases();
+}
+
+template <class Source, class Update, auto Stale>
+std::string lease_decision<Source, Update, Stale>::subject() const
+{
+    const bool is_single = updates_.size() == 1 && updates_.front().lease;
+    return "the outcome of " + (is_single ? name_of_lease(*updates_.front().lease)
+                                          : std::to_string(updates_.size()) + " claims");
+}
+
+template <class Source, class Update, auto Stale>
+void lease_decision<Source, Update, Stale>::forget_leases() noexcept
+{
+    for (Update& update : updates_) {
+        if (const auto lease = std::move(update.lease)) {
+            lease->end_decision(*source_->engine());
+        }
+    }
+}
+
+template class lease_decision<backend::queue, backend::job_update, retry_outcome::stale>;
+template class lease_decision<backend::transport, backend::message_update, false>;
+
+} // namespace skein::api

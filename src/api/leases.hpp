@@ -1,0 +1,76 @@
+#pragma once
+
+#include "backend/queue.hpp"
+#include "backend/transport.hpp"
+#include "runtime/decision.hpp"
+#include "runtime/errors.hpp"
+#include "runtime/wait.hpp"
+
+#include <cstddef>
+#include <exception>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+// How a claim hands out jobs and messages, and how their holder ends the leases.
+
+namespace skein::api {
+
+/// The conversion of a claim's result, for `runtime::await_wait`. A coroutine that was cancelled
+/// while its claim was being committed could not work on the items, so they are given back.
+template <class Lease, class Convert>
+struct hand_out {
+    template <class Handle>
+    auto operator()(std::vector<Handle> claimed, const runtime::wait_end& end) const
+    {
+        if (end.is_cancelled) {
+            claimed.clear();
+            std::rethrow_exception(runtime::cancelled_failure());
+        }
+        for (const Handle& handle : claimed) {
+            Lease::of(handle)->task_stop = end.task_stop;
+            Lease::of(handle)->is_handed_out = true;
+        }
+        return Convert()(std::move(claimed));
+    }
+};
+
+/// The holder's decision about some jobs or messages. A lease for which an earlier decision is
+/// under way is left out, and reported as `Stale`.
+template <class Source, class Update, auto Stale>
+class lease_decision final : public runtime::decision {
+public:
+    /// `warning` is logged if the first update takes effect, unless it is empty.
+    lease_decision(std::shared_ptr<const Source> source, runtime::small_vector<Update>&& updates,
+                   std::string warning = {});
+    lease_decision(const lease_decision&) = delete;
+    lease_decision& operator=(const lease_decision&) = delete;
+    ~lease_decision() override { forget_leases(); }
+
+    std::vector<decltype(Stale)> result; ///< for each update
+
+private:
+    std::shared_ptr<runtime::operation> make_attempt() override;
+    void on_end(bool is_committed) noexcept override;
+    [[nodiscard]] std::string subject() const override;
+    void forget_leases() noexcept;
+
+    const std::shared_ptr<const Source> source_;
+    runtime::small_vector<Update> updates_; ///< one that is left out has no lease
+    std::string warning_;
+    const std::vector<decltype(Stale)>* attempt_result_ = nullptr;
+};
+
+using job_decision = lease_decision<backend::queue, backend::job_update, retry_outcome::stale>;
+using message_decision = lease_decision<backend::transport, backend::message_update, false>;
+
+extern template class lease_decision<backend::queue, backend::job_update, retry_outcome::stale>;
+extern template class lease_decision<backend::transport, backend::message_update, false>;
+
+/// Called when a handle is dropped. They give back an unsettled job or message; `skein::job` has
+/// the rules. If even that cannot be submitted, the item returns when its lease lapses.
+void drop(const std::shared_ptr<backend::job_lease>& lease) noexcept;
+void drop(const std::shared_ptr<backend::message_lease>& lease) noexcept;
+
+} // namespace skein::api

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <new>
+#include <utility>
+
+namespace skein::core {
+
+/// A static value whose destructor never runs. A user's static object may use the library while it
+/// is destroyed, and that happens after the end of every static that was first needed later.
+template <class Value>
+class immortal {
+public:
+    immortal() : value_(new(storage_.data()) Value()) {}
+    explicit immortal(Value value) : value_(new(storage_.data()) Value(std::move(value))) {}
+    immortal(const immortal&) = delete;
+    immortal& operator=(const immortal&) = delete;
+
+    [[nodiscard]] Value& operator*() const noexcept { return *value_; }
+
+private:
+    alignas(Value) mutable std::array<std::byte, sizeof(Value)> storage_{};
+    Value* value_;
+};
+
+} // namespace skein::core

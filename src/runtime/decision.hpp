@@ -1,0 +1,157 @@
+#pragma once
+
+#include "runtime/await.hpp"
+#include "runtime/caller.hpp"
+#include "runtime/engine.hpp"
+#include "runtime/operation.hpp"
+
+#include <atomic>
+#include <exception>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <type_traits>
+#include <utility>
+
+namespace skein::runtime {
+
+/// A write that is final once it is called, such as an ack. Unlike an operation, it begins before
+/// it is awaited, cannot be cancelled, and is repeated while the database is locked or out of
+/// reach. Repeating it must therefore be harmless.
+///
+/// The operation that it has under way keeps it alive. A coroutine may watch it:
+///
+///     unawaited ── co_await ─────▶ awaited
+///        │  ▲                       │  │
+///        │  └─── a cancellation ────┘  │
+///        └─────────▶ ended ◀───────────┘
+class decision : public completion_listener, public std::enable_shared_from_this<decision> {
+public:
+    /// Submits the first attempt. If it throws, nothing is decided.
+    void start();
+
+    /// Calls `handler(failure)` after the end, or after a cancellation. Call it at most once.
+    template <class Handler>
+    void await(asio::cancellation_slot slot, Handler handler) noexcept
+    {
+        try {
+            engine_.require_not_forked();
+            if (slot.is_connected()) {
+                slot.assign([weak = weak_from_this()](asio::cancellation_type /*any*/) {
+                    if (const std::shared_ptr<decision> self = weak.lock()) {
+                        self->cancel_wait();
+                    }
+                });
+            }
+            task_stop_ = stop_token_of(asio::get_associated_executor(handler));
+            // The handler owns this object.
+            caller_.set(std::move(handler),
+                        [this] { change_state(state::awaited, state::unawaited); });
+        } catch (...) {
+            // NOLINTNEXTLINE(bugprone-use-after-move): the caller has not taken it
+            fail_unsubmitted(std::move(handler), std::current_exception());
+            return;
+        }
+        if (!change_state(state::unawaited, state::awaited)) {
+            caller_.resume(std::move(failure_));
+        }
+    }
+
+protected:
+    /// The derived class must keep the engine alive.
+    explicit decision(engine& database) noexcept : engine_(database) {}
+
+    [[nodiscard]] virtual std::shared_ptr<operation> make_attempt() = 0;
+
+    /// Called once, while the last attempt still exists.
+    virtual void on_end(bool is_committed) noexcept = 0;
+
+    /// What is written, for the log: "the outcome of job 7".
+    [[nodiscard]] virtual std::string subject() const = 0;
+
+private:
+    enum class state { unawaited, awaited, ended };
+
+    void on_complete(std::exception_ptr failure, caller_group& callers) noexcept final;
+    [[nodiscard]] bool try_again_after(const std::exception_ptr& failure);
+    void end(std::exception_ptr failure, caller_group& callers) noexcept;
+    void submit(std::shared_ptr<operation> op);
+    void cancel_wait() noexcept;
+    bool change_state(state from, state to) noexcept
+    {
+        return state_.compare_exchange_strong(from, to);
+    }
+
+    engine& engine_;
+    std::atomic<state> state_ = state::unawaited;
+    caller caller_;              ///< set before the state is `awaited`
+    std::stop_token task_stop_;  ///< set before the state is `awaited`
+    std::exception_ptr failure_; ///< set before the state is `ended`
+
+    // Only the completion of the operation under way uses these.
+    bool is_pausing_ = false;
+    int failures_ = 0;
+    std::optional<steady_time> unawaited_since_;
+};
+
+/// Waits for the end of a decision, and returns `convert(decided->result)`.
+template <class Decision, class Convert = whole_result>
+auto await_decision(std::shared_ptr<Decision> decided, Convert convert = {})
+{
+    using result = std::invoke_result_t<Convert&, decltype(decided->result)>;
+    const auto initiate = [convert](auto handler, const std::shared_ptr<Decision>& target) {
+        const auto slot = asio::get_associated_cancellation_slot(handler);
+        const auto executor = asio::get_associated_executor(handler);
+        auto resume = [handler = std::move(handler), target,
+                       convert](std::exception_ptr failure) mutable {
+            result value = failure ? result() : convert(std::move(target->result));
+            handler(std::move(failure), std::move(value));
+        };
+        // The coroutine may end on another thread, and free `target`, before `await` returns.
+        std::shared_ptr(target)->await(slot, asio::bind_executor(executor, std::move(resume)));
+    };
+    return asio::async_initiate<const asio::use_awaitable_t<>, void(std::exception_ptr, result)>(
+        initiate, asio::use_awaitable, std::move(decided));
+}
+
+/// A decision that consists of one request, whose result says whether it has changed anything.
+class simple_decision final : public decision {
+public:
+    /// `make_request` must keep the engine alive.
+    simple_decision(engine& database, std::string subject,
+                    std::function<request<bool>()> make_request)
+        : decision(database), subject_(std::move(subject)), make_request_(std::move(make_request))
+    {
+    }
+
+    bool result = false;
+
+private:
+    std::shared_ptr<operation> make_attempt() override
+    {
+        request<bool> attempt = make_request_();
+        attempt_result_ = attempt.result;
+        return std::move(attempt.op);
+    }
+
+    void on_end(bool is_committed) noexcept override { result = is_committed && *attempt_result_; }
+    [[nodiscard]] std::string subject() const override { return subject_; }
+
+    const std::string subject_;
+    const std::function<request<bool>()> make_request_;
+    const bool* attempt_result_ = nullptr;
+};
+
+/// Starts a decision, and returns the wait for it. The wait is allocated first, so that nothing is
+/// decided if this throws.
+template <class Decision, class Convert = whole_result>
+auto decide(const std::shared_ptr<Decision>& made, Convert convert = {})
+{
+    auto wait = await_decision(made, convert);
+    made->start();
+    return wait;
+}
+
+} // namespace skein::runtime

@@ -1,0 +1,52 @@
+#include "runtime/wait.hpp"
+
+#include "runtime/errors.hpp"
+
+#include <algorithm>
+
+namespace skein::runtime {
+
+wait_attempts::wait_attempts(std::shared_ptr<engine> database, timeout limit, std::stop_token stop)
+    : engine_(std::move(database)), limit_(limit), stop_(std::move(stop)),
+      began_at_(limit.limit && !limit.is_immediate() ? engine_->steady_now() : steady_time()),
+      time_left_(limit)
+{
+}
+
+void wait_attempts::make_stoppable(operation& op) const noexcept
+{
+    if (!limit_.is_immediate()) {
+        op.set_stop_token(stop_);
+    }
+}
+
+asio::awaitable<bool> wait_attempts::pause_after(std::exception_ptr failure)
+{
+    if (limit_.is_immediate() || !is_obstacle(failure)) {
+        std::rethrow_exception(failure);
+    }
+    if (update_time_left()) {
+        const steady_time::duration length = pause_after_obstacles(++failures_);
+        const std::shared_ptr<operation> pause =
+            engine_->make_pause({std::min(length, time_left_.limit.value_or(length))},
+                                "a waiting call is trying again: " + one_line_of(failure));
+        make_stoppable(*pause);
+        co_await await_operation(engine_, pause);
+    }
+    const bool has_time = update_time_left();
+    if (!has_time && is_outage(failure)) {
+        std::rethrow_exception(failure); // an absent server must not look like an empty queue
+    }
+    co_return has_time;
+}
+
+/// Returns whether any time is left.
+bool wait_attempts::update_time_left() noexcept
+{
+    if (limit_.limit) {
+        time_left_.limit = *limit_.limit - (engine_->steady_now() - began_at_);
+    }
+    return !time_left_.is_immediate();
+}
+
+} // namespace skein::runtime

@@ -1,0 +1,204 @@
+// How a database shares a process with the rest of a server.
+
+#include "support/asio.hpp"
+#include "support/manual_database.hpp"
+#include "support/plain_connection.hpp"
+#include "support/temporary_directory.hpp"
+
+#include <skein/skein.hpp>
+
+#include <SQLiteCpp/Database.h>
+#include <gmock/gmock.h>
+
+#include <csignal>
+#include <cstdlib>
+#include <stdexcept>
+#include <tuple>
+
+namespace {
+
+using namespace std::chrono_literals;
+using namespace skein;
+using ::testing::Contains;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
+std::string stderr_after_a_drop(const database_options& options)
+{
+    ::testing::internal::CaptureStderr();
+    {
+        const database db(":memory:", options);
+        sync_wait(db.queue("q").enqueue("1"));
+        std::ignore = sync_wait(db.queue("q").claim()).payload();
+    }
+    return ::testing::internal::GetCapturedStderr();
+}
+
+TEST(Embedding, LogsWarningsToStandardErrorUnlessToldOtherwise)
+{
+    EXPECT_EQ(stderr_after_a_drop({}), "skein: warning: :memory:: job 1 of 'q' has failed in "
+                                       "attempt 1: it was dropped before it was settled\n");
+    EXPECT_EQ(stderr_after_a_drop({.log = {}}), "");
+}
+
+#ifdef __linux__
+void block_and_await_sigterm()
+{
+    {
+        const support::temporary_directory folder;
+        const database db(folder / "app.db");
+        sync_wait(db.queue("q").counts()); // starts a second thread
+        sigset_t signals;
+        sigemptyset(&signals);
+        sigaddset(&signals, SIGTERM);
+        pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+        kill(getpid(), SIGTERM);
+        sigwaitinfo(&signals, nullptr);
+    }
+    std::_Exit(0);
+}
+
+TEST(EmbeddingDeathTest, LeavesSignalsToTheUsersThreads)
+{
+    EXPECT_EXIT(block_and_await_sigterm(), ::testing::ExitedWithCode(0), "");
+}
+#endif
+
+TEST(Embedding, RefusesAContextWithoutLocking)
+{
+    asio::io_context io(SKEIN_DETAIL_ASIO_MACRO(CONCURRENCY_HINT_UNSAFE));
+    EXPECT_THROW(database(io.get_executor(), ":memory:"), error);
+    const database db(":memory:");
+    const support::operation claiming(io, db.queue("q").claim());
+    io.run();
+    EXPECT_EQ(claiming.error(), errc::invalid_argument);
+}
+
+TEST(Embedding, LetsEachCompletionOfABatchThrowItsOwnException)
+{
+    asio::io_context io;
+    const database db(io.get_executor(),
+                      ":memory:", {.clock = std::make_shared<skein::testing::manual_clock>()});
+    for (int count = 0; count != 3; ++count) {
+        asio::co_spawn(io, db.transport().publish("g", "1"),
+                       [](const std::exception_ptr&) { throw std::range_error("own"); });
+    }
+    for (int count = 0; count != 3; ++count) {
+        EXPECT_THROW(io.run(), std::range_error);
+    }
+}
+
+TEST(Embedding, KeepsTheUsersLastInsertedRowId)
+{
+    const database db(":memory:");
+    const auto insert = [&](transaction& tx) {
+        tx.sqlite().exec("CREATE TABLE t (id INTEGER PRIMARY KEY); INSERT INTO t VALUES (77)");
+        db.queue("q").enqueue(tx, "1");
+        db.transport().publish(tx, "g", "1");
+        return tx.sqlite().getLastInsertRowid();
+    };
+    EXPECT_EQ(sync_wait(db.transaction(insert)), 77);
+}
+
+TEST(Embedding, AdvancesAManualClockByALengthWithFractions)
+{
+    skein::testing::manual_clock time;
+    time.advance(duration(1.5));
+    EXPECT_EQ(time.wall_now(), support::at(100) + 1500ms);
+    EXPECT_THROW(time.advance(forever), error);
+}
+
+TEST(Embedding, CommitsADecisionWhenTheExecutorOfAFileIsDestroyed)
+{
+    const support::temporary_directory folder;
+    {
+        asio::io_context io;
+        const database db(io.get_executor(), folder / "app.db");
+        const support::operation adding(io, db.queue("q").enqueue("1"));
+        support::operation claiming(io, db.queue("q").claim());
+        io.run();
+        std::ignore = claiming.result().ack();
+    }
+    EXPECT_THAT(support::plain_connection(folder / "app.db").sql("SELECT id FROM _honker_live"),
+                IsEmpty());
+}
+
+/// Another connection holds the write lock, while one job is claimed and another one is due.
+class LoopBesideALock : public ::testing::Test {
+protected:
+    LoopBesideALock()
+    {
+        db_.run(jobs_.enqueue("1"));
+        db_.run(jobs_.enqueue("2"));
+        held_ = db_.run(jobs_.claim());
+        other_.sql("BEGIN IMMEDIATE");
+    }
+
+    void unlock_after(duration length)
+    {
+        db_.pass(length, 100ms);
+        other_.sql("COMMIT");
+        db_.pass(2s, 100ms);
+    }
+
+    bool is_acknowledged() { return other_.sql("SELECT 1 FROM _honker_live WHERE id = 1").empty(); }
+
+    support::manual_database db_;
+    const queue jobs_ = db_.database().queue("q");
+    support::plain_connection other_{db_.path()};
+    job held_;
+};
+
+TEST_F(LoopBesideALock, OutlastsTheBusyTimeout)
+{
+    auto acking = db_.launch(held_.ack());
+    auto limited = db_.launch(jobs_.claim_within(8s));
+    auto claiming = db_.launch(jobs_.claim());
+    unlock_after(20s);
+    EXPECT_TRUE(acking.result());
+    EXPECT_FALSE(limited.result());
+    EXPECT_EQ(claiming.result().id(), 2);
+    EXPECT_THAT(db_.warnings(), Contains(HasSubstr("job 1 of 'q' is not recorded yet")));
+    EXPECT_THAT(db_.warnings(), Contains(HasSubstr("a waiting call is trying again")));
+}
+
+TEST_F(LoopBesideALock, StopsWaitingForAnAckThatIsStillCommitted)
+{
+    task_group tasks;
+    tasks.start([&](const std::stop_token&) { return support::detail::drop_result(held_.ack()); });
+    auto joined = db_.launch(tasks.join());
+    tasks.request_stop();
+    db_.pass(6s, 100ms);
+    EXPECT_NO_THROW(joined.result());
+    unlock_after(1min);
+    EXPECT_TRUE(is_acknowledged());
+}
+
+TEST_F(LoopBesideALock, GivesUpAnUnawaitedAckAfterFiveMinutes)
+{
+    std::ignore = held_.ack();
+    unlock_after(6min);
+    EXPECT_FALSE(is_acknowledged());
+    EXPECT_THAT(db_.warnings(), Contains(HasSubstr("job 1 of 'q' was not recorded")));
+}
+
+TEST_F(LoopBesideALock, ClosesOnlyAfterItsAck)
+{
+    std::ignore = held_.ack();
+    const auto closing = db_.launch(db_.database().close());
+    EXPECT_FALSE(closing.is_done());
+    unlock_after(3s);
+    EXPECT_TRUE(closing.is_done());
+    EXPECT_TRUE(is_acknowledged());
+}
+
+TEST_F(LoopBesideALock, ClosesAfterTheBusyTimeoutAtTheLatest)
+{
+    const auto acking = db_.launch(held_.ack());
+    const auto closing = db_.launch(db_.database().close());
+    db_.pass(6s, 100ms);
+    EXPECT_TRUE(closing.is_done());
+    EXPECT_EQ(acking.error(), errc::busy);
+}
+
+} // namespace

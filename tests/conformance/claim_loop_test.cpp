@@ -1,0 +1,299 @@
+// Decisions, drops and stops of a plain claim loop. threads/claim_loop_test.cpp races them.
+
+#include "conformance/queue_fixture.hpp"
+
+#include <skein/testing/drain.hpp>
+
+#include SKEIN_ASIO_HEADER(experimental/awaitable_operators.hpp)
+
+#include <array>
+#include <stdexcept>
+#include <tuple>
+
+namespace {
+
+using namespace std::chrono_literals;
+using namespace skein;
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
+class ClaimLoop : public conformance::queue_fixture {
+protected:
+    message claim_new_message()
+    {
+        db_.run(groups_.publish("g", "1"));
+        return db_.run(groups_.claim());
+    }
+
+    template <class Handle>
+    void drop_by_exception(Handle handle, bool reads_payload = true)
+    {
+        try {
+            const Handle dropped = std::move(handle);
+            throw std::runtime_error(reads_payload ? std::string(dropped.payload()) : "");
+        } catch (const std::runtime_error&) {
+            db_.settle();
+        }
+    }
+
+    /// Expects the operation to wait in a task group until that is stopped.
+    template <class Result>
+    void expect_end_at_stop(asio::awaitable<Result> wait)
+    {
+        task_group tasks;
+        tasks.start(
+            [&](const std::stop_token&) { return support::detail::drop_result(std::move(wait)); });
+        auto joined = db_.launch(tasks.join());
+        EXPECT_FALSE(joined.is_done());
+        tasks.request_stop();
+        db_.settle();
+        EXPECT_NO_THROW(joined.result());
+    }
+
+    const transport groups_ = db_.database().transport();
+};
+
+TEST_F(ClaimLoop, CommitsDecisionsThatAreNeverAwaited)
+{
+    const std::array ids{enqueue(), enqueue(), enqueue(), enqueue(), enqueue()};
+    std::ignore = claim().ack();
+    std::ignore = claim().retry(1h, "later");
+    std::ignore = claim().fail("broken");
+    std::ignore = claim().snooze(1h);
+    std::ignore = queue_.ack_many(db_.run(queue_.claim_many(1)));
+    std::ignore = claim_new_message().ack();
+    std::ignore = claim_new_message().nack(1h);
+    EXPECT_EQ(state_of(ids[0]), "gone");
+    EXPECT_EQ(state_of(ids[1]), "scheduled");
+    EXPECT_EQ(state_of(ids[2]), "dead: broken");
+    EXPECT_EQ(state_of(ids[3]), "scheduled");
+    EXPECT_EQ(state_of(ids[4]), "gone");
+    EXPECT_EQ(db_.run(groups_.peek("g")).value().seq, 2);
+    EXPECT_FALSE(db_.run(groups_.try_claim()));
+}
+
+TEST_F(ClaimLoop, KeepsTheFirstOfTwoDecisions)
+{
+    const std::int64_t id = enqueue();
+    job held = claim();
+    auto first = held.fail("broken");
+    EXPECT_FALSE(db_.run(held.ack()));
+    EXPECT_TRUE(db_.run(std::move(first)));
+    EXPECT_EQ(state_of(id), "dead: broken");
+}
+
+TEST_F(ClaimLoop, CommitsAnOffsetAndAReleaseAroundClosing)
+{
+    const stream topic = db_.database().stream("t");
+    db_.run(topic.publish("1"));
+    consumer reader = db_.run(topic.consumer("c"));
+    db_.run(reader.next());
+    lock_guard guard = db_.run(db_.database().lock("l").acquire());
+    std::ignore = guard.release();
+    db_.run(db_.database().close());
+    std::ignore = reader.save();
+    db_.reopen();
+    EXPECT_EQ(db_.run(db_.database().stream("t").consumer("c")).offset(), reader.offset());
+    EXPECT_FALSE(db_.run(db_.database().lock("l").holder()));
+}
+
+TEST_F(ClaimLoop, SettlesWhatItHoldsAfterTheDatabaseIsClosed)
+{
+    enqueue("1");
+    enqueue("2", {.max_attempts = 1});
+    job finished = claim();
+    job interrupted = claim();
+    message booked = claim_new_message();
+    lock_guard guard = db_.run(db_.database().lock("l").acquire());
+    db_.run(db_.database().close());
+    EXPECT_EQ(db_.launch(queue_.enqueue("3")).error(), errc::closed);
+    EXPECT_TRUE(db_.run(finished.ack()));
+    EXPECT_TRUE(db_.run(booked.ack()));
+    drop_by_exception(std::move(interrupted));
+    guard = lock_guard();
+    db_.settle();
+    EXPECT_EQ(db_.launch(finished.ack()).error(), errc::closed) << "nothing is held any longer";
+
+    db_.reopen();
+    queue_ = db_.database().queue("q");
+    EXPECT_THAT(serve(), ElementsAre("2"));
+    EXPECT_FALSE(db_.run(db_.database().lock("l").holder()));
+}
+
+TEST_F(ClaimLoop, GetsNoJobFromAClaimThatIsCancelledAtAnyStage)
+{
+    const std::int64_t id = enqueue("1", {.max_attempts = 1});
+    for (int handlers = 1;; ++handlers) {
+        auto claiming = db_.start(queue_.claim());
+        db_.poll(handlers);
+        if (claiming.is_done()) {
+            break;
+        }
+        claiming.cancel();
+        db_.settle();
+        ASSERT_EQ(claiming.error(), support::operation_aborted) << handlers;
+        ASSERT_EQ(state_of(id), "pending");
+    }
+}
+
+TEST_F(ClaimLoop, BacksOffAndReportsAJobThatAnExceptionDrops)
+{
+    const std::int64_t id = enqueue();
+    for (const auto pause : {5s, 10s}) {
+        drop_by_exception(claim());
+        db_.advance(pause - 1ms);
+        EXPECT_TRUE(is_empty());
+        db_.advance(1ms);
+    }
+    drop_by_exception(claim());
+    EXPECT_EQ(state_of(id), "dead: an exception has dropped it before it was settled");
+    EXPECT_THAT(db_.warnings(), ElementsAre(HasSubstr("job 1 of 'q' has failed in attempt 1"),
+                                            HasSubstr("attempt 2"), HasSubstr("a dead letter")));
+}
+
+TEST_F(ClaimLoop, BacksOffAndReportsAMessageThatAnExceptionDrops)
+{
+    message held = claim_new_message();
+    for (const auto pause : {5s, 10s}) {
+        drop_by_exception(std::move(held));
+        db_.advance(pause - 1ms);
+        EXPECT_FALSE(db_.run(groups_.try_claim()));
+        db_.advance(2ms);
+        held = db_.run(groups_.claim());
+    }
+    EXPECT_THAT(db_.warnings(), ElementsAre(HasSubstr("message 1"), HasSubstr("attempt 2")));
+}
+
+TEST_F(ClaimLoop, NeitherSpinsNorChargesIfItThrowsBeforeReadingThePayload)
+{
+    enqueue("1", {.max_attempts = 1});
+    for (int count = 0; count != 10; ++count) {
+        drop_by_exception(claim(), false);
+    }
+    EXPECT_THAT(db_.warnings(), IsEmpty());
+    drop_by_exception(claim(), false);
+    EXPECT_TRUE(is_empty());
+    EXPECT_THAT(db_.warnings(), ElementsAre(HasSubstr("before its payload is read")));
+    db_.advance(100ms);
+    EXPECT_THAT(serve(), ElementsAre("1"));
+}
+
+TEST_F(ClaimLoop, HasItsRepeatedWarningsSummarized)
+{
+    for (int count = 0; count != 12; ++count) {
+        enqueue();
+        drop_by_exception(claim());
+    }
+    EXPECT_EQ(db_.warnings().size(), 5U);
+    db_.advance(1min);
+    enqueue();
+    EXPECT_THAT(db_.warnings().back(), HasSubstr("7 more like this within a minute: job 12 of"));
+}
+
+TEST_F(ClaimLoop, SeesAnErrorThroughARaceWithATimer)
+{
+    using namespace asio::experimental::awaitable_operators;
+    asio::steady_timer never(db_.context(), asio::steady_timer::time_point::max());
+    auto race = db_.launch(as_expected(queue_.claim()) || never.async_wait(asio::use_awaitable));
+    EXPECT_FALSE(db_.run(as_expected(db_.database().close())).code());
+    expected<job> claimed = std::get<0>(race.result());
+    EXPECT_FALSE(claimed.has_value());
+    EXPECT_EQ(claimed.code(), errc::closed);
+    EXPECT_FALSE(is_cancellation(claimed.error()));
+    EXPECT_THROW(claimed.value(), error);
+}
+
+TEST_F(ClaimLoop, EndsEveryWaitWhenItsTaskGroupStops)
+{
+    const database& db = db_.database();
+    expect_end_at_stop(queue_.claim());
+    expect_end_at_stop(queue_.claim_many_within(1h, 2));
+    expect_end_at_stop(groups_.claim());
+    expect_end_at_stop(db.scheduler().run());
+    expect_end_at_stop(db.maintain());
+    expect_end_at_stop(db_.run(db.stream("t").consumer("c")).next());
+    expect_end_at_stop(db_.run(db.channel("c").listen()).next());
+
+    lock_guard guard = db_.run(db.lock("l").acquire());
+    expect_end_at_stop(db.lock("l").acquire());
+    expect_end_at_stop(guard.run(queue_.claim()));
+    const rate_limit hourly = db.rate_limit("r", paced(1, 1h));
+    db_.run(hourly.take());
+    expect_end_at_stop(hourly.take());
+
+    db_.run(queue_.configure({.max_jobs = 1}));
+    const std::array ids{enqueue()};
+    expect_end_at_stop(queue_.enqueue("2"));
+    expect_end_at_stop(db.results().wait(ids[0]));
+    expect_end_at_stop(db.results().wait_all(ids));
+    task_group inner;
+    inner.start([&](const std::stop_token&) { return hourly.take(); });
+    expect_end_at_stop(inner.join());
+}
+
+TEST_F(ClaimLoop, KeepsTheAttemptOfAJobWhoseWaitTheStopEnds)
+{
+    db_.run(queue_.configure({.max_jobs = 1}));
+    enqueue("1", {.max_attempts = 1});
+    const auto forward = [this]() -> asio::awaitable<void> {
+        const job held = co_await queue_.claim();
+        co_await queue_.enqueue(held.payload());
+    };
+    expect_end_at_stop(forward());
+    EXPECT_THAT(serve(), ElementsAre("1"));
+}
+
+TEST_F(ClaimLoop, StillChargesTheJobsThatItDrainsAfterAStop)
+{
+    const std::int64_t id = enqueue();
+    task_group tasks;
+    tasks.request_stop();
+    tasks.start([this](std::stop_token) -> asio::awaitable<void> {
+        const std::optional<job> held = co_await queue_.try_claim();
+        std::ignore = held.value().payload();
+    });
+    db_.run(tasks.join());
+    EXPECT_EQ(state_of(id), "scheduled");
+}
+
+TEST_F(ClaimLoop, HasTheUnawaitedDecisionOfAHandlerWrittenBeforeItsWorkerGoesOn)
+{
+    const std::int64_t id = enqueue();
+    const auto handler = [](job& held) -> asio::awaitable<void> {
+        std::ignore = held.retry(0s, "again");
+        co_return;
+    };
+    db_.run(skein::testing::drain(queue_, handler));
+    EXPECT_EQ(state_of(id), "dead: again");
+}
+
+TEST_F(ClaimLoop, KeepsTheAttemptAndTheStepOfAHandlerThatClosingInterrupts)
+{
+    const std::int64_t id = enqueue("1", {.max_attempts = 1});
+    const auto handler = [this](job& held) -> asio::awaitable<void> {
+        co_await held.step("close", [this] { return db_.database().close(); });
+        co_await queue_.enqueue("2");
+    };
+    EXPECT_EQ(db_.launch(run(queue_, handler)).error(), errc::closed);
+    db_.reopen();
+    ASSERT_EQ(state_of(id), "pending");
+    job resumed = db_.run(db_.database().queue("q").claim());
+    db_.run(resumed.step("close", [] { ADD_FAILURE() << "the step runs again"; }));
+}
+
+TEST_F(ClaimLoop, LeavesTheWaitsOfAHandlerToTheDeadlinesOfItsWorker)
+{
+    const std::int64_t id = enqueue();
+    const auto handler = [this](job&) { return support::detail::drop_result(groups_.claim()); };
+    task_group tasks;
+    tasks.start([&](const std::stop_token& stop) { return run(queue_, handler, {}, stop); });
+    const auto joined = db_.launch(tasks.join());
+    tasks.request_stop();
+    EXPECT_EQ(state_of(id), "processing");
+    db_.run(groups_.publish("g", "1"));
+    EXPECT_EQ(state_of(id), "gone");
+    EXPECT_TRUE(joined.is_done());
+}
+
+} // namespace

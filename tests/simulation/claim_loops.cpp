@@ -1,0 +1,251 @@
+#include "simulation/claim_loops.hpp"
+
+#include SKEIN_ASIO_HEADER(experimental/awaitable_operators.hpp)
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+namespace skein::simulation {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr std::ptrdiff_t loops_per_source = 2;
+constexpr instant longest_loop_work = 200ms;
+constexpr instant loop_lease = 40s;
+
+/// Covers the work in progress, and a pause after a failure of the database.
+constexpr instant time_to_stop = 2s;
+
+struct loop_failure {};
+
+queue queue_of_loops(const process& host)
+{
+    return host.db().queue(loop_source, {.visibility = loop_lease, .max_attempts = 1});
+}
+
+transport transport_of_loops(const process& host)
+{
+    return host.db().transport({.prefix = loop_source, .visibility = loop_lease});
+}
+
+std::string name_in_loop(const job& held)
+{
+    return "loop " + name_of_job(held.id());
+}
+
+std::string name_in_loop(const message& held)
+{
+    return "loop " + name_of_message(held.seq());
+}
+
+} // namespace
+
+claim_loops::claim_loops(const stage& parts) : stage_(parts)
+{
+    stage_.book.on_loop_event = [this](const process& host, const std::string& name,
+                                       const std::string& what) {
+        on_event(host, "loop " + name, what);
+    };
+}
+
+void claim_loops::act(process& host)
+{
+    world& chance = stage_.surroundings;
+    std::vector<loop*> running;
+    for (loop& candidate : loops_) {
+        if (candidate.host == &host && !candidate.stopper.stop_requested()) {
+            running.push_back(&candidate);
+        }
+    }
+    for (const bool takes_messages : {false, true}) {
+        if (std::ranges::count(running, takes_messages, &loop::takes_messages) < loops_per_source) {
+            loop& added = loops_.emplace_back();
+            added.host = &host;
+            added.takes_messages = takes_messages;
+            added.method =
+                chance.one_of({stop_method::signal, stop_method::race, stop_method::task_group});
+            host.spawn(run_until_stopped(&added), added.cancellation.slot());
+        }
+    }
+    if (!stage_.plan.is_winding_down && !running.empty() && chance.one_in(30)) {
+        host.spawn(produce(&host));
+        host.spawn(stop(running[chance.below(running.size())]));
+    }
+}
+
+asio::awaitable<void> claim_loops::produce(process* host)
+{
+    const std::string group = loop_source + std::to_string(stage_.surroundings.below(4));
+    const std::vector<new_job> jobs(3, new_job{"1"});
+    const queue target = queue_of_loops(*host);
+    const transport groups = transport_of_loops(*host);
+    co_await groups.publish(group, "1");
+    co_await target.enqueue_many(jobs);
+}
+
+/// Lets some other handlers run first, so that the stop can meet a call at any stage.
+asio::awaitable<void> claim_loops::stop(loop* target)
+{
+    for (std::size_t turns = stage_.surroundings.below(20); turns != 0; --turns) {
+        co_await asio::post(asio::use_awaitable);
+    }
+    stage_.surroundings.note("", "a loop of " + target->host->name + " is stopped");
+    target->stopped_at = stage_.surroundings.now();
+    target->stopper.request_stop();
+    if (target->method == stop_method::signal && !target->has_ended) {
+        target->cancellation.emit(asio::cancellation_type::terminal);
+    }
+}
+
+asio::awaitable<void> claim_loops::run_until_stopped(loop* self)
+{
+    using namespace asio::experimental::awaitable_operators;
+    const asio::any_io_executor executor = co_await asio::this_coro::executor;
+    asio::steady_timer rival(executor, asio::steady_timer::time_point::max());
+    task_group tasks;
+    const std::stop_callback on_stop(self->stopper.get_token(), [&] {
+        rival.expires_at({});
+        tasks.request_stop();
+    });
+    if (self->method == stop_method::task_group) {
+        tasks.start([this, self](const std::stop_token& /*unused*/) { return run_loop(self); });
+        co_await tasks.join();
+    } else if (self->method == stop_method::race) {
+        asio_error_code woken;
+        auto race =
+            run_loop(self) || rival.async_wait(asio::redirect_error(asio::use_awaitable, woken));
+        co_await std::move(race);
+    } else {
+        co_await run_loop(self);
+    }
+}
+
+/// Neither a locked file nor an absent server may reach the loop as an error.
+asio::awaitable<void> claim_loops::run_loop(loop* self)
+{
+    const queue jobs = queue_of_loops(*self->host);
+    const transport messages = transport_of_loops(*self->host);
+    instant pause{};
+    while (!self->has_ended) {
+        try {
+            auto rest = self->host->sleep(std::exchange(pause, 0s));
+            co_await std::move(rest);
+            auto turn =
+                self->takes_messages ? handle_next(self, messages) : handle_next(self, jobs);
+            co_await std::move(turn);
+        } catch (const loop_failure&) { // NOLINT(bugprone-empty-catch): the loop goes on
+        } catch (const error& failure) {
+            self->has_ended = self->host->state() == condition::closing;
+            if (!self->has_ended && failure.code() != errc::storage_failure) {
+                stage_.surroundings.fail(std::string("a loop has got: ") + failure.what(), {});
+            }
+            pause = 1s;
+        } catch (const asio_system_error&) {
+            self->has_ended = true;
+        }
+    }
+}
+
+template <class Source>
+asio::awaitable<void> claim_loops::handle_next(loop* self, Source source)
+{
+    world& chance = stage_.surroundings;
+    auto held = co_await source.claim();
+    std::ignore = held.payload();
+    auto is_begun = self->host->sleep(0s); // like any call, this throws in a cancelled coroutine
+    co_await std::move(is_begun);
+
+    const std::string name = name_in_loop(held);
+    item& record = begin(name, *self->host);
+    auto work = self->host->sleep(chance.one_in(2) ? 0s : chance.up_to(longest_loop_work));
+    co_await std::move(work);
+    record.is_running = false;
+    record.active_at = chance.now();
+    if (stage_.plan.has_failures && !stage_.plan.is_winding_down && chance.one_in(8)) {
+        chance.note(name, "throws");
+        ++record.uncharged_failures;
+        throw loop_failure();
+    }
+    chance.note(name, "is finished");
+    record.is_finished = true;
+    co_await held.ack();
+}
+
+claim_loops::item& claim_loops::begin(const std::string& name, const process& host)
+{
+    item& record = items_[name];
+    stage_.surroundings.note(name, "begins on " + host.name);
+    if ((record.is_finished || record.is_running) && !record.is_excused) {
+        stage_.surroundings.fail(name + " runs again", {name});
+    }
+    record.is_running = true;
+    return record;
+}
+
+void claim_loops::on_event(const process& host, const std::string& name, const std::string& what)
+{
+    stage_.surroundings.note(name, what + ", as " + host.name + " is told");
+    if (what == "enqueued" || what == "published") {
+        ++unended_items_;
+        return;
+    }
+    item& record = items_[name];
+    record.active_at = stage_.surroundings.now();
+    record.leases[&host] += what == "claimed" ? 1 : -1;
+    unended_items_ -= what == "acked" || what == "exhausted" || what == "abandoned" ? 1 : 0;
+    const bool is_charged = what == "exhausted" || what == "abandoned";
+    if (is_charged && --record.uncharged_failures < 0 && !record.is_excused) {
+        stage_.surroundings.fail(name + " loses an attempt without having failed", {name});
+    }
+}
+
+/// Closing is no fault, unless it has to give up beside a locked file.
+void claim_loops::note_faults(bool is_locked)
+{
+    const instant now = stage_.surroundings.now();
+    locked_at_ = is_locked ? now : locked_at_;
+    const auto is_at_risk = [&](const auto& lease) {
+        const condition state = lease.first->state();
+        const bool is_able =
+            state == condition::healthy || (state == condition::closing && !is_locked);
+        return lease.second != 0 && (!is_able || stage_.surroundings.stepped_at() + tick > now);
+    };
+    for (auto& [name, record] : items_) {
+        record.is_excused = record.is_excused || std::ranges::any_of(record.leases, is_at_risk);
+    }
+}
+
+void claim_loops::check_tick()
+{
+    const instant limit = stage_.surroundings.now() - time_to_stop;
+    if (locked_at_ >= limit) {
+        return;
+    }
+    const auto is_held = [](const auto& lease) { return lease.second != 0; };
+    for (const auto& [name, record] : items_) {
+        if (!record.is_excused && record.active_at < limit &&
+            std::ranges::any_of(record.leases, is_held)) {
+            stage_.surroundings.fail("the lease of " + name + " is left behind", {name});
+        }
+    }
+    std::erase_if(items_, [&](const auto& named) {
+        const item& record = named.second;
+        return record.is_finished && !record.is_excused && record.active_at < limit;
+    });
+    for (const loop& stopped : loops_) {
+        if (!stopped.has_ended && stopped.stopper.stop_requested() && stopped.stopped_at < limit &&
+            !stopped.host->was_impaired_since(stopped.stopped_at)) {
+            stage_.surroundings.fail("a loop of " + stopped.host->name + " ignores its stop", {});
+        }
+    }
+}
+
+bool claim_loops::has_work() const
+{
+    return unended_items_ != 0;
+}
+
+} // namespace skein::simulation
