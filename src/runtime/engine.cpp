@@ -240,13 +240,14 @@ void engine::post(std::function<void()> function)
     submit(make_call(std::move(function)));
 }
 
+// NOLINTBEGIN(clang-analyzer-cplusplus.NewDeleteLeaks): it loses track of std::function
 void engine::log_soon(log_level level, std::string text)
 {
     std::shared_ptr<operation> call =
         make_call([this, level, text = std::move(text)] { log(level, text); });
     call->allow_while_closing();
     submit(std::move(call));
-} // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it loses track of std::function
+}
 
 void engine::warn_of_loss(const std::string& text)
 {
@@ -255,7 +256,8 @@ void engine::warn_of_loss(const std::string& text)
     if (!is_forked_child() && !submissions_.push(call) && has_log_) {
         log_to_stderr(log_level::warning, name_ + ": " + text);
     }
-} // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it loses track of std::function
+}
+// NOLINTEND(clang-analyzer-cplusplus.NewDeleteLeaks)
 
 std::shared_ptr<operation> engine::make_pause(timeout length, std::string warning)
 {

@@ -132,7 +132,7 @@ class Site(unittest.TestCase):
             for _, body in PUBLIC_NAMESPACE.findall(header.read_text("utf-8")):
                 body = re.sub(r"(?ms)^(?:private|protected):.*?^(?:\};|public:)", "", body)
                 for line in re.findall(r"///<? (?:- |\d\. )?(?:[\w`, ]+: )?(.*)", body):
-                    without_emphasis = re.sub(r"(?<= )\*([a-z][a-z ]*)\*", r"\1", line)
+                    without_emphasis = re.sub(r"(?<!\S)\*([a-z][a-z ]*)\*", r"\1", line)
                     if squeezed(re.sub(r"`|\*\*", "", without_emphasis)) not in shown:
                         missing.append(f"{header.name}: {line}")
         self.assertFalse(missing)
