@@ -118,11 +118,11 @@ void drop(const std::shared_ptr<backend::message_lease>& lease) noexcept
     drop_lease(lease);
 }
 
-template <class Source, class Update, auto Stale>
-lease_decision<Source, Update, Stale>::lease_decision(std::shared_ptr<const Source> source,
-                                                      runtime::small_vector<Update>&& updates,
-                                                      std::string warning)
-    : decision(*source->engine()), result(updates.size(), Stale), source_(std::move(source)),
+template <class Source, class Update, auto if_stale>
+lease_decision<Source, Update, if_stale>::lease_decision(std::shared_ptr<const Source> source,
+                                                         runtime::small_vector<Update>&& updates,
+                                                         std::string warning)
+    : decision(*source->engine()), result(updates.size(), if_stale), source_(std::move(source)),
       updates_(std::move(updates)), warning_(std::move(warning))
 {
     for (Update& update : updates_) {
@@ -132,8 +132,8 @@ lease_decision<Source, Update, Stale>::lease_decision(std::shared_ptr<const Sour
     }
 }
 
-template <class Source, class Update, auto Stale>
-std::shared_ptr<runtime::operation> lease_decision<Source, Update, Stale>::make_attempt()
+template <class Source, class Update, auto if_stale>
+std::shared_ptr<runtime::operation> lease_decision<Source, Update, if_stale>::make_attempt()
 {
     runtime::small_vector<Update> copies;
     for (const Update& update : updates_) {
@@ -146,8 +146,8 @@ std::shared_ptr<runtime::operation> lease_decision<Source, Update, Stale>::make_
     return std::move(attempt.op);
 }
 
-template <class Source, class Update, auto Stale>
-void lease_decision<Source, Update, Stale>::on_end(bool is_committed) noexcept
+template <class Source, class Update, auto if_stale>
+void lease_decision<Source, Update, if_stale>::on_end(bool is_committed) noexcept
 {
     std::size_t next_result = 0;
     for (std::size_t index = 0; is_committed && index != updates_.size(); ++index) {
@@ -155,22 +155,22 @@ void lease_decision<Source, Update, Stale>::on_end(bool is_committed) noexcept
             result[index] = (*attempt_result_)[next_result++];
         }
     }
-    if (!warning_.empty() && result.front() != Stale) { // so this runs on the strand
+    if (!warning_.empty() && result.front() != if_stale) { // so this runs on the strand
         source_->engine()->log(log_level::warning, runtime::in_one_line(std::move(warning_)));
     }
     forget_leases();
 }
 
-template <class Source, class Update, auto Stale>
-std::string lease_decision<Source, Update, Stale>::subject() const
+template <class Source, class Update, auto if_stale>
+std::string lease_decision<Source, Update, if_stale>::subject() const
 {
     const bool is_single = updates_.size() == 1 && updates_.front().lease;
     return "the outcome of " + (is_single ? name_of_lease(*updates_.front().lease)
                                           : std::to_string(updates_.size()) + " claims");
 }
 
-template <class Source, class Update, auto Stale>
-void lease_decision<Source, Update, Stale>::forget_leases() noexcept
+template <class Source, class Update, auto if_stale>
+void lease_decision<Source, Update, if_stale>::forget_leases() noexcept
 {
     for (Update& update : updates_) {
         if (const auto lease = std::move(update.lease)) {

@@ -37,8 +37,8 @@ struct hand_out {
 };
 
 /// The holder's decision about some jobs or messages. A lease for which an earlier decision is
-/// under way is left out, and reported as `Stale`.
-template <class Source, class Update, auto Stale>
+/// under way is left out, and reported as `if_stale`.
+template <class Source, class Update, auto if_stale>
 class lease_decision final : public runtime::decision {
 public:
     /// `warning` is logged if the first update takes effect, unless it is empty.
@@ -48,7 +48,7 @@ public:
     lease_decision& operator=(const lease_decision&) = delete;
     ~lease_decision() override { forget_leases(); }
 
-    std::vector<decltype(Stale)> result; ///< for each update
+    std::vector<decltype(if_stale)> result; ///< for each update
 
 private:
     std::shared_ptr<runtime::operation> make_attempt() override;
@@ -59,7 +59,7 @@ private:
     const std::shared_ptr<const Source> source_;
     runtime::small_vector<Update> updates_; ///< one that is left out has no lease
     std::string warning_;
-    const std::vector<decltype(Stale)>* attempt_result_ = nullptr;
+    const std::vector<decltype(if_stale)>* attempt_result_ = nullptr;
 };
 
 using job_decision = lease_decision<backend::queue, backend::job_update, retry_outcome::stale>;
