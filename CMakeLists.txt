@@ -2,10 +2,11 @@ cmake_minimum_required(VERSION 3.25)
 
 project(
     skein
-    VERSION 0.4.0
+    VERSION 1.0.0
     DESCRIPTION "Durable queues in a SQLite file, awaited by coroutines"
     LANGUAGES CXX
 )
+set(skein_full_version ${PROJECT_VERSION}-dev) # a release has no suffix
 
 option(SKEIN_BUILD_EXTENSION "Build the loadable extension" ${PROJECT_IS_TOP_LEVEL})
 option(SKEIN_INSTALL "Install the library, its headers and its packages" ${PROJECT_IS_TOP_LEVEL})
@@ -148,7 +149,7 @@ set_target_properties(
         POSITION_INDEPENDENT_CODE ON
         VERIFY_INTERFACE_HEADER_SETS ON
         VERSION ${PROJECT_VERSION}
-        # While 0.x, a minor version may break what the one before promised.
+        # Only a patch release keeps the ABI.
         SOVERSION ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR}
 )
 
@@ -191,13 +192,13 @@ endif()
 
 if(PROJECT_IS_TOP_LEVEL)
     file(STRINGS include/skein/version.hpp version_line REGEX "define SKEIN_VERSION_STRING")
-    if(NOT version_line MATCHES "\"${PROJECT_VERSION}\"")
-        message(FATAL_ERROR "include/skein/version.hpp and project(VERSION) disagree")
+    if(NOT version_line MATCHES "\"${skein_full_version}\"")
+        message(FATAL_ERROR "include/skein/version.hpp and CMakeLists.txt disagree")
     endif()
     file(READ vcpkg.json manifest)
     string(JSON manifest_version GET "${manifest}" version)
-    if(NOT manifest_version STREQUAL PROJECT_VERSION)
-        message(FATAL_ERROR "vcpkg.json and project(VERSION) disagree")
+    if(NOT manifest_version STREQUAL skein_full_version)
+        message(FATAL_ERROR "vcpkg.json and CMakeLists.txt disagree")
     endif()
 
     option(SKEIN_BUILD_TESTS "Build the tests (GoogleTest)" OFF)

@@ -102,11 +102,10 @@ void work_off(const skein::queue& jobs)
 
 cost in_library(const skein::database& db, const feature& used)
 {
-    skein::queue_options options;
+    const skein::queue jobs = db.queue("q");
     if (used.keeps_finished) {
-        options.keep_finished = std::chrono::hours{1};
+        skein::sync_wait(jobs.replace_settings({.keep_finished = std::chrono::hours{1}}));
     }
-    const skein::queue jobs = db.queue("q", options);
     skein::sync_wait(jobs.sweep_expired()); // makes the tables
     asio::io_context io;
     for (int caller = 0; caller != at_once; ++caller) {
@@ -202,7 +201,7 @@ void add(const std::string& place, cost (*measure)(const feature&), const featur
     for (const feature& used : features) {
         add("file", on_file, used);
         add("postgres", on_server, used);
-        if (!used.keeps_finished) { // only C++ has that option on a file
+        if (!used.keeps_finished) { // only `in_library` stores that setting
             add("extension", in_extension, used);
         }
     }

@@ -43,7 +43,7 @@ public:
     }
     void on_storage(const skein::storage_event& event) override
     {
-        if (const auto* batch = std::get_if<skein::storage_event::batch_finished>(&event.what)) {
+        if (const auto* batch = std::get_if<skein::storage_event::commit_finished>(&event.what)) {
             operations_ += batch->operations;
         }
     }

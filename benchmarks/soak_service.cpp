@@ -91,15 +91,21 @@ int main(int count, char** arguments)
     }
     const skein::database db(arguments[1], {.durability = skein::durability::normal});
     const skein::retention minute{.older_than = 1min};
-    const skein::maintenance_options tidy{minute, minute, minute, {.passed_by_all = true}, 1min};
-    const skein::queue jobs = db.queue("q", {.keep_finished = 1min});
+    const skein::maintenance_options tidy{.dead_letters = minute,
+                                          .results = minute,
+                                          .notifications = minute,
+                                          .events = {.passed_by_all = true},
+                                          .rate_limits = 1min,
+                                          .interval = 10s};
+    const skein::queue jobs = db.queue("q");
+    skein::sync_wait(jobs.replace_settings({.keep_finished = 1min}));
     skein::task_group all;
     all.start([&](std::stop_token stop) { return skein::run(jobs, handle_job, {}, stop); });
     all.start(
         [&](std::stop_token stop) { return skein::run(db.transport(), handle_message, {}, stop); });
     all.start([&](std::stop_token stop) { return db.stream("t").relay("r", deliver, {}, stop); });
     all.start([&](std::stop_token stop) { return db.scheduler().run(stop); });
-    all.start([&](std::stop_token stop) { return db.maintain_every(10s, tidy, stop); });
+    all.start([&](std::stop_token stop) { return db.maintain(tidy, stop); });
     all.start([&](std::stop_token stop) { return use_forever(db, stop); });
     skein::sync_wait(all.join());
 }

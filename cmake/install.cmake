@@ -104,7 +104,7 @@ configure_package_config_file(
     cmake/skeinConfig.cmake.in skeinConfig.cmake
     INSTALL_DESTINATION ${skein_package_dir}
 )
-write_basic_package_version_file(skeinConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+write_basic_package_version_file(skeinConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(
     FILES
         ${PROJECT_BINARY_DIR}/skeinConfig.cmake

@@ -1,8 +1,10 @@
 # Debian's packages, made by `./cmake/dev package`. Each is one install component, except that the
 # package for developers has what the libraries need to be linked.
 
+# With a tilde, a development version sorts before its release.
+string(REPLACE "-" "~" CPACK_DEBIAN_PACKAGE_VERSION ${skein_full_version})
 set(soname ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR})
-set(same_version "(= ${PROJECT_VERSION})")
+set(same_version "(= ${CPACK_DEBIAN_PACKAGE_VERSION})")
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
@@ -30,7 +32,7 @@ find_program(SKEIN_GZIP gzip REQUIRED)
 string(TIMESTAMP now "%a, %d %b %Y %H:%M:%S +0000" UTC)
 file(
     WRITE ${PROJECT_BINARY_DIR}/changelog
-    "skein (${PROJECT_VERSION}) unstable; urgency=medium
+    "skein (${CPACK_DEBIAN_PACKAGE_VERSION}) unstable; urgency=medium
 
   * What has changed is in CHANGELOG.md, in the package skein-doc.
 
@@ -45,7 +47,7 @@ execute_process(
 # For the packages of shared libraries: what links them depends on this version or a newer one.
 function(skein_shared_library component library package)
     set(control ${PROJECT_BINARY_DIR}/${component})
-    file(WRITE ${control}/shlibs "${library} ${soname} ${package} (>= ${PROJECT_VERSION})\n")
+    file(WRITE ${control}/shlibs "${library} ${soname} ${package} (>= ${CPACK_DEBIAN_PACKAGE_VERSION})\n")
     file(WRITE ${control}/triggers "activate-noawait ldconfig\n")
     string(TOUPPER ${component} name)
     set(CPACK_DEBIAN_${name}_PACKAGE_CONTROL_EXTRA

@@ -38,7 +38,8 @@ std::string_view text_of(skein::job_outcome state)
 
 asio::awaitable<void> show_ends(skein::database db)
 {
-    const skein::queue exports = db.queue("exports", {.keep_finished = 24h});
+    const skein::queue exports = db.queue("exports");
+    co_await exports.replace_settings({.keep_finished = 24h});
     const auto first = co_await exports.enqueue(R"({"year":2025})");
     const auto second = co_await exports.enqueue(R"({"year":2026})");
     const auto third = co_await exports.enqueue(R"({"year":20})");
@@ -68,8 +69,9 @@ asio::awaitable<void> keep_tidy(skein::database db, std::stop_token stop)
     const skein::maintenance_options options{
         .dead_letters = {.older_than = 30 * 24h},
         .events = {.passed_by_all = true},
+        .interval = 10min,
     };
-    co_await db.maintain_every(10min, options, std::move(stop));
+    co_await db.maintain(options, std::move(stop));
 }
 
 asio::awaitable<void> run(skein::database db, std::stop_source stopper)

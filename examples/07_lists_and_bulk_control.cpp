@@ -56,8 +56,10 @@ asio::awaitable<void> finish_together(skein::database db, skein::queue emails)
 /// The email server was down: retry the jobs that failed for that reason.
 asio::awaitable<void> repair(skein::queue emails)
 {
-    const std::vector<skein::job> failing = co_await emails.claim_many(2);
-    co_await emails.fail_many(failing, "connection refused by mx.example.org");
+    std::vector<skein::job> failing = co_await emails.claim_many(2);
+    for (skein::job& job : failing) {
+        co_await job.fail("connection refused by mx.example.org");
+    }
     const std::size_t redriven =
         co_await emails.dead_letters().redrive_many({.error_contains = "connection refused"});
     std::cout << redriven << " tried again\n";

@@ -50,7 +50,7 @@ asio::awaitable<void> crawl(skein::database db, std::stop_source stopper)
         const skein::enqueued_job added = co_await db.queue("pages").enqueue(page);
         ids.push_back(added.id);
     }
-    co_await db.results().wait_all(ids);
+    co_await db.results().wait_many(ids);
     stopper.request_stop();
 }
 

@@ -19,10 +19,10 @@ using namespace std::chrono_literals;
 asio::awaitable<void> set_limits(skein::queue exports)
 {
     // Eight exports at once, and two for each tenant.
-    co_await exports.configure({.concurrency = 8, .key_concurrency = 2});
+    co_await exports.replace_settings({.concurrency = 8, .key_concurrency = 2});
 
     // A tenant on trial gets one at a time, and ten an hour.
-    co_await exports.configure("trial", {.concurrency = 1, .rate = skein::paced(10, 1h)});
+    co_await exports.replace_settings("trial", {.concurrency = 1, .rate = skein::paced(10, 1h)});
 }
 
 asio::awaitable<void> enqueue(skein::queue exports)
@@ -49,11 +49,12 @@ asio::awaitable<void> bound(skein::database db)
 {
     // Back-pressure: producers wait while the queue holds 10,000 jobs or 50 MB.
     const skein::queue imports = db.queue("imports");
-    co_await imports.configure({.max_jobs = 10'000, .max_bytes = 50'000'000});
+    co_await imports.replace_settings({.max_jobs = 10'000, .max_bytes = 50'000'000});
 
     // A ring buffer: only the newest previews matter.
     const skein::queue previews = db.queue("previews");
-    co_await previews.configure({.max_jobs = 2, .when_full = skein::overflow_policy::drop_oldest});
+    co_await previews.replace_settings(
+        {.max_jobs = 2, .when_full = skein::overflow_policy::drop_oldest});
     for (const char* const payload : {"1", "2", "3"}) {
         co_await previews.enqueue(payload);
     }

@@ -68,8 +68,8 @@ void prometheus_observer::on_storage(const skein::storage_event& event)
 {
     using storage = skein::storage_event;
     const overloaded count{
-        [&](const storage::batch_failed&) { failed_batches_.Add({}).Increment(); },
-        [&](const storage::batch_finished& batch) {
+        [&](const storage::commit_failed&) { failed_batches_.Add({}).Increment(); },
+        [&](const storage::commit_finished& batch) {
             last_batch_.Set(static_cast<double>(batch.operations));
             if (batch.commit) {
                 observe(commits_, *batch.commit);

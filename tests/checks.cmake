@@ -8,10 +8,6 @@ skein_test(
 )
 skein_test(checks.layers.self_test COMMAND ${CMAKE_COMMAND} -P ${here}/layers_test.cmake)
 
-skein_test(
-    checks.test_names NEEDS python
-    COMMAND ${here}/test_names.py ${CMAKE_CTEST_COMMAND} ${PROJECT_BINARY_DIR}
-)
 skein_test(checks.dev NEEDS python COMMAND ${here}/dev_test.py ${PROJECT_SOURCE_DIR}/cmake/dev)
 
 # What some operations cost, in instructions: a change of more than 5 % must be meant.

@@ -32,6 +32,7 @@ foreach(target skein skein_extension skein_postgres skein_web skein_command)
 endforeach()
 
 set(installed PROPERTIES FIXTURES_REQUIRED installed_skein)
+skein_consumer_test(versions ${installed})
 set(own_asio asio ${Asio_INCLUDE_DIR})
 if(SKEIN_USE_BOOST_ASIO)
     set(own_asio boost ${Boost_INCLUDE_DIRS})

@@ -11,7 +11,7 @@
 agent::agent(const skein::database& db, broker uplink)
     : readings_(db.queue("readings")), broker_(std::move(uplink))
 {
-    skein::sync_wait(readings_.configure({
+    skein::sync_wait(readings_.replace_settings({
         .max_jobs = 7 * 24 * 6, // a week, at six readings an hour
         .when_full = skein::overflow_policy::drop_oldest,
         .max_dead_letters = 100,
@@ -54,7 +54,7 @@ asio::awaitable<void> agent::forward_while_online(std::stop_token stop)
         }
     };
     const auto handler = skein::batched(skein::blocking(network_, send), {.max_size = 100});
-    co_await skein::run(readings_, handler, {.concurrency = 1, .registers = false},
+    co_await skein::run(readings_, handler, {.concurrency = 1, .report_status = false},
                         session.get_token());
 }
 

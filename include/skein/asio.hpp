@@ -40,7 +40,7 @@
 #include SKEIN_ASIO_HEADER(execution_context.hpp)
 #include SKEIN_ASIO_HEADER(this_coro.hpp)
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 #ifdef SKEIN_USE_BOOST_ASIO
 namespace asio = boost::asio;
@@ -56,7 +56,7 @@ using asio_error_code = std::error_code;
 using asio_system_error = std::system_error;
 #endif
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0
 
 static_assert(std::string_view(SKEIN_DETAIL_BUILT_ASIO) == SKEIN_DETAIL_ASIO_CONFIGURATION,
               "skein was built with " SKEIN_DETAIL_BUILT_ASIO

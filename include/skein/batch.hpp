@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// One job of a `batch`, with its decoded payload.
 ///
@@ -43,11 +43,11 @@ public:
         detail::record_result(result, mark(way::returned));
     }
 
-    /// Marks the attempt as failed, as if a handler of one job had thrown `error`. The job is
+    /// Marks the job for a retry, as if a handler of one job had thrown `error`. The job is
     /// retried after its backoff or, if this was its last attempt, becomes a dead letter. If the
     /// worker cancels the handler because it shuts down, or because of another job of the batch,
     /// this job is given back instead, and loses no attempt.
-    void mark_failed(std::string_view error) { mark(way::failed).reason = error; }
+    void mark_retried(std::string_view error) { mark(way::failed).reason = error; }
 
     /// Marks the job as a dead letter, even if attempts are left; like `permanent_failure`.
     void mark_dead(std::string_view error) { mark(way::failed_for_good).reason = error; }
@@ -181,8 +181,8 @@ private:
 /// overtake the interrupted batch until its leases have lapsed; to prevent that, start the next
 /// worker after those leases have lapsed.
 ///
-/// **Rates.** The rates of `queue::configure` count jobs. `throttled` takes one permit for each
-/// call, and cannot have a key. The batch waits for the permit in its slot. That wait does not
+/// **Rates.** The rates of `queue::replace_settings` count jobs. `throttled` takes one permit for
+/// each call, and cannot have a key. The batch waits for the permit in its slot. That wait does not
 /// count toward the time limit, and a stop gives the batch back at once. If `throttled` wraps
 /// `blocking`, the batch waits on its thread, and is snoozed without a delay after 10 s.
 ///
@@ -205,4 +205,4 @@ template <class Handler>
     return {std::forward<Handler>(handler), options};
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -160,7 +160,7 @@ raw_handler<Held> make_gated(Handler handler, std::vector<start_gate<Held>> gate
 
 } // namespace skein::detail
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Turns a plain function that blocks or computes for a long time into a handler. The function runs
 /// on `executor`, while the worker continues extending leases and watching time limits:
@@ -223,4 +223,4 @@ template <std::derived_from<asio::execution_context> Context, class Function>
     return skein::blocking(context.get_executor(), std::forward<Function>(function));
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -22,7 +22,7 @@ namespace skein::backend {
 class channel;
 }
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// A notification, as a listener receives it.
 struct notification {
@@ -168,4 +168,4 @@ private:
     std::shared_ptr<const backend::channel> state_;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string_view>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Who claims a job, and for how long.
 struct claim_options {
@@ -48,4 +48,4 @@ struct message_claim_options {
     bool counts_attempt = false;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -8,7 +8,7 @@
 #include <memory>
 #include <optional>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// The type of all durations in this library. Every `std::chrono` duration converts to it (`500ms`,
 /// `5min`), and even the longest does not overflow. Where the database stores whole seconds (the
@@ -93,4 +93,4 @@ private:
     std::optional<duration> length_;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -19,7 +19,7 @@ namespace skein::api {
 class consumer_state;
 }
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// How far a consumer or a relay is behind its topic, by its saved offset.
 struct stream_backlog {
@@ -58,7 +58,7 @@ struct consumer_options {
     ///
     /// Otherwise the caller saves, with `save`. If it saves in the transaction that also writes the
     /// event's effect to the same database, each event takes effect exactly once.
-    bool saves_itself = false;
+    bool auto_save = false;
 };
 
 /// A named reader of a topic. It returns events one by one in commit order, and its progress
@@ -183,4 +183,4 @@ private:
     std::shared_ptr<api::consumer_state> state_;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

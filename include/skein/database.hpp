@@ -9,9 +9,12 @@
 #include <skein/detail/plain_callback.hpp>
 #include <skein/detail/result_slot.hpp>
 #include <skein/export.hpp>
-#include <skein/finding.hpp>
-#include <skein/inventory.hpp>
-#include <skein/job_filter.hpp>
+#include <skein/inspection/finding.hpp>
+#include <skein/inspection/inventory.hpp>
+#include <skein/inspection/job_explanation.hpp>
+#include <skein/inspection/job_search.hpp>
+#include <skein/inspection/worker_info.hpp>
+#include <skein/inspection/workflow_info.hpp>
 #include <skein/job_info.hpp>
 #include <skein/maintenance.hpp>
 #include <skein/named_lock.hpp>
@@ -22,8 +25,6 @@
 #include <skein/stream.hpp>
 #include <skein/transaction.hpp>
 #include <skein/transport.hpp>
-#include <skein/worker_info.hpp>
-#include <skein/workflow_info.hpp>
 
 #include <chrono>
 #include <cstddef>
@@ -44,7 +45,7 @@ class database_owner;
 class driver;
 } // namespace skein::backend
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// The engine that keeps the data of a `database`.
 enum class engine_kind {
@@ -52,17 +53,11 @@ enum class engine_kind {
     postgres, ///< a PostgreSQL server
 };
 
-/// The findings of a check, with the inventory that they were drawn from.
-struct examination {
-    std::vector<finding> findings;     ///< the most severe first; empty if all is well
-    std::optional<inventory> contents; ///< absent if it cannot be read; a finding says why
-};
-
 /// A SQLite file or a PostgreSQL database with queues in it, and the strand that serves them.
 ///
 /// The constructors open a file. `skein::open` opens either engine, depending on the name that it
 /// gets, and `skein::postgres::open` opens a server. All functions work on both engines, except
-/// `backup`. Operations that wait at the same time are committed together, as one *batch*. Other
+/// `backup`. Operations that wait at the same time share one transaction, a *group commit*. Other
 /// processes, and other programs that know the tables, may use the database at the same time. To
 /// order two operations, await the first one.
 ///
@@ -114,7 +109,7 @@ struct examination {
 ///   you await the operation inside its transaction: to write in such a transaction, use
 ///   <skein/outbox.hpp> or <skein/postgres/outbox.hpp>;
 /// - `errc::disk_full`, `errc::storage_failure`: SQLite or the server refused; nothing was done. A
-///   failed commit fails every operation of its batch. If a file could not be synced, a crash
+///   failed group commit fails all of its operations. If a file could not be synced, a crash
 ///   before the next commit may make those operations take effect after all. Retrying at once is
 ///   safe, but after a crash, first check whether they have taken effect. Each `run`, `relay` and
 ///   `maintain` tries again after a pause, unless the file is corrupt: then it ends with that
@@ -227,19 +222,6 @@ public:
     /// Cost: none; the first operation that writes creates the tables.
     [[nodiscard]] skein::scheduler scheduler() const;
 
-    /// Removes rate limit data that is no longer needed: windows that began longer ago than
-    /// `older_than`, and paced limits whose burst is full again.
-    ///
-    /// `older_than`: zero or more, and longer than any window in use. A current window that began
-    /// that long ago is removed, too, and its permits can be taken again.
-    /// Returns: how many were removed.
-    /// Throws: `errc::invalid_argument` for a negative age.
-    /// Cancellation, errors: it can be cancelled, or fail, between two slices. Finished slices stay
-    /// committed, but their count is not returned.
-    /// Cost: works in slices of at most 500 rows. Each slice is committed separately, so other
-    /// operations do not wait long.
-    [[nodiscard]] asio::awaitable<std::size_t> prune_rate_limits(duration older_than) const;
-
     /// Finds a job in any queue, whether live, finished or dead.
     ///
     /// Returns: nothing when there is no such job.
@@ -256,6 +238,7 @@ public:
     /// Throws: `errc::invalid_argument` for an empty condition, a limit of 0, or a wrong cursor.
     /// Cost: reads at most 1,000 jobs, fewer if they exceed 1 MB, and then each match. No index
     /// helps, so a complete search reads every payload, on PostgreSQL over the network.
+    /// Stability: provisional.
     [[nodiscard]] asio::awaitable<search_page> search_jobs(job_search search,
                                                            list_options options = {}) const;
 
@@ -264,6 +247,7 @@ public:
     ///
     /// Returns: empty lists for a job without any of these, and for one that does not exist.
     /// Cost: reads all of its steps with their values, and counts its dependencies.
+    /// Stability: provisional.
     [[nodiscard]] asio::awaitable<workflow_info> find_workflow(std::int64_t id) const;
 
     /// Sends a signal, which ends the wait of every job in `job::wait_for` with this name, in any
@@ -278,7 +262,7 @@ public:
     /// Each new signal removes up to two expired ones, and `maintain` removes the others.
     /// Returns: false if a signal of this name is still kept; nothing has changed then.
     /// Throws: `errc::invalid_argument`, `errc::invalid_payload` and `errc::payload_too_large`.
-    /// Cancellation: possible until its batch begins.
+    /// Cancellation: possible until its group commit begins.
     /// Cost: on SQLite, it wakes all waiting jobs in its commit. On PostgreSQL, later claims wake
     /// them.
     [[nodiscard]] asio::awaitable<bool> signal(std::string_view name,
@@ -296,6 +280,7 @@ public:
     /// Returns: at least one reason, also for an id that no job has had.
     /// Cost: grows with the processing jobs of its queue and with its dependencies. It stops
     /// counting the jobs ahead of it at 10,000.
+    /// Stability: provisional.
     [[nodiscard]] asio::awaitable<job_explanation> explain_job(std::int64_t id) const;
 
     /// Lists the workers of all processes, including idle ones, with the jobs that they hold. It
@@ -303,6 +288,7 @@ public:
     ///
     /// Returns: the live workers first, then ordered by name; empty if no worker is registered.
     /// Cost: the same as listing the processing jobs of their queues.
+    /// Stability: provisional.
     [[nodiscard]] asio::awaitable<std::vector<worker_info>> workers() const;
 
     /// Returns throughput, failures, backlog and durations over the last hour, day or month, as
@@ -311,17 +297,8 @@ public:
     /// Returns: empty series if nothing was reported, or if the schema has not been upgraded.
     /// Throws: `errc::invalid_argument` for a span that is not a value of `history_span`.
     /// Cost: up to about 300 rows for each series, however many jobs and other queues there are.
+    /// Stability: provisional.
     [[nodiscard]] asio::awaitable<work_history> history(history_options options = {}) const;
-
-    /// Cancels a job in any queue; see `queue::cancel`.
-    ///
-    /// Returns: false when there is no such live job. Nothing has changed then.
-    [[nodiscard]] asio::awaitable<bool> cancel_job(std::int64_t id) const;
-    /// Cancels a job if and when the transaction commits.
-    ///
-    /// Returns: false if the job does not exist, or is no longer live.
-    /// Throws: `errc::invalid_argument` for a transaction of another database.
-    [[nodiscard]] bool cancel_job(skein::transaction& tx, std::int64_t id) const;
 
     /// Counts the contents of every queue that has jobs, finished jobs or dead letters.
     ///
@@ -341,6 +318,7 @@ public:
     /// jobs, messages and notifications that wait. Tables that have not been upgraded may be
     /// counted in full. It lists the schedules if one is overdue. Other operations continue
     /// meanwhile.
+    /// Stability: provisional.
     [[nodiscard]] asio::awaitable<inventory> inspect() const;
 
     /// Checks that the database answers, for health checks: reads the file's header, or makes one
@@ -366,14 +344,8 @@ public:
     /// Cancellation: possible at any time.
     /// Cost: the same as `inspect`. A file of up to 32 MB is also searched for damage, on a thread
     /// of its own as `read_long` describes. For a larger file, a note says how to do that.
+    /// Stability: provisional.
     [[nodiscard]] asio::awaitable<std::vector<finding>> check(check_options options = {}) const;
-
-    /// Does what `check` does, and also returns the inventory, so that an exporter of metrics does
-    /// not have to call `inspect` as well.
-    ///
-    /// Throws: the same errors as `check`.
-    /// Cancellation: possible at any time.
-    [[nodiscard]] asio::awaitable<examination> examine(check_options options = {}) const;
 
     /// Backs up a SQLite file while work continues. The copy is a consistent snapshot, which
     /// includes every commit that was awaited before.
@@ -452,15 +424,6 @@ public:
     [[nodiscard]] asio::awaitable<void> maintain(maintenance_options options = {},
                                                  std::stop_token stop = {}) const;
 
-    /// Runs maintenance like `maintain`, with a pause of your choice between two passes. `maintain`
-    /// pauses for 5 minutes.
-    ///
-    /// `interval`: more than zero. It is also how long other processes wait before they take over
-    /// if this process dies, but that wait is at least 30 s and at most 5 minutes.
-    [[nodiscard]] asio::awaitable<void> maintain_every(duration interval,
-                                                       maintenance_options options = {},
-                                                       std::stop_token stop = {}) const;
-
     /// Makes a single maintenance pass at once, even if another process runs `maintain`. Use it in
     /// programs that run now and then.
     /// Returns: how much was removed.
@@ -521,7 +484,7 @@ public:
     ///     };
     ///     const int orders = co_await db.read(count);
     ///
-    /// On SQLite it runs on the database's strand, between two batches. All other operations wait
+    /// On SQLite it runs on the database's strand, between two commits. All other operations wait
     /// meanwhile: keep it short, or use `read_long`. On PostgreSQL it runs on one of the threads
     /// and connections of `transaction`.
     /// `function`: as for `transaction`, but it cannot call anything of this database.
@@ -556,7 +519,7 @@ public:
     }
 
     /// Closes the database for all its handles. Waiting operations, and reads on a thread of their
-    /// own, end with `errc::closed`; a batch that has begun is finished. Idempotent.
+    /// own, end with `errc::closed`; a group commit that has begun is finished. Idempotent.
     ///
     /// Returns: nothing, once all earlier decisions are committed or have failed. The file or the
     /// connections are closed by then, unless a job, a message, a lock or a consumer still needs
@@ -607,4 +570,4 @@ private:
     std::shared_ptr<backend::database_owner> owner_;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

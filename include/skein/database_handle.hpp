@@ -7,7 +7,7 @@ namespace skein::runtime {
 class engine;
 }
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// What a database shares with its queues, transports, streams and other handles.
 class SKEIN_EXPORT database_handle {
@@ -36,4 +36,4 @@ private:
     const runtime::engine* engine_;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

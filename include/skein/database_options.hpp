@@ -15,7 +15,7 @@ namespace SQLite {
 class Database;
 }
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 class observer;
 
@@ -103,7 +103,7 @@ struct sqlite_options {
 
     /// The size in bytes at which the write-ahead log is copied into the file and starts again;
     /// 64 KiB to 64 GiB. Absent: 16 MB, or a sixteenth of the disk if that is less. A smaller log
-    /// needs more checkpoints. The log exceeds this size by its last batch, and for as long as
+    /// needs more checkpoints. The log exceeds this size by its last commit, and for as long as
     /// another connection keeps a read open. It stays smaller while the disk is nearly full.
     ///
     /// Twice this size, and at least twice the default, is reserved for finishing jobs: when less
@@ -172,8 +172,8 @@ struct database_options {
     log_function log = log_to_stderr;
 
     /// Receives events of this database, for metrics and tracing; see <skein/observer.hpp>. None by
-    /// default, which costs nothing. On PostgreSQL, a batch is one round trip to the server, and
-    /// the time of its commits is not reported separately.
+    /// default, which costs nothing. On PostgreSQL, a group commit is one round trip to the server,
+    /// and the time that COMMIT takes is not reported separately.
     std::shared_ptr<skein::observer> observer = {};
 
     /// The source of all times. By default, that is the machine's clock for a file, and the
@@ -186,4 +186,4 @@ struct database_options {
     postgres_options postgres = {};
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

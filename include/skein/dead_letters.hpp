@@ -3,6 +3,7 @@
 #include <skein/asio.hpp>
 #include <skein/database_handle.hpp>
 #include <skein/export.hpp>
+#include <skein/inspection/error_group.hpp>
 #include <skein/job_info.hpp>
 #include <skein/list_page.hpp>
 #include <skein/maintenance.hpp>
@@ -20,7 +21,7 @@ namespace skein::backend {
 class queue;
 }
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Selects the dead letters of a queue that meet every given condition.
 struct dead_letter_filter {
@@ -47,32 +48,13 @@ struct dead_letter_filter {
     std::optional<text_ref> kind = {};
 
     /// Matches the dead letters of one error group, by its `error_group::id`. It must not be empty.
+    ///
+    /// Stability: provisional.
     std::optional<text_ref> error_group = {};
 
     /// Matches only these ids; an empty list selects no dead letter. Pass the ids from an earlier
     /// `dead_letters::list` to keep an operation from affecting jobs that have died since.
     std::optional<list_ref<std::int64_t>> ids = {};
-};
-
-/// Dead letters whose errors differ only in numbers, ids and email addresses. Status codes, as in
-/// "HTTP 503", "404 Not Found" and "exit code 2", are an exception: different codes make different
-/// groups.
-struct error_group {
-    /// Twelve hexadecimal digits that depend only on the pattern.
-    std::string id;
-    /// The error with `#` in place of the parts that differ: "order # timed out after #ms". Empty
-    /// for dead letters without an error.
-    std::string pattern;
-
-    std::size_t count = 0;
-    clock::wall_time first_died_at;
-    clock::wall_time last_died_at;
-    std::int64_t sample_id = 0; ///< the newest dead letter of the group
-    std::string sample_error;   ///< the error of the newest dead letter
-
-    /// Whether older dead letters were left unread. `count` is then a lower bound, and the group
-    /// may have begun before `first_died_at`.
-    bool is_partial = false;
 };
 
 /// The order of a list of dead letters, by their time of death.
@@ -126,6 +108,7 @@ public:
     /// Throws: the same errors as `list`.
     /// Cost: the same as listing the newest 5,000 of them. It reads no more; see
     /// `error_group::is_partial`. `dead_letter_filter::died_before` reaches the older ones.
+    /// Stability: provisional.
     [[nodiscard]] asio::awaitable<std::vector<error_group>>
     errors(dead_letter_filter filter = {}) const;
 
@@ -199,4 +182,4 @@ private:
     std::shared_ptr<const backend::queue> state_;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <system_error>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// The codes of skein's errors. The values are stable: they are never renumbered.
 enum class errc {
@@ -121,7 +121,7 @@ private:
 [[nodiscard]] SKEIN_EXPORT bool is_cancellation(const std::exception& failure) noexcept;
 [[nodiscard]] SKEIN_EXPORT bool is_cancellation(const std::exception_ptr& failure) noexcept;
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0
 
 template <>
 struct std::is_error_code_enum<skein::errc> : std::true_type {};

@@ -16,7 +16,7 @@ namespace skein::detail {
 
 } // namespace skein::detail
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// The result of an operation, or the exception that it has thrown; see `as_expected`.
 template <class Value>
@@ -91,4 +91,4 @@ template <class Value>
     co_return expected<Value>(std::move(failure));
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Identifies one claim of one job. `job::detach` returns it, and `queue::attach` takes it back.
 /// The claims of a job are numbered from 1 for its whole life, so fences of earlier claims are
@@ -116,4 +116,4 @@ private:
 [[nodiscard]] SKEIN_EXPORT std::string to_string(const message_fence& fence);
 [[nodiscard]] SKEIN_EXPORT std::string to_string(lock_fence fence);
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

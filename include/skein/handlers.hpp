@@ -171,7 +171,7 @@ struct deduced_payload {};
 
 } // namespace skein::detail
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Makes the handler for a kind that no type declares, for `handlers`.
 ///
@@ -237,4 +237,4 @@ template <class... Entries>
     return detail::handlers_by_kind(detail::to_handler_of_kind(std::forward<Entries>(entries))...);
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

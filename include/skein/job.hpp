@@ -28,7 +28,7 @@ namespace skein::backend {
 struct job_lease;
 }
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 class new_job;
 class queue;
@@ -184,7 +184,7 @@ public:
     /// the job no longer belongs to this claim.
     /// Throws: the errors of `database`, and `errc::invalid_argument` for a negative length. The
     /// lease is unchanged then.
-    /// Cancellation: possible until its batch begins.
+    /// Cancellation: possible until its group commit begins.
     [[nodiscard]] asio::awaitable<bool> extend(duration visibility);
 
     /// Reports how far the work has come, to those who inspect the job (`job_info::progress`) or
@@ -357,4 +357,4 @@ private:
     std::shared_ptr<backend::job_lease> lease_;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -1,16 +1,13 @@
 #pragma once
 
 #include <skein/clock.hpp>
-#include <skein/job_info.hpp>
 #include <skein/job_state.hpp>
-#include <skein/list_page.hpp>
 #include <skein/parameters.hpp>
 
-#include <cstddef>
 #include <cstdint>
 #include <optional>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Selects the live jobs of a queue that meet every given condition.
 ///
@@ -54,44 +51,4 @@ struct job_filter {
     std::optional<list_ref<std::int64_t>> ids = {};
 };
 
-/// Selects the live, finished and dead jobs that meet every given condition; see
-/// `database::search_jobs`. Strings are compared byte for byte, so case matters. Only `queue` may
-/// be an empty string.
-///
-///     const auto page = co_await db.search_jobs({.text = "ann@example.org"});
-struct job_search {
-    /// Matches the id of the job, or a substring of its kind, a key, a header, an error or its
-    /// payload.
-    std::optional<text_ref> text = {};
-
-    /// Keeps `text` from matching payloads and headers, for a viewer who may not see those. It
-    /// cannot be combined with `header_contains` or `payload_contains`. The jobs that are found
-    /// still have their payloads and headers.
-    bool ignores_contents = false;
-
-    /// Matches exactly this queue. The search still reads the jobs of the other queues.
-    std::optional<text_ref> queue = {};
-
-    /// Matches exactly this kind; see `job_info::kind`.
-    std::optional<text_ref> kind = {};
-
-    /// Matches a substring of the unique key or the concurrency key. A finished job has no keys.
-    std::optional<text_ref> key_contains = {};
-
-    /// Matches a substring of a header, which is written as `name=value`.
-    std::optional<text_ref> header_contains = {};
-
-    /// Matches a substring of `job_info::last_error`, or of one of `job_info::errors`.
-    std::optional<text_ref> error_contains = {};
-
-    /// Matches a substring of the payload as stored.
-    std::optional<text_ref> payload_contains = {};
-};
-
-/// The jobs that one step of a search has found. The search is complete only when `next` is absent.
-struct search_page : list_page<job_info> {
-    /// How many jobs this step has checked.
-    std::size_t searched = 0;
-};
-
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

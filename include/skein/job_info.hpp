@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// How far the work on a job has come, as set by its worker with `job::set_progress`.
 ///
@@ -132,6 +132,8 @@ struct job_info {
 };
 
 /// Which members of a `queue_counts` are estimates; see `database::inspect`.
+///
+/// Stability: provisional.
 struct estimated_counts {
     bool pending = false;
     bool scheduled = false;
@@ -154,7 +156,7 @@ struct queue_counts {
     std::size_t held = 0;       ///< part of `scheduled`, see `job_info::is_held`
     std::size_t processing = 0; ///< claimed, whether or not the lease has lapsed
     std::size_t lapsed = 0;     ///< part of `processing`: the lease has lapsed
-    std::size_t finished = 0;   ///< still kept, see `queue_options::keep_finished`
+    std::size_t finished = 0;   ///< still kept, see `queue_settings::keep_finished`
     std::size_t dead = 0;
 
     /// When the pending job that has waited longest fell due.
@@ -165,48 +167,9 @@ struct queue_counts {
     /// Which counts are estimates; only an `inventory` has any. If `pending` is an estimate,
     /// `oldest_ready` considers only the front of the queue and the first job of each of its 20
     /// lowest priorities.
+    ///
+    /// Stability: provisional.
     estimated_counts estimated = {};
 };
 
-/// Why a job runs, or does not.
-enum class reason_kind {
-    running,        ///< a worker holds it
-    not_due,        ///< it was delayed, or waits for its next attempt
-    sleeping,       ///< it is suspended in `job::sleep`
-    awaits_signal,  ///< it is suspended in `job::wait_for`
-    awaits_jobs,    ///< it waits for other jobs, in `job::wait_all` or by `enqueue_options::after`
-    rate_limited,   ///< it needs a permit: of its queue's or its key's rate, or under `throttled`
-    paused,         ///< its queue is paused
-    key_full,       ///< other jobs occupy all places of its concurrency key
-    queue_at_limit, ///< its queue runs as many jobs as `queue_settings::concurrency` allows
-    no_worker,      ///< no live worker is registered for its queue
-    unknown_kind,   ///< its queue has live workers, but none of them knows its kind
-    queued,         ///< it can be claimed, after the jobs ahead of it
-    lease_lapsed,   ///< its worker no longer extends its lease
-    crash_suspect,  ///< it has lost a lease, and has one attempt left; see `run`
-    expired,        ///< it is about to become a dead letter
-    dead,           ///< it is a dead letter
-    ended,          ///< it has finished, was cancelled, or is no longer stored
-    unknown,        ///< no job has had this id, or its state is `job_state::other`
-};
-
-/// Returns the name of the enumerator, such as "not_due".
-[[nodiscard]] SKEIN_EXPORT std::string to_string(reason_kind kind);
-
-/// One part of a `job_explanation`. The strings are meant for people, and their wording may change.
-struct job_reason {
-    reason_kind kind = reason_kind::unknown;
-    std::string what;        ///< the description, without a full stop
-    std::string advice = {}; ///< what would change it; empty if there is nothing to do
-    /// For `reason_kind::key_full`: the first ten jobs that hold the key. For
-    /// `reason_kind::awaits_jobs`: the first ten jobs that have not ended.
-    std::vector<std::int64_t> blocking_jobs = {};
-};
-
-/// The result of `database::explain_job`.
-struct job_explanation {
-    std::optional<job_info> job;     ///< absent if it is not stored
-    std::vector<job_reason> reasons; ///< all that apply; never empty
-};
-
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -11,7 +11,7 @@
 #include <string>
 #include <variant>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// When a job is due: after a delay (`5min`), or at a wall-clock time.
 ///
@@ -78,10 +78,10 @@ struct concurrency_options {
     /// The concurrency key, of up to 1,000 bytes. Absent: the job is not limited.
     required<std::optional<text_ref>> key;
 
-    /// How many jobs with the key run at once, unless `queue::configure` has stored a limit for the
-    /// key or for the queue's keys; at least 1. The latest value given for a key applies to all its
-    /// jobs. Some calls count the jobs that have a place in the key, so they get slower once many
-    /// thousands of places are in use.
+    /// How many jobs with the key run at once, unless `queue::replace_settings` has stored a limit
+    /// for the key or for the queue's keys; at least 1. The latest value given for a key applies to
+    /// all its jobs. Some calls count the jobs that have a place in the key, so they get slower
+    /// once many thousands of places are in use.
     std::int64_t limit = 1;
 };
 
@@ -100,4 +100,4 @@ struct job_change {
     std::optional<due_time> due = {};
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

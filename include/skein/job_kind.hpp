@@ -18,7 +18,7 @@ concept pause_lambda =
 
 } // namespace skein::detail
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// The pauses between the attempts of one kind of job: exponential backoff with jitter, or computed
 /// by your function.
@@ -118,7 +118,7 @@ struct job_kind {
     std::optional<duration> time_limit = {};
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0
 
 namespace skein::detail {
 
@@ -153,7 +153,7 @@ consteval job_kind member_kind()
 
 } // namespace skein::detail
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// The kind that a type declares: by default its member `kind`, or none. For a type that you cannot
 /// change, such as a generated one, specialise `job_kind_of` beside its `payload_codec`:
@@ -167,7 +167,7 @@ inline constexpr std::nullopt_t job_kind_of = std::nullopt;
 template <detail::means_kind Value>
 inline constexpr job_kind job_kind_of<Value> = detail::member_kind<Value>();
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0
 
 namespace skein::detail {
 

@@ -2,14 +2,14 @@
 
 #include <cstdint>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// The state of a job that the database holds.
 enum class job_state {
     pending,    ///< it can be claimed
     scheduled,  ///< waits until it is due, or is held
     processing, ///< claimed; also after the lease has lapsed, until the next claim
-    finished,   ///< acknowledged; to keep it, see `queue_options::keep_finished`
+    finished,   ///< acknowledged; to keep it, see `queue_settings::keep_finished`
     dead,       ///< will not run again, see `dead_letters`
     other,      ///< a state that skein does not know: no claim takes it
 };
@@ -69,12 +69,12 @@ enum class job_outcome {
     /// The job became a dead letter, which may have been removed since.
     dead,
 
-    /// Cancelled with `queue::cancel`, `cancel_many` or `database::cancel_job`.
+    /// Cancelled with `queue::cancel` or `queue::cancel_many`.
     cancelled,
 
     /// The job has ended, and the database no longer knows how. This can only apply to a job that
     /// has neither a result nor a dead letter, and that is old in one of three ways. It was
-    /// enqueued before skein 0.2 first wrote to the database. Or it precedes the last 10,000 jobs
+    /// enqueued before the database began to record outcomes. Or it precedes the last 10,000 jobs
     /// that were cancelled or whose dead letters were removed. Or it is more than a million jobs
     /// older than the last dropped job. In a file that only honker has written, it applies to all
     /// jobs without a result or a dead letter.
@@ -96,4 +96,4 @@ enum class step_kind {
     jobs,     ///< `job::wait_all`
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

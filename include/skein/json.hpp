@@ -58,7 +58,7 @@ void require_finite(const nlohmann::json& document, std::string_view text)
 
 } // namespace skein::detail
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Encodes payloads as JSON: `nlohmann::json` itself, and every type with `to_json` and `from_json`
 /// (see NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE). The text is compact. `std::string` is not among them:
@@ -104,4 +104,4 @@ struct payload_codec<Value> {
     }
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Selects a page of a list.
 struct list_options {
@@ -40,4 +40,4 @@ struct list_page : std::vector<Entry> {
     std::optional<Cursor> next = {};
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

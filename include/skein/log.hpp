@@ -10,7 +10,7 @@
 #include <type_traits>
 #include <utility>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// The severity of a log message or a `finding`.
 enum class log_level {
@@ -55,4 +55,4 @@ public:
     }
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

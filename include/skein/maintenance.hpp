@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <optional>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// What is kept when old rows are removed. A limit that is absent removes nothing.
 struct retention {
@@ -35,7 +35,7 @@ struct event_retention {
     std::optional<std::size_t> at_most = {};
 };
 
-/// What `database::maintain` removes.
+/// What `database::maintain` removes, and how often.
 ///
 /// Always removed, because nothing reads them any longer: expired results, signals and finished
 /// jobs, and unique keys whose period has ended. Removed by default: old notifications, and counts
@@ -63,10 +63,16 @@ struct maintenance_options {
     /// passed. By default none.
     event_retention events = {};
 
-    /// How long the counts of a rate limit are kept after the start of their window; longer than
-    /// any window in use, as for `database::prune_rate_limits`. The default of 32 days suits
-    /// windows of up to a month. `skein::forever`: until they are removed.
+    /// How long the counts of a rate limit are kept after the start of their window. Choose it
+    /// longer than any window in use: if a current window is removed, its permits can be taken
+    /// again. The default of 32 days suits windows of up to a month. A paced limit is removed once
+    /// its burst is full again. `skein::forever` keeps all limits of both kinds.
     time_to_live rate_limits = {};
+
+    /// The pause between two passes; more than zero. It is also how long other processes wait
+    /// before they take over if this process dies, but that wait is at least 30 s and at most 5
+    /// minutes. `database::maintain_once` ignores it.
+    duration interval = std::chrono::minutes{5};
 };
 
 /// How many rows of each kind one maintenance pass has removed.
@@ -86,4 +92,4 @@ struct maintenance_report {
     friend bool operator==(const maintenance_report&, const maintenance_report&) = default;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

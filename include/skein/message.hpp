@@ -20,7 +20,7 @@ namespace skein::backend {
 struct message_lease;
 }
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Makes a failed message a dead letter of a queue. The error becomes the dead letter's
 /// `last_error`. `dead_letters::redrive` returns the message to its group.
@@ -32,10 +32,6 @@ namespace skein::inline v0_4 {
 struct to_dead_letters {
     /// The name of a queue in the same database.
     required<text_ref> queue;
-
-    /// Whether a redrive makes the dead letter a job of that queue instead, for the queue's own
-    /// workers.
-    bool redrives_as_job = false;
 };
 
 /// Moves a failed message to another group of the same transport. It becomes the last message
@@ -168,7 +164,7 @@ public:
     /// the lease no longer belongs to this claim (see `ack`).
     /// Throws: the errors of `database`, and `errc::invalid_argument` for a negative length. The
     /// lease is unchanged then.
-    /// Cancellation: possible until its batch begins.
+    /// Cancellation: possible until its group commit begins.
     [[nodiscard]] asio::awaitable<bool> extend(duration visibility);
 
     /// Like the overload without `tx`, but takes effect if and when the transaction commits. Call
@@ -203,4 +199,4 @@ private:
     std::shared_ptr<backend::message_lease> lease_;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -85,7 +85,7 @@ private:
 
 } // namespace skein::detail
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Wraps a handler in middleware: code that runs for every job, whatever its handler does.
 ///
@@ -126,4 +126,4 @@ around(Middleware&& middleware, Handler&& handler)
     return {std::forward<Middleware>(middleware), std::forward<Handler>(handler)};
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -43,7 +43,7 @@ private:
 
 } // namespace skein::detail
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Passes a handler or middleware that cannot be copied, for example because it owns a connection:
 ///
@@ -60,4 +60,4 @@ template <class Handler>
     return detail::moved_handler<Handler>(std::move(handler));
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -22,7 +22,7 @@ class held_lock;
 class named_lock;
 } // namespace skein::backend
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Holds a named lock: renews it in the background after each third of its `ttl`, and releases it
 /// when destroyed.
@@ -72,7 +72,7 @@ public:
     /// Renews the lock now, for its `ttl` counted from now. Normally not needed.
     ///
     /// Returns: false when the lock was lost or released.
-    /// Cancellation: possible until its batch begins.
+    /// Cancellation: possible until its group commit begins.
     [[nodiscard]] asio::awaitable<bool> renew();
 
     /// Renews the lock when the transaction commits. Nobody else can take it before the transaction
@@ -203,4 +203,4 @@ private:
     std::shared_ptr<const backend::named_lock> state_;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

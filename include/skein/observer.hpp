@@ -1,9 +1,10 @@
 #pragma once
 
 #include <skein/export.hpp>
+#include <skein/inspection/storage_event.hpp>
 #include <skein/observer_events.hpp>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Receives events of one database object, for metrics and tracing; set it in
 /// `database_options::observer`. Each function does nothing unless overridden. Later versions may
@@ -16,8 +17,8 @@ namespace skein::inline v0_4 {
 ///
 /// **Reported**, once each: everything committed through this object, including side effects of its
 /// claims, such as dead letters of jobs that have expired or whose last lease has lapsed. Nothing
-/// that was rolled back is reported, whether with its batch, by its own failure, by a callback that
-/// threw, or by your own savepoint inside a callback.
+/// that was rolled back is reported, whether with its group commit, by its own failure, by a
+/// callback that threw, or by your own savepoint inside a callback.
 ///
 /// **Not reported**: the work of other processes and of other database objects in this process, and
 /// direct SQL, including skein's SQL functions, also inside `database::transaction`. An observer
@@ -28,8 +29,8 @@ namespace skein::inline v0_4 {
 /// A lapsed lease is reported when the job or message is claimed again, or the job dies.
 ///
 /// **When**: after the commit, and before the operation returns: once `co_await job.ack()` has
-/// returned, `on_job` has been called. The events of a batch come in the order in which they
-/// happened, then `batch_finished`. For one job: enqueued, claimed, then its end. On PostgreSQL, a
+/// returned, `on_job` has been called. The events of a group commit come in the order in which they
+/// happened, then `commit_finished`. For one job: enqueued, claimed, then its end. On PostgreSQL, a
 /// claim may use a different connection from the preceding enqueue or release, and `claimed` can
 /// then come first.
 ///
@@ -39,7 +40,7 @@ namespace skein::inline v0_4 {
 /// operation of the database. The database keeps the observer until it is closed and its last
 /// handle is gone, so the observer must not keep the database.
 ///
-/// **Exceptions** from a function are caught, and do not affect the batch or other events. The
+/// **Exceptions** from a function are caught, and do not affect the commit or other events. The
 /// first one is logged.
 ///
 /// **Cost**: without an observer, one branch; with one, some allocations per operation, and a look
@@ -65,10 +66,12 @@ public:
 
     /// Called after each commit, including a failed one, and after each wait for a lock, read,
     /// checkpoint and upgrade.
+    ///
+    /// Stability: provisional.
     virtual void on_storage(const storage_event& /*event*/) {}
 
 protected:
     observer() = default;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -1,12 +1,10 @@
 #pragma once
 
 #include <skein/clock.hpp>
-#include <skein/error.hpp>
 #include <skein/export.hpp>
 #include <skein/payload.hpp>
 
 #include <chrono>
-#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -16,7 +14,7 @@
 // What an `observer` receives. Texts, headers and errors are valid only during the call. Later
 // versions may add alternatives to each `what`.
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// The time since a claim, by the steady clock. Absent for an attached claim; see `queue::attach`
 /// and `transport::attach`.
@@ -124,7 +122,7 @@ struct job_event {
         std::string_view verb;
     };
 
-    /// The job was removed by `queue::cancel`, `cancel_many` or `database::cancel_job`.
+    /// The job was removed by `queue::cancel` or `queue::cancel_many`.
     struct cancelled {};
 
     /// The alternatives of `what`: one struct for each thing that can happen to a job.
@@ -210,68 +208,9 @@ struct channel_event {
     const skein::headers* headers = nullptr; ///< null if it has none
 };
 
-/// The database has completed some internal work, such as a commit. `what` says which, and holds
-/// the details, as in a `job_event`. PostgreSQL reports only batches, and its batches include
-/// reads.
-struct storage_event {
-    /// A group commit has failed as a whole, and its operations with it.
-    struct batch_failed {
-        std::size_t operations;
-        const error& failure;
-    };
-
-    /// A group commit has succeeded: the events reported since the previous one are stored.
-    struct batch_finished {
-        /// The time from BEGIN, once the lock was held, to after COMMIT. On PostgreSQL, the round
-        /// trip.
-        std::chrono::nanoseconds duration{};
-        std::size_t operations = 0; ///< your calls in the batch, including failed ones
-        std::size_t failed = 0;     ///< the calls that were rolled back individually
-        /// The part of `duration` that COMMIT took, which is the time spent waiting for the disk.
-        /// Absent on PostgreSQL.
-        std::optional<std::chrono::nanoseconds> commit;
-    };
-
-    /// A wait for a lock that another process held is over.
-    struct lock_awaited {
-        /// The time from the first failed attempt to take the lock until the successful one.
-        std::chrono::nanoseconds duration{};
-        std::size_t timed_out = 0; ///< the operations that gave up with `errc::busy`
-    };
-
-    /// A read of the file has ended: `database::read`, or a call that lists, finds or counts.
-    struct read_finished {
-        std::chrono::nanoseconds duration{};
-        bool has_failed = false;
-    };
-
-    /// Pages of the write-ahead log were copied into the database file. That happens between two
-    /// batches, about every 16 MB written.
-    struct checkpoint_finished {
-        std::chrono::nanoseconds duration{};
-        std::size_t pages = 0; ///< copied since the previous checkpoint
-        /// Whether the whole log was copied, so that it can restart. Otherwise somebody still reads
-        /// an older state of the file, and the log grows.
-        bool is_complete = false;
-    };
-
-    /// The tables of an older program were upgraded, by the first write to their file.
-    struct schema_upgraded {
-        std::chrono::nanoseconds duration{}; ///< how long others could not write
-        std::string_view tables;             ///< "main", "transport harel" or "workers"
-    };
-
-    /// The alternatives of `what`: one struct for each kind of work that the database reports.
-    using details = std::variant<batch_failed, batch_finished, lock_awaited, read_finished,
-                                 checkpoint_finished, schema_upgraded>;
-
-    details what;
-};
-
 /// Returns the name of the alternative, such as "acked" or "lease_lost": a label for a metric.
 [[nodiscard]] SKEIN_EXPORT std::string to_string(const job_event::details& what);
 [[nodiscard]] SKEIN_EXPORT std::string to_string(const message_event::details& what);
-[[nodiscard]] SKEIN_EXPORT std::string to_string(const storage_event::details& what);
 
 /// Describes an event in one line, for a log:
 ///
@@ -282,6 +221,5 @@ struct storage_event {
 [[nodiscard]] SKEIN_EXPORT std::string to_string(const message_event& event);
 [[nodiscard]] SKEIN_EXPORT std::string to_string(const topic_event& event);
 [[nodiscard]] SKEIN_EXPORT std::string to_string(const channel_event& event);
-[[nodiscard]] SKEIN_EXPORT std::string to_string(const storage_event& event);
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

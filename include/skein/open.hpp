@@ -21,7 +21,7 @@
 #define SKEIN_OPEN_NAMESPACE without_postgres
 #endif
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Returns the engine that `skein::open` uses for a name.
 ///
@@ -30,7 +30,7 @@ namespace skein::inline v0_4 {
 /// path; so is whatever begins with "./" or "/".
 [[nodiscard]] SKEIN_EXPORT engine_kind engine_of(std::string_view name);
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0
 
 namespace skein::detail {
 
@@ -57,7 +57,7 @@ database open(std::string_view name, database_options options, const Executor&..
 
 } // namespace skein::detail
 
-namespace skein::inline v0_4::inline SKEIN_OPEN_NAMESPACE {
+namespace skein::inline v1_0::inline SKEIN_OPEN_NAMESPACE {
 
 /// Opens a SQLite file or a PostgreSQL database, depending on `name`, and serves it on a thread of
 /// its own.
@@ -82,6 +82,6 @@ namespace skein::inline v0_4::inline SKEIN_OPEN_NAMESPACE {
     return detail::SKEIN_OPEN_NAMESPACE::open(name, std::move(options), executor);
 }
 
-} // namespace skein::inline v0_4::inline SKEIN_OPEN_NAMESPACE
+} // namespace skein::inline v1_0::inline SKEIN_OPEN_NAMESPACE
 
 #undef SKEIN_OPEN_NAMESPACE

@@ -27,7 +27,7 @@ namespace skein::sqlite::operations {
 class outbox_state;
 }
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// How an outbox writes.
 struct outbox_options {
@@ -130,4 +130,4 @@ private:
     std::unique_ptr<sqlite::operations::outbox_state> state_;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

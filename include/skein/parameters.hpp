@@ -37,7 +37,7 @@ concept named_container =
 
 } // namespace skein::detail
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// A `Value` that an initializer cannot leave out.
 ///
@@ -70,7 +70,7 @@ struct required : Value {
     constexpr required(detail::left_out_t /*unused*/) : Value() {}
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0
 
 namespace skein::detail {
 
@@ -84,7 +84,7 @@ concept outlives_statement =
 
 } // namespace skein::detail
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// A string in options or in a filter: a `std::string_view` that cannot be made from a temporary
 /// string, so that options which you keep in a variable do not dangle. Store such a string in a
@@ -97,9 +97,11 @@ namespace skein::inline v0_4 {
 /// So do not return options that refer to a local string. clang warns about that for keys and
 /// names; g++ does not.
 ///
-/// Options own nothing because g++ 12 would destroy them twice inside a `co_await` expression. A
-/// later release may let this type own its text. Rely only on making it from a string, and on
-/// converting it to a `std::string_view` that does not outlive it.
+/// Options own nothing because g++ 12 would destroy them twice inside a `co_await` expression. Rely
+/// only on making this type from a string, and on converting it to a `std::string_view` that does
+/// not outlive it.
+///
+/// Stability: what you can pass is stable, but the type itself is provisional.
 class text_ref : public std::string_view {
 public:
     /// Refers to an empty string.
@@ -130,6 +132,8 @@ public:
 /// A list in options or in a filter: a `std::span` that cannot be made from a temporary container.
 /// As with `text_ref`, the list and its elements must live until the function that takes it
 /// returns.
+///
+/// Stability: what you can pass is stable, but the type itself is provisional.
 template <class Element>
 class list_ref : public std::span<const Element> {
 public:
@@ -196,4 +200,4 @@ private:
     std::function<void(std::size_t)> function_;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -15,7 +15,7 @@
 #include <type_traits>
 #include <utility>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Short named strings that travel with a payload, such as a trace context, a tenant or an origin.
 /// The publisher gives them in its options:
@@ -28,7 +28,7 @@ namespace skein::inline v0_4 {
 /// Names are not empty; names and values are UTF-8. Their JSON is at most 8 KiB long.
 using headers = std::map<std::string, std::string, std::less<>>;
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0
 
 namespace skein::detail {
 
@@ -44,7 +44,7 @@ concept lacks_codec = !std::derived_from<Type, Payload> &&
 
 } // namespace skein::detail
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// The payload of a new job, message or event: a string, which is stored unchanged, or a value,
 /// which its `payload_codec` encodes. Functions that take a payload accept either:
@@ -101,6 +101,8 @@ private:
 
 /// A `new_payload` for functions that are awaited, and for their options. With g++ 12, it refuses a
 /// temporary value that would be destroyed twice.
+///
+/// Stability: what you can pass is stable, but the type itself is provisional.
 class awaited_payload : public new_payload {
 public:
     /// Takes what `new_payload` takes, except a `std::optional`, even if that has a codec: in
@@ -155,6 +157,8 @@ template <class Source>
 
 /// The payload in a `job_change` or a `schedule_change`: a `new_payload` that cannot be made from a
 /// temporary, so that a change which you keep in a variable does not dangle. See `text_ref`.
+///
+/// Stability: what you can pass is stable, but the type itself is provisional.
 class payload_ref : public new_payload {
 public:
     /// Refers to a literal, the text of a view, or a named string or value. A `std::optional` is
@@ -172,4 +176,4 @@ public:
     }
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

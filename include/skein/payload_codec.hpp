@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// The format in which a `payload_codec` encodes a value.
 enum class payload_format {
@@ -50,7 +50,7 @@ concept encodable =
         { payload_codec<Value>::encode(value) } -> std::convertible_to<std::string>;
     };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0
 
 namespace skein::detail {
 
@@ -151,7 +151,7 @@ template <class Value>
 
 } // namespace skein::detail
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Decodes a stored payload, such as `job_info::payload`, as `job::payload` does: it opens the
 /// envelope of a type that has a `job_kind`, undoes base64, and calls the codec.
@@ -176,4 +176,4 @@ template <class Value>
     }
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

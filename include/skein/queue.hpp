@@ -32,12 +32,12 @@ namespace skein::backend {
 class queue;
 }
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 class dead_letters;
 
 /// How a queue treats its jobs. These options belong to the handle; for those that the database
-/// stores, see `queue::configure`.
+/// stores, see `queue::replace_settings`.
 struct queue_options {
     /// The visibility timeout: how long a claimed job is leased unless the claim says otherwise.
     /// Zero or more; choose it longer than the work takes. Absent: 5 minutes, but less under `run`,
@@ -46,13 +46,6 @@ struct queue_options {
 
     /// How many attempts a job gets unless `enqueue` or its `job_kind` says otherwise; at least 1.
     std::int64_t max_attempts = 3;
-
-    /// How long an acknowledged job is kept for `find`, `list_finished` and `counts`; more than
-    /// zero, rounded up to whole seconds. Applies to jobs acknowledged through a handle with this
-    /// option, or by a worker that runs on such a handle. Later acknowledgements, and
-    /// `database::maintain`, remove the finished jobs whose time is up. Absent: an acknowledged job
-    /// is removed at once.
-    std::optional<duration> keep_finished = {};
 };
 
 /// Options of a new job.
@@ -138,11 +131,11 @@ private:
 /// across workers. If messages of one subject must stay in order, use a `transport`.
 ///
 /// A claim leases a job; `ack` removes it, or keeps it for a while if
-/// `queue_options::keep_finished` says so. Attempts are counted at the claim, so a job that kills
+/// `queue_settings::keep_finished` says so. Attempts are counted at the claim, so a job that kills
 /// its worker each time becomes a dead letter, too. Jobs whose lease has lapsed are claimed again.
 ///
-/// To claim from several queues at once, see `queue_choice`. Terms such as lease and batch are
-/// defined in examples/reference/glossary.md.
+/// To claim from several queues at once, see `queue_choice`. Terms such as lease and group commit
+/// are defined in examples/reference/glossary.md.
 ///
 /// Delays and due times count in milliseconds. Leases and all other durations are stored in whole
 /// seconds of the wall clock, and are rounded up: `500ms` to one second.
@@ -156,10 +149,10 @@ private:
 /// - throw `errc::invalid_argument`, `errc::invalid_payload` and `errc::payload_too_large`, like
 ///   the errors of `database`, when they are awaited;
 /// - resume on the caller's executor;
-/// - can be cancelled, with every type of cancellation, until their batch begins: they end with
-///   `asio::error::operation_aborted` and have done nothing. After that they run to their end and
-///   return their result. A claim is different: it then gives its jobs back, and throws too. And
-///   settling jobs is a final decision; see `job`.
+/// - can be cancelled, with every type of cancellation, until their group commit begins: they end
+///   with `asio::error::operation_aborted` and have done nothing. After that they run to their end
+///   and return their result. A claim is different: it then gives its jobs back, and throws too.
+///   And settling jobs is a final decision; see `job`.
 class SKEIN_EXPORT queue : public database_handle {
 public:
     /// Returns the queue's name; valid as long as any handle of this queue.
@@ -250,41 +243,23 @@ public:
     [[nodiscard]] asio::awaitable<std::vector<job>>
     claim_many_within(duration limit, std::size_t max_count, claim_options options = {}) const;
 
-    /// Settles or extends several jobs in one commit, each as the `job` function of that name does.
-    /// The jobs may be from any queues of this database.
+    /// Acknowledges several jobs in one commit, each as `job::ack` does. The jobs may be from any
+    /// queues of this database. To settle several jobs in other ways, call their own functions
+    /// concurrently or in one transaction: those calls share a commit, too.
     ///
     /// `jobs`: the handles may be dropped once the call has returned. After an error, remaining
-    /// handles are unchanged, except that dropping them after a failed `ack_many` keeps their
-    /// leases, as after a failed `job::ack`.
-    /// Returns: for each job what the matching function of `job` would have returned.
+    /// handles are unchanged, except that dropping them keeps their leases, as after a failed
+    /// `job::ack`.
+    /// Returns: for each job what `job::ack` would have returned.
     /// Throws: `errc::invalid_argument` for an empty handle, or one of another database.
     [[nodiscard]] asio::awaitable<std::vector<bool>> ack_many(std::span<const job> jobs) const;
-    [[nodiscard]] asio::awaitable<std::vector<retry_outcome>>
-    retry_many(std::span<const job> jobs, duration delay = {}, std::string_view error = {}) const;
-    [[nodiscard]] asio::awaitable<std::vector<bool>> fail_many(std::span<const job> jobs,
-                                                               std::string_view error) const;
-    [[nodiscard]] asio::awaitable<std::vector<bool>> extend_many(std::span<const job> jobs,
-                                                                 duration visibility) const;
-    [[nodiscard]] asio::awaitable<std::vector<bool>> release_many(std::span<const job> jobs) const;
-    [[nodiscard]] asio::awaitable<std::vector<bool>> snooze_many(std::span<const job> jobs,
-                                                                 duration delay) const;
 
-    /// Settles or extends several jobs if and when the transaction commits. A call that throws has
+    /// Acknowledges several jobs if and when the transaction commits. A call that throws has
     /// changed none of the jobs.
     ///
-    /// Returns: for each job, what the matching function of `job` would have returned.
+    /// Returns: for each job, what `job::ack` would have returned.
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     [[nodiscard]] std::vector<bool> ack_many(transaction& tx, std::span<const job> jobs) const;
-    [[nodiscard]] std::vector<retry_outcome> retry_many(transaction& tx, std::span<const job> jobs,
-                                                        duration delay = {},
-                                                        std::string_view error = {}) const;
-    [[nodiscard]] std::vector<bool> fail_many(transaction& tx, std::span<const job> jobs,
-                                              std::string_view error) const;
-    [[nodiscard]] std::vector<bool> extend_many(transaction& tx, std::span<const job> jobs,
-                                                duration visibility) const;
-    [[nodiscard]] std::vector<bool> release_many(transaction& tx, std::span<const job> jobs) const;
-    [[nodiscard]] std::vector<bool> snooze_many(transaction& tx, std::span<const job> jobs,
-                                                duration delay) const;
 
     /// Resumes a claim that was detached, here or in another process (see `job::detach`). It only
     /// reads: the lease is not extended.
@@ -300,7 +275,7 @@ public:
     [[nodiscard]] asio::awaitable<std::optional<job>> attach(const job_fence& fence) const;
 
     /// Finds a job, whether live, finished or dead. Finished jobs are found as long as they are
-    /// kept; see `queue_options::keep_finished`.
+    /// kept; see `queue_settings::keep_finished`.
     ///
     /// Returns: nothing when the queue has no such job.
     [[nodiscard]] asio::awaitable<std::optional<job_info>> find(std::int64_t id) const;
@@ -319,7 +294,7 @@ public:
     [[nodiscard]] asio::awaitable<list_page<job_info>> list(job_filter filter = {},
                                                             list_options options = {}) const;
 
-    /// Lists a page of the finished jobs that are still kept (see `queue_options::keep_finished`),
+    /// Lists a page of the finished jobs that are still kept (see `queue_settings::keep_finished`),
     /// the oldest acknowledgement first. `dead_letters` lists the dead ones.
     ///
     /// Returns: a page; see `list_page` for reading all of them.
@@ -350,7 +325,8 @@ public:
     /// Cancels a live job in any state; no dead letter is left. `run` cancels its handler within
     /// about a second, in any process. If you have claimed the job without `run`, you find out when
     /// you finish it: `ack` returns false. The job's place under a concurrency key is free at once;
-    /// to keep it until the handler has ended, use `request_stop`.
+    /// to keep it until the handler has ended, use `request_stop`. If you know only the id,
+    /// `database::find_job` tells you the queue.
     ///
     /// Returns: false when the queue has no such live job. Nothing has changed then.
     [[nodiscard]] asio::awaitable<bool> cancel(std::int64_t id) const;
@@ -437,24 +413,25 @@ public:
     /// Returns whether the queue is paused.
     [[nodiscard]] asio::awaitable<bool> is_paused() const;
 
-    /// Replaces the queue's stored settings. They apply to the next claim of every process, and
-    /// claims that wait are woken. An absent member lifts its limit, so `configure({})` lifts all.
-    /// Jobs that are running continue, even if they exceed the new limit. A rate that differs from
-    /// the stored one starts with a full burst.
+    /// Replaces all stored settings of the queue. An absent member removes its setting, so
+    /// `replace_settings({})` removes all. To change only one, start from the result of `settings`.
+    /// They apply to the next claim or ack of every process, and claims that wait are woken. Jobs
+    /// that are running continue, even if they exceed the new limit. A rate that differs from the
+    /// stored one starts with a full burst.
     ///
     /// A lower capacity removes nothing by itself. Under `overflow_policy::drop_oldest`, each later
     /// enqueue drops up to about 500 of the excess jobs; excess dead letters are removed in the
     /// same gradual way.
     ///
     /// Returns: false when the queue had these settings already.
-    /// Throws: `errc::invalid_argument` for a limit or a rate that is not positive, and for a
-    /// `when_full` without `max_jobs` or `max_bytes`.
+    /// Throws: `errc::invalid_argument` for a limit, a rate or a duration that is not positive, and
+    /// for a `when_full` without `max_jobs` or `max_bytes`.
     /// Cancellation, errors: when a queue first gets a capacity, the call reads all jobs of the
     /// database in slices, to count those of the queue. If that is interrupted, the settings stay,
-    /// but the remaining jobs do not count until you call `configure` again.
+    /// but the remaining jobs do not count until you call `replace_settings` again.
     /// Cost: a new `key_concurrency` is applied to 500 keys at once, and claims apply it to the
     /// others. Meanwhile no claim of skein exceeds the new limit, but a key may stay below it.
-    [[nodiscard]] asio::awaitable<bool> configure(queue_settings settings) const;
+    [[nodiscard]] asio::awaitable<bool> replace_settings(queue_settings settings) const;
 
     /// Replaces the stored settings of one concurrency key, whether or not the key has jobs. They
     /// apply to the next claim of every process. They take precedence over
@@ -463,8 +440,8 @@ public:
     /// `key`: up to 1,000 bytes.
     /// Cost: a higher limit releases up to 500 jobs at once, and claims release the others. A lower
     /// limit holds the key's ready jobs in one commit.
-    [[nodiscard]] asio::awaitable<bool> configure(std::string_view key,
-                                                  key_settings settings) const;
+    [[nodiscard]] asio::awaitable<bool> replace_settings(std::string_view key,
+                                                         key_settings settings) const;
 
     /// Returns the stored settings of the queue. All members are absent if it has none.
     [[nodiscard]] asio::awaitable<queue_settings> settings() const;
@@ -495,9 +472,6 @@ public:
     /// Cost: works in slices of at most 500 jobs. Each slice is committed separately, so other
     /// operations do not wait long.
     [[nodiscard]] asio::awaitable<std::size_t> sweep_expired() const;
-    /// Sweeps the queue like the overload without `tx`, but without slices. It takes effect if and
-    /// when the transaction commits.
-    [[nodiscard]] std::size_t sweep_expired(transaction& tx) const;
 
     /// Returns the queue's dead letters: jobs that will not run again. See
     /// <skein/dead_letters.hpp>.
@@ -515,4 +489,4 @@ private:
     std::shared_ptr<const backend::queue> state_;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

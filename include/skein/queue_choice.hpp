@@ -18,7 +18,7 @@ namespace skein::backend {
 class claim_source;
 }
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 class queue;
 
@@ -67,4 +67,4 @@ private:
     std::shared_ptr<const backend::claim_source> claims_;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

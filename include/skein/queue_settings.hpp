@@ -1,5 +1,6 @@
 #pragma once
 
+#include <skein/clock.hpp>
 #include <skein/export.hpp>
 #include <skein/job_state.hpp>
 #include <skein/rate_limit.hpp>
@@ -8,10 +9,10 @@
 #include <optional>
 #include <string>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
-/// The settings of a queue that the database stores; see `queue::configure`. An absent member sets
-/// no limit.
+/// The settings of a queue that the database stores; see `queue::replace_settings`. An absent
+/// limit or rate does not apply.
 ///
 /// The limits and the rate apply to every claim of skein in any process: in C++, in the command,
 /// and through the SQL functions. A program that claims with a statement of its own, or with
@@ -54,6 +55,13 @@ struct queue_settings {
     /// How many dead letters the queue keeps; at least 1. A new one removes the oldest.
     std::optional<std::int64_t> max_dead_letters = {};
 
+    /// How long an acknowledged job is kept for `queue::find`, `list_finished` and `counts`; more
+    /// than zero, and stored rounded up to whole seconds. It applies to every ack of skein in any
+    /// process, but not to honker's own code. A change does not affect the jobs that have finished
+    /// already. Later acks, and `database::maintain`, remove the finished jobs whose time is up.
+    /// Absent: an acknowledged job is removed at once.
+    std::optional<duration> keep_finished = {};
+
     friend bool operator==(const queue_settings&, const queue_settings&) = default;
 };
 
@@ -72,8 +80,8 @@ struct queue_usage {
     friend bool operator==(const queue_usage&, const queue_usage&) = default;
 };
 
-/// The settings of one concurrency key that the database stores; see `queue::configure`. They stay
-/// when the key has no jobs.
+/// The settings of one concurrency key that the database stores; see `queue::replace_settings`.
+/// They stay when the key has no jobs.
 struct key_settings {
     /// How many jobs with the key run at once; at least 1. Absent:
     /// `queue_settings::key_concurrency` applies.
@@ -95,4 +103,4 @@ struct configured_key {
     friend bool operator==(const configured_key&, const configured_key&) = default;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -24,7 +24,7 @@ concept range_of_items =
 
 } // namespace skein::detail
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// The parameter of `enqueue_many` and `publish_many`: any range of `Item`s, such as a vector of
 /// `new_job`. For jobs and events, a range of values or of strings of JSON works, too:
@@ -90,4 +90,4 @@ private:
     void (*collect_)(const void*, std::vector<Item>&) = nullptr;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

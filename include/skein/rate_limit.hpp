@@ -16,7 +16,7 @@ namespace skein::backend {
 class rate_limit;
 }
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Allows `permits` in each window of length `per`. The windows follow each other, and are counted
 /// from the epoch. Around the end of a window, twice as many may be taken.
@@ -128,8 +128,8 @@ public:
     ///
     /// Returns: whether it took one and, if not, how long to wait. A call that gets no permit
     /// writes nothing.
-    /// Cancellation: possible until its batch begins; nothing is taken then. After that it returns
-    /// its result.
+    /// Cancellation: possible until its group commit begins; nothing is taken then. After that it
+    /// returns its result.
     [[nodiscard]] asio::awaitable<permit_outcome> try_take() const;
 
     /// Takes a permit inside a transaction, if one is free, ahead of all waiters. It counts if and
@@ -147,7 +147,7 @@ public:
     ///
     /// Throws: `errc::closed` when the database is closed during the wait.
     /// Cancellation: ends with `asio::error::operation_aborted` and has taken nothing; once its
-    /// batch has begun, it returns with the permit.
+    /// group commit has begun, it returns with the permit.
     [[nodiscard]] asio::awaitable<void> take() const;
 
     /// Takes a permit; waits for at most `limit`.
@@ -171,4 +171,4 @@ private:
     std::shared_ptr<const backend::rate_limit> state_;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

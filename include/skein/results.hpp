@@ -22,7 +22,7 @@ namespace skein::backend {
 class results;
 }
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// The end of a job, with its result or its last error.
 struct SKEIN_EXPORT job_end {
@@ -122,7 +122,7 @@ public:
     /// Throws: `errc::closed` when the database is closed during the wait.
     /// Cost: waiting costs no query. When this database object ends a job, it wakes only the
     /// callers that wait for that job. After a commit of another process, or a transaction of your
-    /// own, each awaited job is looked up: to wait for many jobs, use `wait_all`. Only making a
+    /// own, each awaited job is looked up: to wait for many jobs, use `wait_many`. Only making a
     /// dead letter takes the write lock.
     [[nodiscard]] asio::awaitable<job_end> wait(std::int64_t job_id) const;
 
@@ -145,13 +145,13 @@ public:
     /// be read only once the jobs before it have ended, so its `ttl` must outlast the whole wait.
     /// A plain ack leaves no trace. So once 10,000 later jobs of any queues have been cancelled or
     /// had their dead letters removed, a job that has succeeded is reported as `gone`. To rule that
-    /// out, save a result or set `queue_options::keep_finished`.
+    /// out, save a result or set `queue_settings::keep_finished`.
     /// Throws: the same errors as `wait`.
     /// Cancellation: possible at any time.
     /// Cost: a few lookups for each job. Only one job is watched at a time, so a commit meanwhile
     /// costs what it costs a single `wait`, however many jobs there are.
     [[nodiscard]] asio::awaitable<std::vector<job_end>>
-    wait_all(std::span<const std::int64_t> job_ids) const;
+    wait_many(std::span<const std::int64_t> job_ids) const;
 
     /// Waits until all of these jobs have ended, but for at most `limit`.
     ///
@@ -159,7 +159,7 @@ public:
     /// Returns: one element for each id, which is empty if the job is still live when the limit
     /// passes.
     [[nodiscard]] asio::awaitable<std::vector<std::optional<job_end>>>
-    wait_all_within(duration limit, std::span<const std::int64_t> job_ids) const;
+    wait_many_within(duration limit, std::span<const std::int64_t> job_ids) const;
 
     /// Waits until a job's progress differs from `last`, or the job has ended, in any process (see
     /// `job::set_progress`):
@@ -199,4 +199,4 @@ private:
     std::shared_ptr<const backend::results> state_;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -9,7 +9,7 @@
 #include <stdexcept>
 #include <string>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// The pauses between attempts: exponential backoff with full jitter. Each pause is a random time
 /// between zero and an upper bound, which doubles with each failure. The jitter keeps jobs that
@@ -71,4 +71,4 @@ public:
     suspension() = default;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

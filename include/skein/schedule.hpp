@@ -13,7 +13,7 @@
 #include <string>
 #include <variant>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Like `missed_occurrences::skip`, with a grace period of your choice: `skip_after{5min}`.
 struct skip_after {
@@ -144,8 +144,8 @@ struct schedule {
     /// The job that skein enqueued last, at an occurrence or by `scheduler::run_now`. Absent when
     /// there was none.
     std::optional<std::int64_t> last_job_id;
-    /// When the last job was enqueued, in whole seconds. Also absent when skein 0.1 enqueued the
-    /// job, and the job is done.
+    /// When the last job was enqueued, in whole seconds. Also absent if the job is done, and its
+    /// time was not recorded.
     std::optional<clock::wall_time> last_job_at;
     /// Whether a worker holds the last job.
     bool is_last_job_running = false;
@@ -170,4 +170,4 @@ struct schedule_filter {
     std::optional<bool> has_ended = {};
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

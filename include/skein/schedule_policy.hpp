@@ -1,6 +1,6 @@
 #pragma once
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// How a schedule treats occurrences that it missed, because no scheduler ran or the schedule was
 /// paused.
@@ -18,4 +18,4 @@ enum class overlap_policy {
     skip,  ///< short for `unique_options` with a key of its own, and `holds_while_running`
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -22,7 +22,7 @@ namespace skein::backend {
 class scheduler;
 }
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Enqueues jobs at set times. The database stores the schedules, and all processes that call `run`
 /// serve them together. Each occurrence of a schedule gets its job exactly once, since one commit
@@ -205,4 +205,4 @@ private:
     std::shared_ptr<const backend::scheduler> state_;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

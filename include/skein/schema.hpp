@@ -14,7 +14,7 @@ struct sqlite3;
 /// Run the statements in order, in one write transaction (`BEGIN IMMEDIATE`). They have no `;` at
 /// the end and no parameters to bind. They include the triggers that skein otherwise installs only
 /// when a feature such as unique keys is first used, and those triggers slow down every job.
-namespace skein::schema {
+namespace skein::schema::inline v1_0 {
 
 /// The schemas that a file can have. Each is either complete or absent.
 enum class tables {
@@ -48,4 +48,4 @@ enum class tables {
 [[nodiscard]] SKEIN_EXPORT std::vector<std::string> upgrade(sqlite3* connection, tables what,
                                                             std::string_view prefix = "harel");
 
-} // namespace skein::schema
+} // namespace skein::schema::inline v1_0

@@ -2,6 +2,9 @@
 
 // The map of the library. This header includes everything except the optional parts at its end.
 // Start with `database`, `queue` and `run`.
+//
+// The interface is stable throughout 1.x, except for the headers in inspection/ and whatever a
+// docstring calls provisional. A minor release may change those; see COMPATIBILITY.md.
 
 // Databases and transactions
 #include <skein/database.hpp>         // a SQLite file or a PostgreSQL server; makes all handles
@@ -19,15 +22,14 @@
 #include <skein/dead_letters.hpp>   // lists, redrives and purges jobs that have failed
 #include <skein/fence.hpp>          // identifies a claim, to pass it to another process
 #include <skein/job.hpp>            // a claimed job: ack, retry, fail, steps and waits
-#include <skein/job_filter.hpp>     // selects jobs for lists, searches and bulk operations
-#include <skein/job_info.hpp>       // a stored job, its progress, and why it waits
+#include <skein/job_filter.hpp>     // selects jobs for lists and bulk operations
+#include <skein/job_info.hpp>       // a stored job, its progress, and the counts of a queue
 #include <skein/job_keys.hpp>       // due times, unique keys and concurrency keys
 #include <skein/job_state.hpp>      // the states of a job, and the outcomes of its changes
 #include <skein/queue.hpp>          // enqueues, claims, lists and changes jobs
 #include <skein/queue_choice.hpp>   // claims from several queues, in order of preference
 #include <skein/queue_settings.hpp> // stored limits and rates of a queue and its keys
 #include <skein/results.hpp>        // stores the results of jobs, and waits for them
-#include <skein/workflow_info.hpp>  // the steps of a job, and what it waits for
 
 // Workers and handlers
 #include <skein/batch.hpp>          // a handler for many jobs at once
@@ -66,13 +68,10 @@
 #include <skein/rate_limit.hpp> // a rate limit that processes share
 
 // Monitoring and maintenance
-#include <skein/finding.hpp>         // a problem that `database::check` has found
-#include <skein/inventory.hpp>       // counts and sizes of everything in a database
 #include <skein/log.hpp>             // log levels, and the function that receives log lines
 #include <skein/maintenance.hpp>     // retention: what `database::maintain` keeps and removes
 #include <skein/observer.hpp>        // hooks for metrics and tracing
 #include <skein/observer_events.hpp> // the events that an observer receives
-#include <skein/worker_info.hpp>     // running workers, and the history of their work
 
 // Utilities
 #include <skein/asio.hpp>       // selects standalone Asio or Boost.Asio
@@ -83,6 +82,16 @@
 #include <skein/range_of.hpp>   // a parameter that accepts any range
 #include <skein/sync_wait.hpp>  // waits for an operation without a coroutine
 #include <skein/version.hpp>    // the version of these headers
+
+// Inspection (provisional): what the command and the dashboard show
+#include <skein/inspection/error_group.hpp>     // dead letters with similar errors
+#include <skein/inspection/finding.hpp>         // a problem that `database::check` has found
+#include <skein/inspection/inventory.hpp>       // counts and sizes of everything in a database
+#include <skein/inspection/job_explanation.hpp> // why a job is not running
+#include <skein/inspection/job_search.hpp>      // searches the jobs of all queues
+#include <skein/inspection/storage_event.hpp>   // commits, checkpoints and waits for locks
+#include <skein/inspection/worker_info.hpp>     // running workers, and the history of their work
+#include <skein/inspection/workflow_info.hpp>   // the steps of a job, and what it waits for
 
 // Optional parts, which you include yourself
 //

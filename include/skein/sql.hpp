@@ -18,7 +18,7 @@ namespace skein::runtime {
 struct statement_result;
 }
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// An integer type of up to 64 bits. `bool` and characters do not count as integers.
 template <class Type>
@@ -174,4 +174,4 @@ private:
     std::size_t changed_rows_ = 0;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -12,6 +12,7 @@
 #include <skein/parameters.hpp>
 #include <skein/payload.hpp>
 #include <skein/range_of.hpp>
+#include <skein/retry.hpp>
 #include <skein/stream_event.hpp>
 #include <skein/transaction.hpp>
 #include <skein/worker_options.hpp>
@@ -35,7 +36,7 @@ namespace skein::backend {
 class topic;
 }
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// One of the events that a relay hands to a sink for batches; see `stream::relay`.
 struct relayed_event {
@@ -77,12 +78,11 @@ struct relayed_event {
 /// `stream::backlog` with the relay's name counts the events that are not delivered yet, or
 /// delivered but not saved, whichever process runs the relay.
 struct relay_options {
-    /// The pause after a first failure; it doubles with each further failure in a row. More than
-    /// zero.
-    duration initial_pause = std::chrono::milliseconds{100};
-
-    /// The longest pause; not less than `initial_pause`.
-    duration max_pause = std::chrono::seconds{30};
+    /// The pauses after failures in a row. `backoff::initial` must be more than zero. Only one
+    /// relay works at a time, so there is no jitter: each pause lasts as long as its upper bound.
+    /// If you set only one of the two members, the other has the default of `skein::backoff`.
+    skein::backoff backoff = {.initial = std::chrono::milliseconds{100},
+                              .max = std::chrono::seconds{30}};
 
     /// How long other relays of the same name wait when the process of the working relay dies. More
     /// than zero.
@@ -339,4 +339,4 @@ private:
     std::shared_ptr<const backend::topic> state_;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

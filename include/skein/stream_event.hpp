@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// An event read from a stream.
 struct stream_event {
@@ -73,4 +73,4 @@ private:
     headers headers_;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -16,7 +16,7 @@ SKEIN_EXPORT void run_to_end(asio::awaitable<void> work);
 
 } // namespace skein::detail
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Runs `work` to its end on the calling thread, for synchronous code or programs without an
 /// `io_context`:
@@ -45,4 +45,4 @@ Result sync_wait(asio::awaitable<Result> work)
     }
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -16,7 +16,7 @@ using task_function = std::function<asio::awaitable<void>(std::stop_token)>;
 
 } // namespace skein::worker
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Runs several tasks together until they are stopped: workers, schedulers, relays, and any other
 /// coroutine that takes a `std::stop_token`.
@@ -90,4 +90,4 @@ private:
     std::shared_ptr<worker::running_tasks> tasks_;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -81,7 +81,7 @@ std::optional<std::string> limit_key_of(Key& key, Held& held, payload_part part)
     } else {
         static_assert(std::same_as<Held, job> || std::same_as<Held, message>,
                       "a batch takes one permit for all of its jobs, so it has no key; store a "
-                      "rate for each concurrency key with queue::configure");
+                      "rate for each concurrency key with queue::replace_settings");
         static_assert(has_signature<Key>,
                       "the key of skein::throttled is a member of the payload (&T::host), or "
                       "a function whose parameter types are written out instead of auto");
@@ -167,7 +167,7 @@ inline constexpr bool takes_gates<throttled_handler<Key, Handler>> = takes_gates
 
 } // namespace skein::detail
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Makes a handler that is called only with a permit of a rate limit. This example sends at most
 /// one request every two seconds for each host, across all processes:
@@ -183,7 +183,7 @@ namespace skein::inline v0_4 {
 /// `handler`: whatever `run` takes. Each attempt needs a permit.
 /// Returns: a handler for `run`, `testing::drain`, `handlers` or `around`.
 ///
-/// For a rate that operators can change while workers run, see `queue::configure`.
+/// For a rate that operators can change while workers run, see `queue::replace_settings`.
 ///
 /// **Waiting.** A job without a permit is held in its queue, in the *waiting list* of its limit and
 /// key; see `job_info::holds`. So it has no lease, no slot in a worker, and no place in its
@@ -220,7 +220,7 @@ namespace skein::inline v0_4 {
 /// permit wastes the outer one, so put the stricter limit outside.
 ///
 /// **Failures** of the limit's database are logged, and snooze the job for a second. Maintenance
-/// and `database::prune_rate_limits` remove the rows of idle keys.
+/// removes the rows of idle keys.
 template <class Key, class Handler>
 [[nodiscard]] detail::throttled_handler<std::decay_t<Key>, std::decay_t<Handler>>
 throttled(rate_limit limit, Key&& key, Handler&& handler)
@@ -240,4 +240,4 @@ throttled(rate_limit limit, Handler&& handler)
     return {std::move(limit), detail::no_limit_key(), std::forward<Handler>(handler)};
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

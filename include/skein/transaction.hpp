@@ -16,7 +16,7 @@ class open_read;
 class open_transaction;
 } // namespace skein::runtime
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// The write transaction in which the callback of `database::transaction` runs.
 ///
@@ -137,4 +137,4 @@ private:
     runtime::open_read& open_;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -26,7 +26,7 @@ namespace skein::backend {
 class transport;
 }
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// How many messages and groups a transport has. `messages` is the sum of `waiting`, `in_flight`
 /// and `parked`.
@@ -89,7 +89,7 @@ struct message_info {
     std::string payload;
     skein::headers headers;
     /// The first 1024 bytes of the error of its last failed attempt. A worker reports it within
-    /// about 2 s; see `message_worker_options::registers`. It is kept for an hour beyond the
+    /// about 2 s; see `message_worker_options::report_status`. It is kept for an hour beyond the
     /// longest pause after that attempt.
     std::optional<std::string> last_error;
     /// When the message was published, redriven or moved to this group. Older programs do not
@@ -187,10 +187,10 @@ private:
 /// - throw `errc::invalid_argument` and `errc::payload_too_large`, like the errors of `database`,
 ///   when they are awaited;
 /// - resume on the caller's executor;
-/// - can be cancelled, with every type of cancellation, until their batch begins: they end with
-///   `asio::error::operation_aborted` and have done nothing. After that they run to their end and
-///   return their result. A claim is different: it then gives its messages back, and throws too.
-///   And settling messages is a final decision; see `message`.
+/// - can be cancelled, with every type of cancellation, until their group commit begins: they end
+///   with `asio::error::operation_aborted` and have done nothing. After that they run to their end
+///   and return their result. A claim is different: it then gives its messages back, and throws
+///   too. And settling messages is a final decision; see `message`.
 class SKEIN_EXPORT transport : public database_handle {
 public:
     /// Appends a message to a group.
@@ -257,24 +257,15 @@ public:
     claim_many_within(duration limit, std::size_t max_count,
                       message_claim_options options = {}) const;
 
-    /// Settles or extends several messages in one commit, each as the `message` function of that
-    /// name does.
+    /// Acknowledges several messages in one commit, each as `message::ack` does.
     ///
     /// `messages`: the handles may be dropped once the call has returned.
-    /// Returns: for each message what the matching function of `message` would have returned.
+    /// Returns: for each message what `message::ack` would have returned.
     /// Throws: `errc::invalid_argument` for an empty handle, or one of another database.
     [[nodiscard]] asio::awaitable<std::vector<bool>>
     ack_many(std::span<const message> messages) const;
     [[nodiscard]] std::vector<bool> ack_many(transaction& tx,
                                              std::span<const message> messages) const;
-    [[nodiscard]] asio::awaitable<std::vector<bool>>
-    nack_many(std::span<const message> messages, duration delay = duration::zero()) const;
-    [[nodiscard]] std::vector<bool> nack_many(transaction& tx, std::span<const message> messages,
-                                              duration delay = duration::zero()) const;
-    [[nodiscard]] asio::awaitable<std::vector<bool>> extend_many(std::span<const message> messages,
-                                                                 duration visibility) const;
-    [[nodiscard]] std::vector<bool> extend_many(transaction& tx, std::span<const message> messages,
-                                                duration visibility) const;
 
     /// Resumes a claim that was detached, here or in another process (see `message::detach`). It
     /// only reads: the lease is not extended.
@@ -298,6 +289,11 @@ public:
     /// Returns: true when the group was parked. False when its oldest message is leased or free,
     /// also because its delay is over, and when there is no such group; nothing has changed then.
     [[nodiscard]] asio::awaitable<bool> unpark(std::string_view group) const;
+    /// Unparks a group if and when the transaction commits.
+    ///
+    /// Returns: what the overload without `tx` returns.
+    /// Throws: `errc::invalid_argument` for a transaction of another database.
+    [[nodiscard]] bool unpark(transaction& tx, std::string_view group) const;
 
     /// Reads the first message of a group without claiming it, whatever the group's state.
     ///
@@ -352,29 +348,6 @@ public:
     /// separately, so other operations do not wait long.
     [[nodiscard]] asio::awaitable<std::size_t> repair() const;
 
-    /// Takes over the tables `messages` and `groups`, or `messages` alone, of an older program that
-    /// used no prefix: renames them to this transport's names and upgrades them. Messages keep
-    /// their numbers, leases and delays.
-    ///
-    /// First stop every program that uses the old names: such a program would fail, or create the
-    /// old tables again and miss what is published here. In a migration of your own, rename them
-    /// with `ALTER TABLE`, and then run the statements of `schema::upgrade`.
-    /// Returns: true if the tables were taken over. False when there is nothing to take over: there
-    /// is no table `messages`, or a table has other columns and so belongs to another program.
-    /// Nothing has changed then.
-    /// Throws: `errc::invalid_argument` when this transport already holds messages, or
-    /// `database_options::create_schema` is false.
-    /// Cost: scans all messages once, while the write lock is held.
-    [[nodiscard]] asio::awaitable<bool> adopt_unprefixed_tables() const;
-
-    /// Works like the overload without `tx`, but takes effect if and when the transaction commits.
-    /// `repair` then does all of its work in that one commit.
-    ///
-    /// Returns: what the overload without `tx` returns.
-    /// Throws: `errc::invalid_argument` for a transaction of another database.
-    [[nodiscard]] bool unpark(transaction& tx, std::string_view group) const;
-    [[nodiscard]] std::size_t repair(transaction& tx) const;
-
     /// Handles are equal when they refer to the same transport of the same database object.
     [[nodiscard]] bool operator==(const transport& other) const noexcept;
 
@@ -388,4 +361,4 @@ private:
     std::shared_ptr<const backend::transport> state_;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

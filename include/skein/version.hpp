@@ -2,11 +2,11 @@
 
 /// The version of skein that these headers belong to.
 ///
-/// While the major version is 0, a new minor version may change the interface.
-#define SKEIN_VERSION_MAJOR 0
-#define SKEIN_VERSION_MINOR 4
+/// Between two releases, the numbers are those of the next release, and the string ends in "-dev".
+#define SKEIN_VERSION_MAJOR 1
+#define SKEIN_VERSION_MINOR 0
 #define SKEIN_VERSION_PATCH 0
-#define SKEIN_VERSION_STRING "0.4.0"
+#define SKEIN_VERSION_STRING "1.0.0-dev"
 
 /// The version as one number for `#if`: major * 10000 + minor * 100 + patch.
 #define SKEIN_VERSION                                                                              \

@@ -29,7 +29,7 @@ namespace skein::detail {
 
 } // namespace skein::detail
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Runs a worker that processes the jobs of a queue until it is stopped. The worker claims jobs,
 /// calls the handler for several of them at once, extends their leases, and records each outcome.
@@ -101,4 +101,4 @@ template <class Handler>
     });
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -11,7 +11,7 @@
 #include <cstdint>
 #include <optional>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// How `run` and `testing::drain` work on jobs. Where a duration is a limit, `skein::forever` means
 /// no limit.
@@ -79,7 +79,7 @@ struct worker_options {
     /// Whether `run` reports itself and its work; see `worker_info` and `work_totals`. That costs
     /// one small write every 60 s while the worker is idle, and at most one every 2 s while it
     /// works. A stop waits for the last report, for at most 1 s. `testing::drain` never reports.
-    bool registers = true;
+    bool report_status = true;
 };
 
 /// What a worker does with a message that has failed permanently.
@@ -116,7 +116,7 @@ struct message_worker_options {
 
     /// Whether `run` reports itself and its work, as in `worker_options`. The reports also carry
     /// the errors that `transport::peek` shows.
-    bool registers = true;
+    bool report_status = true;
 };
 
 /// When a batch of jobs or events is complete; see `batched`.
@@ -129,7 +129,7 @@ struct batch_options {
     duration max_wait = duration::zero();
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0
 
 namespace skein::detail {
 

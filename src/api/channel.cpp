@@ -69,7 +69,7 @@ asio::awaitable<listener> listener_state::listen(std::shared_ptr<const backend::
 
 } // namespace skein::api
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 namespace {
 
@@ -161,4 +161,4 @@ bool channel::operator==(const channel& other) const noexcept
     return state_->engine() == other.state_->engine() && state_->name() == other.state_->name();
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

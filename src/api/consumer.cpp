@@ -46,7 +46,7 @@ asio::awaitable<void> consumer_state::save_automatically(std::shared_ptr<consume
                                                          runtime::timeout timeout)
 {
     const std::int64_t last = self->offset();
-    if (self->saves_itself_ && last > self->saved_ && self->handed_out()) {
+    if (self->auto_save_ && last > self->saved_ && self->handed_out()) {
         // A call that does not wait must not outlast an outage, as a decision does.
         auto saving = timeout.is_immediate()
                           ? runtime::await_request(self->topic_->engine(), self->save(last))
@@ -69,12 +69,12 @@ consumer_state::next(std::shared_ptr<consumer_state> self, std::size_t max_count
         const std::size_t page_size = std::max(std::max(max_count, min_page_size), ahead);
         co_await follower.fetch(page_size, timeout);
         // A crash repeats the unsaved page, so automatic saving keeps pages small.
-        const bool reads_ahead = follower.remaining() >= min_page_size && !self->saves_itself_;
+        const bool reads_ahead = follower.remaining() >= min_page_size && !self->auto_save_;
         self->read_ahead_ = reads_ahead ? std::min(2 * follower.remaining(), max_page_size) : 0;
     } else {
         // A stop in the middle of a page would repeat the events that are not saved yet.
         const runtime::timeout stoppable =
-            self->saves_itself_ ? runtime::timeout{std::chrono::seconds{0}} : timeout;
+            self->auto_save_ ? runtime::timeout{std::chrono::seconds{0}} : timeout;
         co_await follower.suspend_once(stoppable);
     }
     std::vector<stream_event> events = follower.take(max_count);
@@ -87,7 +87,7 @@ consumer_state::next(std::shared_ptr<consumer_state> self, std::size_t max_count
 
 } // namespace skein::api
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 namespace {
 
@@ -180,4 +180,4 @@ bool consumer::save(transaction& tx, std::optional<std::int64_t> offset)
     return runtime::run_in(tx.open_, *state_->topic().engine(), state_->save(offset));
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

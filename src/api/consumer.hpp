@@ -21,7 +21,7 @@ class consumer_state {
 public:
     consumer_state(std::shared_ptr<const backend::topic> topic, std::string name,
                    const consumer_options& options, const backend::consumer_position& position)
-        : topic_(std::move(topic)), name_(std::move(name)), saves_itself_(options.saves_itself),
+        : topic_(std::move(topic)), name_(std::move(name)), auto_save_(options.auto_save),
           follower_(topic_, position.start), started_(position.start.read), saved_(position.saved),
           handed_out_(position.start.read)
     {
@@ -64,7 +64,7 @@ private:
 
     const std::shared_ptr<const backend::topic> topic_;
     const std::string name_;
-    const bool saves_itself_;
+    const bool auto_save_;
     log_follower<stream_event> follower_;
     const std::int64_t started_;
     // The follower's `call_guard` protects these three.

@@ -29,7 +29,7 @@
 // constructors that open a file, and the functions that only SQLite offers, are in
 // sqlite/operations.
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 using backend::driver;
 
@@ -160,18 +160,6 @@ bool database::signal(skein::transaction& tx, std::string_view name, const new_p
     return runtime::run_in(tx.open_, *impl.engine(), signal_request(impl, name, value, ttl));
 }
 
-asio::awaitable<bool> database::cancel_job(std::int64_t id) const
-{
-    const driver& impl = driver::of(*this);
-    return runtime::await_verb(impl.engine(), [&] { return impl.cancel_job(id); });
-}
-
-bool database::cancel_job(skein::transaction& tx, std::int64_t id) const
-{
-    const driver& impl = driver::of(*this);
-    return runtime::run_in(tx.open_, *impl.engine(), impl.cancel_job(id));
-}
-
 asio::awaitable<std::map<std::string, queue_counts>> database::queues() const
 {
     const driver& impl = driver::of(*this);
@@ -195,15 +183,6 @@ asio::awaitable<std::int64_t> database::changed(std::int64_t seen) const
                                    [source = owner_->driver(), seen](runtime::timeout /*none*/) {
                                        return source->changed(seen);
                                    });
-    });
-}
-
-asio::awaitable<std::size_t> database::prune_rate_limits(duration older_than) const
-{
-    const driver& impl = driver::of(*this);
-    return runtime::await_verb(impl.engine(), [&] {
-        return api::run_bulk(impl.engine(),
-                             impl.prune_rate_limits(arguments::checked_age(older_than)));
     });
 }
 
@@ -268,7 +247,7 @@ SQLite::Database& transaction::sqlite() const
     return open_.database();
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0
 
 namespace skein::detail {
 

@@ -9,7 +9,7 @@
 
 #include <utility>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 dead_letters::dead_letters(std::shared_ptr<const backend::queue> state) noexcept
     : database_handle(*state->engine()), state_(std::move(state))
@@ -82,4 +82,4 @@ bool dead_letters::operator==(const dead_letters& other) const noexcept
     return state_->is_same_as(*other.state_);
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

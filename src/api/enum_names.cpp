@@ -2,19 +2,20 @@
 #include "core/workflow.hpp"
 #include "text/format.hpp"
 
-#include <skein/finding.hpp>
+#include <skein/inspection/finding.hpp>
+#include <skein/inspection/job_explanation.hpp>
+#include <skein/inspection/workflow_info.hpp>
 #include <skein/job_info.hpp>
 #include <skein/job_keys.hpp>
 #include <skein/log.hpp>
 #include <skein/queue_settings.hpp>
-#include <skein/workflow_info.hpp>
 
 #include <array>
 #include <cstddef>
 #include <string>
 #include <string_view>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 std::string to_string(job_state state)
 {
@@ -60,7 +61,7 @@ std::string to_string(finding_kind kind)
         "low_disk",        "disk_full",        "damage",          "unchecked",
         "large_log",       "free_pages",       "wrong_clock",     "unsafe_location",
         "sqlite_bug",      "altered_index",    "older_program",   "open_transaction",
-        "unsafe_function", "ambiguous_schema"};
+        "ambiguous_schema"};
     static_assert(names.size() == static_cast<std::size_t>(finding_kind::ambiguous_schema) + 1);
     return names.at(static_cast<std::size_t>(kind));
 }
@@ -81,4 +82,4 @@ std::string to_string(log_level level)
     return std::string(level == log_level::info ? "info" : text::name_of(level));
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

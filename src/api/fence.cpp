@@ -9,7 +9,7 @@
 #include <system_error>
 #include <utility>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 namespace {
 
@@ -123,4 +123,4 @@ std::string to_string(lock_fence fence)
     return std::to_string(fence.number());
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

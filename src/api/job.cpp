@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 namespace {
 
@@ -255,4 +255,4 @@ job_fence job::detach()
     return detached;
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -182,7 +182,7 @@ asio::awaitable<void> run_guarded(std::shared_ptr<backend::held_lock> held,
 
 } // namespace skein::api
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 lock_guard::lock_guard() noexcept = default;
 
@@ -327,4 +327,4 @@ bool named_lock::operator==(const named_lock& other) const noexcept
     return state_->engine() == other.state_->engine() && name() == other.name();
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

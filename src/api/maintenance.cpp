@@ -322,22 +322,15 @@ asio::awaitable<void> run_passes(driver_handle driver, maintenance_options optio
 
 } // namespace skein::api
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 asio::awaitable<void> database::maintain(maintenance_options options, std::stop_token stop) const
-{
-    constexpr std::chrono::minutes default_interval{5};
-    return maintain_every(default_interval, options, std::move(stop));
-}
-
-asio::awaitable<void> database::maintain_every(duration interval, maintenance_options options,
-                                               std::stop_token stop) const
 {
     return runtime::await_verb(owner_->driver()->engine(), [&] {
         owner_->driver()->engine()->require_not_forked();
         owner_->driver()->engine()->require_writable("maintenance");
         api::require_ages(options);
-        return api::run_passes(owner_->driver(), options, api::checked_interval(interval),
+        return api::run_passes(owner_->driver(), options, api::checked_interval(options.interval),
                                std::move(stop));
     });
 }
@@ -352,4 +345,4 @@ asio::awaitable<maintenance_report> database::maintain_once(maintenance_options 
     });
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 namespace {
 
@@ -183,4 +183,4 @@ message_fence message::detach()
     return fence;
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

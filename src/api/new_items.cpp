@@ -12,7 +12,7 @@
 #include <string_view>
 #include <utility>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 namespace {
 
@@ -93,4 +93,4 @@ event_options new_event::options() const& noexcept
     return options;
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

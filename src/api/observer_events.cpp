@@ -2,6 +2,7 @@
 
 #include "runtime/errors.hpp"
 
+#include <skein/inspection/storage_event.hpp>
 #include <skein/observer_events.hpp>
 
 #include <array>
@@ -10,7 +11,7 @@
 #include <locale>
 #include <sstream>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 namespace {
 
@@ -84,7 +85,7 @@ void add_details(event_line& line, const Details& details)
     }
 }
 
-void add_details(event_line& line, const storage_event::batch_finished& batch)
+void add_details(event_line& line, const storage_event::commit_finished& batch)
 {
     line.add("duration", batch.duration);
     line.add("operations", batch.operations);
@@ -92,7 +93,7 @@ void add_details(event_line& line, const storage_event::batch_finished& batch)
     line.add_if_present("commit", batch.commit);
 }
 
-void add_details(event_line& line, const storage_event::batch_failed& batch)
+void add_details(event_line& line, const storage_event::commit_failed& batch)
 {
     line.add("operations", batch.operations);
     line.add("failure", batch.failure.what());
@@ -155,7 +156,7 @@ std::string to_string(const message_event::details& what)
 
 std::string to_string(const storage_event::details& what)
 {
-    return name_of(what, "batch_failed", "batch_finished", "lock_awaited", "read_finished",
+    return name_of(what, "commit_failed", "commit_finished", "lock_awaited", "read_finished",
                    "checkpoint_finished", "schema_upgraded");
 }
 
@@ -200,4 +201,4 @@ std::string to_string(const storage_event& event)
     return finish_line(line, event.what);
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -14,14 +14,11 @@
 #include <string>
 #include <utility>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 namespace {
 
-namespace job_actions = arguments::job_actions;
-
 using queue_handle = std::shared_ptr<const backend::queue>;
-using outcomes = std::vector<retry_outcome>;
 
 asio::awaitable<std::optional<job>>
 to_handle(asio::awaitable<std::shared_ptr<backend::job_lease>> read)
@@ -35,8 +32,7 @@ to_handle(asio::awaitable<std::shared_ptr<backend::job_lease>> read)
 }
 
 /// Throws `errc::invalid_argument` for an empty handle or a job of another database.
-backend::job_updates updates_for(const backend::queue& queue, std::span<const job> jobs,
-                                 const backend::job_action& action)
+backend::job_updates acks_of(const backend::queue& queue, std::span<const job> jobs)
 {
     backend::job_updates updates;
     updates.reserve(jobs.size());
@@ -48,27 +44,13 @@ backend::job_updates updates_for(const backend::queue& queue, std::span<const jo
                             (lease == nullptr ? " is empty" : " belongs to another database") +
                             "; pass only jobs that were claimed from this database");
         }
-        updates.push_back({lease, lease->allowed_action(backend::job_action(action))});
+        updates.push_back({lease, lease->allowed_action(arguments::job_actions::ack())});
     }
     return updates;
 }
 
-template <class Convert = runtime::whole_result>
-auto settle_many(const std::shared_ptr<const backend::queue>& queue, std::span<const job> jobs,
-                 const backend::job_action& action, Convert convert = {})
-{
-    return runtime::decide(
-        std::make_shared<api::job_decision>(queue, updates_for(*queue, jobs, action)), convert);
-}
-
-outcomes finish_many_in(runtime::open_transaction& tx, const backend::queue& queue,
-                        std::span<const job> jobs, const backend::job_action& action)
-{
-    return runtime::run_in(tx, *queue.engine(), queue.finish(updates_for(queue, jobs, action)));
-}
-
 /// Runs after the commit, so it must not throw; see `runtime::or_terminate`.
-std::vector<bool> were_applied(const outcomes& finished) noexcept
+std::vector<bool> were_applied(const std::vector<retry_outcome>& finished) noexcept
 {
     std::vector<bool> applied;
     applied.reserve(finished.size());
@@ -86,7 +68,7 @@ asio::awaitable<bool> is_nonzero(asio::awaitable<std::size_t> counting)
 
 asio::awaitable<bool> store_settings(queue_handle queue, queue_settings settings)
 {
-    const runtime::request<bool> write = queue->configure(settings);
+    const runtime::request<bool> write = queue->replace_settings(settings);
     const bool has_changed = co_await runtime::await_request(queue->engine(), write);
     if (backend::capacity_of(settings).is_set()) {
         auto count = api::run_bulk(queue->engine(), queue->count_earlier_jobs());
@@ -157,81 +139,15 @@ std::vector<enqueued_job> queue::enqueue_many(transaction& tx, range_of<new_job>
 asio::awaitable<std::vector<bool>> queue::ack_many(std::span<const job> jobs) const
 {
     return runtime::await_verb(state_->engine(), [&] {
-        return settle_many(state_, jobs, job_actions::ack(), were_applied);
+        return runtime::decide(std::make_shared<api::job_decision>(state_, acks_of(*state_, jobs)),
+                               were_applied);
     });
 }
 
 std::vector<bool> queue::ack_many(transaction& tx, std::span<const job> jobs) const
 {
-    return were_applied(finish_many_in(tx.open_, *state_, jobs, job_actions::ack()));
-}
-
-asio::awaitable<std::vector<retry_outcome>>
-queue::retry_many(std::span<const job> jobs, duration delay, std::string_view error) const
-{
-    return runtime::await_verb(state_->engine(), [&] {
-        return settle_many(state_, jobs, job_actions::retry(delay, error));
-    });
-}
-
-std::vector<retry_outcome> queue::retry_many(transaction& tx, std::span<const job> jobs,
-                                             duration delay, std::string_view error) const
-{
-    return finish_many_in(tx.open_, *state_, jobs, job_actions::retry(delay, error));
-}
-
-asio::awaitable<std::vector<bool>> queue::fail_many(std::span<const job> jobs,
-                                                    std::string_view error) const
-{
-    return runtime::await_verb(state_->engine(), [&] {
-        return settle_many(state_, jobs, job_actions::fail(error), were_applied);
-    });
-}
-
-std::vector<bool> queue::fail_many(transaction& tx, std::span<const job> jobs,
-                                   std::string_view error) const
-{
-    return were_applied(finish_many_in(tx.open_, *state_, jobs, job_actions::fail(error)));
-}
-
-asio::awaitable<std::vector<bool>> queue::extend_many(std::span<const job> jobs,
-                                                      duration visibility) const
-{
-    return runtime::await_verb(state_->engine(), were_applied, [&] {
-        return state_->finish(updates_for(*state_, jobs, job_actions::extend(visibility)));
-    });
-}
-
-std::vector<bool> queue::extend_many(transaction& tx, std::span<const job> jobs,
-                                     duration visibility) const
-{
-    return were_applied(finish_many_in(tx.open_, *state_, jobs, job_actions::extend(visibility)));
-}
-
-asio::awaitable<std::vector<bool>> queue::release_many(std::span<const job> jobs) const
-{
-    return runtime::await_verb(state_->engine(), [&] {
-        return settle_many(state_, jobs, job_actions::release(), were_applied);
-    });
-}
-
-std::vector<bool> queue::release_many(transaction& tx, std::span<const job> jobs) const
-{
-    return were_applied(finish_many_in(tx.open_, *state_, jobs, job_actions::release()));
-}
-
-asio::awaitable<std::vector<bool>> queue::snooze_many(std::span<const job> jobs,
-                                                      duration delay) const
-{
-    return runtime::await_verb(state_->engine(), [&] {
-        return settle_many(state_, jobs, job_actions::snooze(delay), were_applied);
-    });
-}
-
-std::vector<bool> queue::snooze_many(transaction& tx, std::span<const job> jobs,
-                                     duration delay) const
-{
-    return were_applied(finish_many_in(tx.open_, *state_, jobs, job_actions::snooze(delay)));
+    return were_applied(
+        runtime::run_in(tx.open_, *state_->engine(), state_->finish(acks_of(*state_, jobs))));
 }
 
 asio::awaitable<std::optional<job>> queue::attach(const job_fence& fence) const
@@ -348,7 +264,7 @@ asio::awaitable<bool> queue::is_paused() const
     return runtime::await_verb(state_->engine(), [&] { return state_->is_paused(); });
 }
 
-asio::awaitable<bool> queue::configure(queue_settings settings) const
+asio::awaitable<bool> queue::replace_settings(queue_settings settings) const
 {
     return runtime::await_verb(state_->engine(), [&] {
         arguments::require_settings(settings);
@@ -356,11 +272,11 @@ asio::awaitable<bool> queue::configure(queue_settings settings) const
     });
 }
 
-asio::awaitable<bool> queue::configure(std::string_view key, key_settings settings) const
+asio::awaitable<bool> queue::replace_settings(std::string_view key, key_settings settings) const
 {
     return runtime::await_verb(state_->engine(), [&] {
         arguments::require_settings(settings);
-        return state_->configure_key(arguments::owned_name("key", key), settings);
+        return state_->replace_key_settings(arguments::owned_name("key", key), settings);
     });
 }
 
@@ -396,11 +312,6 @@ asio::awaitable<std::size_t> queue::sweep_expired() const
                                [&] { return api::run_bulk(state_->engine(), state_->sweep()); });
 }
 
-std::size_t queue::sweep_expired(transaction& tx) const
-{
-    return runtime::run_in(tx.open_, *state_->engine(), state_->sweep_at_once());
-}
-
 skein::dead_letters queue::dead_letters() const
 {
     return skein::dead_letters(state_);
@@ -411,4 +322,4 @@ bool queue::operator==(const queue& other) const noexcept
     return state_->is_same_as(*other.state_);
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -21,7 +21,7 @@
 #include <utility>
 #include <vector>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 namespace {
 
@@ -150,4 +150,4 @@ asio::awaitable<std::vector<job>> queue::claim_many_within(duration limit, std::
     return claim_jobs<runtime::whole_result>(state_, max_count, options, limit);
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

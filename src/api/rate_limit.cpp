@@ -11,7 +11,7 @@
 #include <chrono>
 #include <utility>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 namespace {
 
@@ -102,4 +102,4 @@ bool rate_limit::operator==(const rate_limit& other) const noexcept
     return state_->is_same_as(*other.state_);
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -439,7 +439,7 @@ asio::awaitable<void> run_relay(std::shared_ptr<const relay_state> state, relay_
 
 } // namespace skein::api
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 namespace {
 
@@ -456,8 +456,8 @@ runtime::steady_time::duration checked_pause(duration pause, duration shortest,
     if (!(pause > duration::zero() && pause >= shortest)) {
         throw error(errc::invalid_argument,
                     std::string(argument) + ": " + std::to_string(pause.count()) +
-                        " s is not accepted; both pauses must be more than zero, and max_pause "
-                        "must be at least initial_pause");
+                        " s is not accepted; both pauses must be more than zero, and backoff.max "
+                        "must be at least backoff.initial");
     }
     // Half of the representable range, since the pauses are doubled.
     constexpr runtime::steady_time::duration longest{
@@ -481,8 +481,10 @@ asio::awaitable<void> stream::relay_into(std::string_view name, batch_sink sink,
                                          relay_options options, std::stop_token stop) const
 {
     return runtime::await_verb(state_->engine(), [&] {
-        const auto first = checked_pause(options.initial_pause, duration::zero(), "initial_pause");
-        const auto longest = checked_pause(options.max_pause, options.initial_pause, "max_pause");
+        const auto first =
+            checked_pause(options.backoff.initial, duration::zero(), "backoff.initial");
+        const auto longest =
+            checked_pause(options.backoff.max, options.backoff.initial, "backoff.max");
         const arguments::deadlines deadlines = arguments::checked_deadlines(
             options.time_limit, options.soft_deadline, options.hard_deadline);
         const auto limits =
@@ -497,4 +499,4 @@ asio::awaitable<void> stream::relay_into(std::string_view name, batch_sink sink,
     });
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 namespace {
 
@@ -200,13 +200,14 @@ asio::awaitable<std::optional<job_end>> results::wait_within(duration limit,
     });
 }
 
-asio::awaitable<std::vector<job_end>> results::wait_all(std::span<const std::int64_t> job_ids) const
+asio::awaitable<std::vector<job_end>>
+results::wait_many(std::span<const std::int64_t> job_ids) const
 {
-    return expect_ends(wait_all_within(forever, job_ids));
+    return expect_ends(wait_many_within(forever, job_ids));
 }
 
 asio::awaitable<std::vector<std::optional<job_end>>>
-results::wait_all_within(duration limit, std::span<const std::int64_t> job_ids) const
+results::wait_many_within(duration limit, std::span<const std::int64_t> job_ids) const
 {
     return runtime::await_verb(state_->engine(), [&] {
         return wait_in_order(state_, {job_ids.begin(), job_ids.end()},
@@ -239,4 +240,4 @@ bool results::operator==(const results& other) const noexcept
     return state_->engine() == other.state_->engine();
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -97,7 +97,7 @@ asio::awaitable<void> run_scheduler(std::shared_ptr<const backend::scheduler> st
 
 } // namespace skein::api
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 namespace {
 
@@ -265,4 +265,4 @@ std::vector<clock::wall_time> scheduler::occurrences(std::string_view expression
     });
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -12,7 +12,7 @@
 #include <utility>
 #include <variant>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 namespace {
 
@@ -145,4 +145,4 @@ sql_row sql_result::one() const
     return rows_.front();
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -393,7 +393,7 @@ void rewind_steps(const job& held, std::optional<std::size_t>& position)
 
 } // namespace skein::detail
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 asio::awaitable<std::string> job::run_step(std::string_view name, detail::step_function function)
 {
@@ -450,4 +450,4 @@ asio::awaitable<std::vector<job_end>> job::wait_all(std::span<const std::int64_t
     });
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

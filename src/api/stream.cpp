@@ -11,7 +11,7 @@
 
 #include <utility>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 namespace {
 
@@ -142,4 +142,4 @@ bool stream::operator==(const stream& other) const noexcept
     return state_->engine() == other.state_->engine() && state_->name() == other.state_->name();
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -14,11 +14,9 @@
 #include <string>
 #include <utility>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 namespace {
-
-namespace message_actions = arguments::message_actions;
 
 template <class Convert>
 auto claim_messages(const std::shared_ptr<const backend::transport>& source, std::size_t max_count,
@@ -51,9 +49,8 @@ runtime::request<void> publish_request(const backend::transport& transport,
 }
 
 /// Throws `errc::invalid_argument` for an empty handle or a message of another database.
-backend::message_updates updates_for(const backend::transport& transport,
-                                     std::span<const message> messages,
-                                     const backend::message_action& action)
+backend::message_updates acks_of(const backend::transport& transport,
+                                 std::span<const message> messages)
 {
     backend::message_updates updates;
     updates.reserve(messages.size());
@@ -65,27 +62,9 @@ backend::message_updates updates_for(const backend::transport& transport,
                             (lease == nullptr ? " is empty" : " belongs to another database") +
                             "; pass only messages that were claimed from this database");
         }
-        updates.push_back({lease, action});
+        updates.push_back({lease, arguments::message_actions::ack()});
     }
     return updates;
-}
-
-template <class Convert = runtime::whole_result>
-auto settle_many(const std::shared_ptr<const backend::transport>& transport,
-                 std::span<const message> messages, const backend::message_action& action,
-                 Convert convert = {})
-{
-    return runtime::decide(std::make_shared<api::message_decision>(
-                               transport, updates_for(*transport, messages, action)),
-                           convert);
-}
-
-std::vector<bool> finish_many_in(runtime::open_transaction& tx, const backend::transport& transport,
-                                 std::span<const message> messages,
-                                 const backend::message_action& action)
-{
-    return runtime::run_in(tx, *transport.engine(),
-                           transport.finish(updates_for(transport, messages, action)));
 }
 
 asio::awaitable<std::optional<message>>
@@ -228,41 +207,16 @@ transport::claim_many_within(duration limit, std::size_t max_count,
 
 asio::awaitable<std::vector<bool>> transport::ack_many(std::span<const message> messages) const
 {
-    return runtime::await_verb(
-        state_->engine(), [&] { return settle_many(state_, messages, message_actions::ack()); });
+    return runtime::await_verb(state_->engine(), [&] {
+        return runtime::decide(
+            std::make_shared<api::message_decision>(state_, acks_of(*state_, messages)),
+            runtime::whole_result());
+    });
 }
 
 std::vector<bool> transport::ack_many(transaction& tx, std::span<const message> messages) const
 {
-    return finish_many_in(tx.open_, *state_, messages, message_actions::ack());
-}
-
-asio::awaitable<std::vector<bool>> transport::nack_many(std::span<const message> messages,
-                                                        duration delay) const
-{
-    return runtime::await_verb(state_->engine(), [&] {
-        return settle_many(state_, messages, message_actions::nack(delay));
-    });
-}
-
-std::vector<bool> transport::nack_many(transaction& tx, std::span<const message> messages,
-                                       duration delay) const
-{
-    return finish_many_in(tx.open_, *state_, messages, message_actions::nack(delay));
-}
-
-asio::awaitable<std::vector<bool>> transport::extend_many(std::span<const message> messages,
-                                                          duration visibility) const
-{
-    return runtime::await_verb(state_->engine(), [&] {
-        return state_->finish(updates_for(*state_, messages, message_actions::extend(visibility)));
-    });
-}
-
-std::vector<bool> transport::extend_many(transaction& tx, std::span<const message> messages,
-                                         duration visibility) const
-{
-    return finish_many_in(tx.open_, *state_, messages, message_actions::extend(visibility));
+    return runtime::run_in(tx.open_, *state_->engine(), state_->finish(acks_of(*state_, messages)));
 }
 
 asio::awaitable<std::optional<message>> transport::attach(const message_fence& fence) const
@@ -322,19 +276,9 @@ asio::awaitable<std::size_t> transport::repair() const
                                [&] { return api::run_bulk(state_->engine(), state_->repair()); });
 }
 
-std::size_t transport::repair(transaction& tx) const
-{
-    return runtime::run_in(tx.open_, *state_->engine(), state_->repair_at_once());
-}
-
-asio::awaitable<bool> transport::adopt_unprefixed_tables() const
-{
-    return runtime::await_verb(state_->engine(), [&] { return state_->adopt_unprefixed_tables(); });
-}
-
 bool transport::operator==(const transport& other) const noexcept
 {
     return state_->is_same_as(*other.state_);
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -1,7 +1,7 @@
 #pragma once
 
 #include <skein/clock.hpp>
-#include <skein/inventory.hpp>
+#include <skein/inspection/inventory.hpp>
 
 #include <algorithm>
 #include <cstddef>

@@ -124,7 +124,6 @@ public:
     /// left.
     [[nodiscard]] virtual runtime::request<std::vector<job_texts>>
     read_job_texts(std::int64_t highest_id, std::int64_t limit) const = 0;
-    [[nodiscard]] virtual runtime::request<bool> cancel_job(std::int64_t id) const = 0;
     [[nodiscard]] virtual runtime::request<std::map<std::string, queue_counts>> queues() const = 0;
     [[nodiscard]] virtual runtime::request<std::int64_t> changed(std::int64_t seen) const = 0;
     /// Reaches the storage without writing, and without needing a table. It has no time limit.

@@ -74,7 +74,6 @@ struct enqueue_arguments {
 struct queue_defaults {
     std::optional<std::int64_t> visibility;
     std::int64_t max_attempts = 0;
-    std::optional<std::int64_t> keep_finished;
 
     /// The length of a lease for a claim that gives none.
     [[nodiscard]] std::int64_t lease_length(bool has_heartbeats = false) const noexcept
@@ -196,14 +195,13 @@ public:
 
     /// Dead-letters the jobs that have expired or have lapsed in their last attempt.
     [[nodiscard]] virtual bulk_operation sweep() const = 0;
-    /// Like `sweep`, but as a single operation, for use inside a transaction.
-    [[nodiscard]] virtual runtime::request<std::size_t> sweep_at_once() const = 0;
 
     // Stored settings, which have been checked. Writing them says whether they have changed.
 
-    [[nodiscard]] virtual runtime::request<bool> configure(queue_settings settings) const = 0;
-    [[nodiscard]] virtual runtime::request<bool> configure_key(std::string key,
-                                                               key_settings settings) const = 0;
+    [[nodiscard]] virtual runtime::request<bool>
+    replace_settings(queue_settings settings) const = 0;
+    [[nodiscard]] virtual runtime::request<bool>
+    replace_key_settings(std::string key, key_settings settings) const = 0;
     [[nodiscard]] virtual runtime::request<queue_settings> find_settings() const = 0;
     [[nodiscard]] virtual runtime::request<key_settings>
     find_key_settings(std::string key) const = 0;
@@ -211,7 +209,7 @@ public:
     [[nodiscard]] virtual runtime::request<list_page<configured_key>>
     configured_keys(std::optional<std::string> after, std::int64_t limit) const = 0;
 
-    // The capacity, which `configure` stores.
+    // The capacity, which `replace_settings` stores.
 
     /// Counts the jobs that the queue had before its capacity, unless that has been done.
     [[nodiscard]] virtual bulk_operation count_earlier_jobs() const = 0;
@@ -320,15 +318,6 @@ struct job_lease final : lease {
     /// Returns that action in place of one that would end the claim otherwise. For an ack, whose
     /// caller would believe that the work is done, it throws `errc::invalid_argument` instead.
     [[nodiscard]] job_action allowed_action(job_action&& wanted) const;
-
-    /// Returns the progress to write along with an action, or null if there is none or the action
-    /// deletes the job.
-    [[nodiscard]] pending_progress::value progress_for(const job_action& action) const
-    {
-        const bool is_removed =
-            action.what == job_action::kind::ack && !queue->settings().keep_finished;
-        return is_removed ? nullptr : progress.get();
-    }
 
     const std::shared_ptr<const backend::queue> queue;
     const core::job_fence fence;

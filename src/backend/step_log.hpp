@@ -3,7 +3,7 @@
 #include "backend/job.hpp"
 #include "core/workflow.hpp"
 
-#include <skein/workflow_info.hpp>
+#include <skein/inspection/workflow_info.hpp>
 
 #include <cstddef>
 #include <cstdint>

@@ -59,7 +59,6 @@ struct failure_destination {
     std::shared_ptr<const queue> dead_letter_queue; ///< if null, the message moves to `group`
     std::string group;
     std::optional<std::string> routing_key;
-    bool redrives_as_job = false; ///< whether the dead letter forgets the message's origin
 
     /// A message cannot move to the group that it is already in.
     [[nodiscard]] bool accepts(std::string_view source_group) const noexcept
@@ -178,11 +177,6 @@ public:
 
     /// Repairs the inconsistencies that other programs have left behind.
     [[nodiscard]] virtual bulk_operation repair() const = 0;
-    /// Like `repair`, but as a single operation, for use inside a transaction.
-    [[nodiscard]] virtual runtime::request<std::size_t> repair_at_once() const = 0;
-
-    /// Throws `errc::invalid_argument` if the tables cannot be adopted.
-    [[nodiscard]] virtual runtime::request<bool> adopt_unprefixed_tables() const = 0;
 
     /// Returns a queue of the same database, to receive failed messages as dead letters.
     [[nodiscard]] virtual std::shared_ptr<const queue> make_queue(std::string_view name) const = 0;

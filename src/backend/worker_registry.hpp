@@ -4,7 +4,7 @@
 #include "runtime/operation.hpp"
 
 #include <skein/asio.hpp>
-#include <skein/worker_info.hpp>
+#include <skein/inspection/worker_info.hpp>
 
 #include <chrono>
 #include <cstdint>

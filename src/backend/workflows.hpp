@@ -4,9 +4,9 @@
 #include "core/workflow.hpp"
 #include "runtime/operation.hpp"
 
+#include <skein/inspection/workflow_info.hpp>
 #include <skein/results.hpp>
 #include <skein/transaction.hpp>
-#include <skein/workflow_info.hpp>
 
 #include <cstdint>
 #include <functional>

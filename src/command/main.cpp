@@ -90,7 +90,6 @@ void add_commands(const command_group& program)
 {
     add_init(program);
     add_schema(program);
-    add_upgrade(program);
     add_ls(program);
     add_show(program);
     add_stats(program);
@@ -116,14 +115,12 @@ void add_commands(const command_group& program)
     add_schedules(program);
     add_cron(program);
     add_lock(program);
-    add_limit(program);
 #ifdef SKEIN_WITH_POSTGRES
     add_move(program);
 #endif
 #ifdef SKEIN_COMMAND_HAS_WEB
     add_web(program);
 #endif
-    add_bench(program);
     add_completion(program);
     add_manual(program);
 }

@@ -4,6 +4,7 @@
 #include "command/terminal/progress.hpp"
 #include "text/format.hpp"
 
+#include <skein/inspection/job_search.hpp>
 #include <skein/job_filter.hpp>
 
 #include <exception>

@@ -92,8 +92,6 @@ void add_thresholds(CLI::App& command, check_options& thresholds); ///< of `chec
 // inventory.cpp
 void add_ls(const command_group& program);
 void add_show(const command_group& program);
-void add_limit(const command_group& program);
-void add_lock_ls(const command_group& lock); ///< called by `add_lock`
 
 // enqueue.cpp
 void add_enqueue(const command_group& program);
@@ -115,21 +113,17 @@ void add_groups(const command_group& program);
 void add_schedules(const command_group& program);
 void add_cron(const command_group& program);
 
-// schema.cpp
-void add_schema(const command_group& program);
-void add_upgrade(const command_group& program);
-
 // help.cpp
 void add_completion(const command_group& program);
 void add_manual(const command_group& program);
 
 // Each of these has a file of its own.
-void add_bench(const command_group& program);
 void add_claims(const command_group& program); ///< `claim`, `ack` and the others
 void add_configure(const command_group& program);
 void add_dead(const command_group& program);
 void add_lock(const command_group& program);
 void add_notifications(const command_group& program); ///< `notify`, `listen`
+void add_schema(const command_group& program);
 void add_signal(const command_group& program);
 void add_stats(const command_group& program);
 void add_streams(const command_group& program);

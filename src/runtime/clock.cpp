@@ -14,7 +14,7 @@
 #include <mutex>
 #include <utility>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 namespace {
 
@@ -93,9 +93,9 @@ std::shared_ptr<clock> system_clock()
     return *instance;
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0
 
-namespace skein::testing {
+namespace skein::testing::inline v1_0 {
 
 struct manual_clock::state {
     struct setting {
@@ -232,4 +232,4 @@ std::unique_ptr<alarm> manual_clock::make_alarm(asio::any_io_executor executor)
     return std::make_unique<manual_alarm>(state_, std::move(executor));
 }
 
-} // namespace skein::testing
+} // namespace skein::testing::inline v1_0

@@ -8,7 +8,7 @@
 
 #include <algorithm>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 namespace {
 
@@ -123,7 +123,7 @@ bool is_cancellation(const std::exception_ptr& failure) noexcept // NOLINT(misc-
     }
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0
 
 std::error_code skein::detail::code_of(const std::exception_ptr& failure) noexcept
 {

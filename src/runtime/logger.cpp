@@ -8,7 +8,7 @@
 #include <cstdio>
 #include <utility>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 void log_to_stderr(log_level level, std::string_view text)
 {
@@ -20,7 +20,7 @@ void log_to_stderr(log_level level, std::string_view text)
     }
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0
 
 namespace skein::runtime {
 

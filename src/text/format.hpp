@@ -1,7 +1,7 @@
 #pragma once
 
 #include <skein/clock.hpp>
-#include <skein/finding.hpp>
+#include <skein/inspection/finding.hpp>
 #include <skein/job_filter.hpp>
 #include <skein/job_info.hpp>
 #include <skein/log.hpp>

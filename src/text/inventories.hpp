@@ -1,8 +1,8 @@
 #pragma once
 
-#include <skein/inventory.hpp>
+#include <skein/inspection/inventory.hpp>
+#include <skein/inspection/worker_info.hpp>
 #include <skein/job_info.hpp>
-#include <skein/worker_info.hpp>
 
 #include <algorithm>
 #include <cstdint>
@@ -126,6 +126,15 @@ slowest_first(const std::map<std::string, std::int64_t>& consumers)
         ranked.emplace(offset, name);
     }
     return ranked;
+}
+
+/// Whether a queue has a limit, a rate or a capacity.
+[[nodiscard]] inline bool is_limited(const inventory& contents, const std::string& queue)
+{
+    queue_settings limits =
+        find_named(contents.configured_queues, queue).value_or(queue_settings());
+    limits.keep_finished.reset();
+    return limits != queue_settings();
 }
 
 } // namespace skein::text

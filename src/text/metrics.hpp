@@ -6,8 +6,8 @@
 #include "text/inventories.hpp"
 #include "text/percent_codes.hpp"
 
-#include <skein/finding.hpp>
-#include <skein/inventory.hpp>
+#include <skein/inspection/finding.hpp>
+#include <skein/inspection/inventory.hpp>
 
 #include <algorithm>
 #include <locale>
@@ -223,15 +223,10 @@ private:
 
     void add_database()
     {
-        add({"jobs_enqueued_total", "Jobs added to all queues, taken from the highest job id.",
-             "counter"},
-            "", contents_.last_job);
         constexpr metric workers{"workers", "Registered workers. Dead ones count for an hour."};
         const auto alive = std::ranges::count(contents_.workers, true, &worker_info::is_alive);
         add(workers, R"(state="alive")", alive);
         add(workers, R"(state="dead")", std::ssize(contents_.workers) - alive);
-        add({"overdue_schedules", "Active schedules whose time has passed."}, "",
-            contents_.overdue_schedules.size());
         for (const auto& [name, due_at] : contents_.overdue_schedules) {
             add({"schedule_overdue_seconds", "How long an overdue schedule has been due."},
                 label("schedule", name), seconds_since(due_at));

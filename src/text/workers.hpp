@@ -1,6 +1,6 @@
 #pragma once
 
-#include <skein/worker_info.hpp>
+#include <skein/inspection/worker_info.hpp>
 
 #include <string>
 #include <string_view>

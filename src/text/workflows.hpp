@@ -3,7 +3,7 @@
 #include "text/format.hpp"
 
 #include <skein/clock.hpp>
-#include <skein/workflow_info.hpp>
+#include <skein/inspection/workflow_info.hpp>
 
 #include <algorithm>
 #include <array>

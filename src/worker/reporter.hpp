@@ -4,7 +4,7 @@
 #include "runtime/engine.hpp"
 #include "worker/task.hpp"
 
-#include <skein/worker_info.hpp>
+#include <skein/inspection/worker_info.hpp>
 
 #include <chrono>
 #include <cstddef>

@@ -127,7 +127,7 @@ drain_tasks(const Source& source, handler_function<Held> handler, const Options&
     return runtime::await_verb(engine_of(source), [&] {
         run_settings settings = settings_for(handler, options, run_mode::until_empty);
         settings.is_for_tests = purpose == detail::drain_purpose::test;
-        settings.registers = settings.registers && !settings.is_for_tests;
+        settings.report_status = settings.report_status && !settings.is_for_tests;
         return run_until_empty(source_of(source, std::move(handler), options, settings), settings);
     });
 }

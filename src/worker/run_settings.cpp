@@ -66,7 +66,7 @@ run_settings checked_settings(const worker_options& options, run_mode mode)
         .deadlines = arguments::checked_deadlines(options.time_limit, options.soft_deadline,
                                                   options.hard_deadline),
         .result_ttl = arguments::checked_result_ttl("result_ttl", options.result_ttl),
-        .registers = options.registers,
+        .report_status = options.report_status,
         .mode = mode,
     };
 }
@@ -80,7 +80,7 @@ run_settings checked_settings(const message_worker_options& options, run_mode mo
                                 .time_limit = options.time_limit,
                                 .soft_deadline = options.soft_deadline,
                                 .hard_deadline = options.hard_deadline,
-                                .registers = options.registers};
+                                .report_status = options.report_status};
     return checked_settings(shared, mode);
 }
 
@@ -106,7 +106,7 @@ duration capped_delay(duration delay) noexcept
 
 } // namespace skein::worker
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 duration backoff::delay(std::int64_t failures, double random) const noexcept
 {
@@ -117,4 +117,4 @@ duration backoff::delay(std::int64_t failures, double random) const noexcept
     return std::min(duration(grown), max) * std::clamp(random, 0.0, 1.0);
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -32,7 +32,7 @@ struct run_settings {
     backoff retry_policy;
     arguments::deadlines deadlines;
     std::int64_t result_ttl = 0; ///< seconds; 0: forever
-    bool registers = false;
+    bool report_status = false;
     run_mode mode = run_mode::endless;
     /// Whether it is a `testing::drain`, which also fires schedules and keeps all errors.
     bool is_for_tests = false;

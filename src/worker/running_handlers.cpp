@@ -279,7 +279,7 @@ void running_handlers::check_leases(const std::optional<runtime::clock_reading>&
 void running_handlers::measure(const handler_call& call) const
 {
     const runtime::steady_time began = call.began_at;
-    if (run_.settings.registers && began != runtime::steady_time::max()) {
+    if (run_.settings.report_status && began != runtime::steady_time::max()) {
         const duration length = run_.engine().steady_now() - began;
         for (const std::shared_ptr<task>& member : call.tasks()) {
             member->running_time = length;

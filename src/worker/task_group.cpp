@@ -175,7 +175,7 @@ void running_tasks::start(std::unique_ptr<runtime::caller> waiter)
 
 } // namespace skein::worker
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 namespace {
 
@@ -221,4 +221,4 @@ asio::awaitable<void> task_group::join()
     return detail::defer_errors([&] { return wait_for_all(tasks_); });
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

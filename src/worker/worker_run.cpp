@@ -51,8 +51,9 @@ std::shared_ptr<worker_run> worker_run::self()
 
 void worker_run::register_worker()
 {
-    const bool registers = settings.registers && !is_stop_requested && !engine().is_forked_child();
-    if (auto registry = registers ? source->make_registry() : nullptr) {
+    const bool report_status =
+        settings.report_status && !is_stop_requested && !engine().is_forked_child();
+    if (auto registry = report_status ? source->make_registry() : nullptr) {
         worker_info worker = source->describe();
         worker.name = settings.worker.empty() ? engine().process_name() : settings.worker;
         worker.slots = settings.concurrency;

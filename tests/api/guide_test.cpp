@@ -84,7 +84,7 @@ asio::awaitable<void> deliver_many(skein::batch<email>& emails)
     const std::vector<int> statuses = co_await post_all_to_email_service(request);
     for (std::size_t index = 0; index != emails.size(); ++index) {
         if (statuses.at(index) != 200) {
-            emails[index].mark_failed("HTTP " + std::to_string(statuses[index]));
+            emails[index].mark_retried("HTTP " + std::to_string(statuses[index]));
         }
     }
 }

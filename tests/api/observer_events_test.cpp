@@ -55,10 +55,10 @@ TEST(ObserverEvent, StorageEventIsOneLine)
 {
     using storage = storage_event;
     const error full(errc::busy, "locked");
-    EXPECT_TRUE(to_string(storage{storage::batch_failed{2, full}})
-                    .starts_with(R"(storage batch_failed operations=2 failure="locked)"));
-    EXPECT_EQ(to_string(storage{storage::batch_finished{2s, 5, 1, 1s}}),
-              "storage batch_finished duration=2s operations=5 failed=1 commit=1s");
+    EXPECT_TRUE(to_string(storage{storage::commit_failed{2, full}})
+                    .starts_with(R"(storage commit_failed operations=2 failure="locked)"));
+    EXPECT_EQ(to_string(storage{storage::commit_finished{2s, 5, 1, 1s}}),
+              "storage commit_finished duration=2s operations=5 failed=1 commit=1s");
     EXPECT_EQ(to_string(storage{storage::lock_awaited{2s, 1}}),
               "storage lock_awaited duration=2s timed_out=1");
     EXPECT_EQ(to_string(storage{storage::read_finished{2s, true}}),

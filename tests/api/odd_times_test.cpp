@@ -112,7 +112,7 @@ public:
         run(jobs_.dead_letters().redrive_many({.all = true}));
         run(jobs_.dead_letters().purge_many({.all = true}));
         run(db_.database().results().prune());
-        run(db_.database().prune_rate_limits(0s));
+        run(db_.database().maintain_once({.rate_limits = 0s}));
         run(db_.database().prune_notifications({.older_than = 0s}));
         run(events_.prune({.older_than = 0s}));
         run(messages_.repair());

@@ -64,7 +64,8 @@ protected:
     static void use_optional_features(manual_database& database)
     {
         const headers about{{"name", "text"}};
-        const queue jobs = database.database().queue("q", {.keep_finished = std::chrono::hours{1}});
+        const queue jobs = database.database().queue("q");
+        database.run(jobs.replace_settings({.keep_finished = std::chrono::hours{1}}));
         const enqueued_job first = database.run(jobs.enqueue("1", {.unique = {.key = "u"}}));
         database.run(jobs.enqueue("2", {.concurrency = {.key = "c"}}));
         job running = database.run(jobs.claim());
@@ -85,7 +86,7 @@ protected:
         job stepping = database.run(later.claim());
         database.run(stepping.sleep("not at all", std::chrono::seconds{0}));
         EXPECT_TRUE(database.run(stepping.ack()));
-        database.run(later.configure({.max_jobs = 10}));
+        database.run(later.replace_settings({.max_jobs = 10}));
     }
 
     support::temporary_directory directory_;
@@ -199,12 +200,12 @@ TEST_F(Schema, RefusalNamesTableAndCommand)
     manual_database database(by_owner_, manual_database::leaving_schema());
     const queue jobs = database.database().queue("q");
     const auto transport = database.database().transport({.prefix = "bus"});
-    for (const char* said : {"no such table: _honker_live", "`skein --db FILE upgrade`"}) {
+    for (const char* said : {"no such table: _honker_live", "`skein --db FILE init`"}) {
         expect_refused(errc::storage_failure, said, [&] { database.run(jobs.enqueue("1")); });
         expect_refused(errc::storage_failure, said, [&] { database.run(jobs.claim()); });
     }
     for (const char* said :
-         {"no such table: bus_transport_messages", "`skein --db FILE upgrade --transport bus`"}) {
+         {"no such table: bus_transport_messages", "`skein --db FILE init --transport bus`"}) {
         expect_refused(errc::storage_failure, said,
                        [&] { database.run(transport.publish("g", "m")); });
     }
@@ -378,7 +379,7 @@ TEST_P(HonkerSchema, WorksWithoutCreateSchemaOnlyAfterStatements)
 {
     const auto honkers = definitions(owner_);
     manual_database database(by_owner_, manual_database::leaving_schema());
-    expect_refused(errc::storage_failure, "skein --db FILE upgrade", [&] { use(database); });
+    expect_refused(errc::storage_failure, "skein --db FILE init", [&] { use(database); });
     EXPECT_EQ(definitions(owner_), honkers);
 
     migrate(schema::upgrade(owner_.handle(), tables::main));

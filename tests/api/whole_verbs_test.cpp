@@ -32,7 +32,6 @@ using namespace std::chrono_literals;
 using skein::support::expect_refused;
 using skein::support::manual_database;
 using skein::support::plain_connection;
-using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
 const headers about{{"tenant", "7"}};
@@ -168,9 +167,6 @@ std::vector<verb> queue_verbs()
                   env.jobs.enqueue_many(tx, all);
               }),
         plain("Cancel", [](world& env, transaction& tx) { EXPECT_TRUE(env.jobs.cancel(tx, 2)); }),
-        plain(
-            "CancelJob",
-            [](world& env, transaction& tx) { EXPECT_TRUE(env.db.database().cancel_job(tx, 2)); }),
         plain("Change",
               [](world& env, transaction& tx) {
                   EXPECT_TRUE(env.jobs.change(tx, 2, {.payload = "9", .due = 0s}));
@@ -180,14 +176,6 @@ std::vector<verb> queue_verbs()
              return [&env, held = env.claimed_job()](transaction& tx) {
                  EXPECT_TRUE(env.jobs.request_stop(tx, held->id()));
              };
-         }},
-        {"SweepExpired",
-         [](world& env) -> work {
-             for (int iteration = 0; iteration < 2; ++iteration) {
-                 env.db.run(env.jobs.enqueue("3", {.expires_in = 1s}));
-             }
-             env.db.advance(2s);
-             return [&env](transaction& tx) { EXPECT_EQ(env.jobs.sweep_expired(tx), 2U); };
          }},
         {"Redrive",
          [](world& env) -> work {
@@ -202,41 +190,18 @@ std::vector<verb> queue_verbs()
     };
 }
 
-/// Verbs on several claimed jobs at once: all of them change, or none.
-template <class Finish>
-verb of_jobs(const std::string& name, Finish finish)
+/// All of the jobs are acknowledged, or none.
+verb ack_many_jobs()
 {
-    return {name, [=](world& env) -> work {
+    return {"AckManyJobs", [](world& env) -> work {
                 const auto held = std::make_shared<std::vector<job>>();
                 held->push_back(std::move(*env.claimed_job({.unique = {.key = "u"}})));
                 held->push_back(std::move(*env.claimed_job({.max_attempts = 1})));
                 held->push_back(std::move(*env.claimed_job()));
-                return [=, &env](transaction& tx) { finish(env.jobs, tx, *held); };
+                return [=, &env](transaction& tx) {
+                    EXPECT_EQ(env.jobs.ack_many(tx, *held), std::vector<bool>(3, true));
+                };
             }};
-}
-
-std::vector<verb> many_jobs_verbs()
-{
-    using jobs = const std::vector<job>&;
-    const std::vector<bool> all{true, true, true};
-    return {
-        of_jobs("AckManyJobs", [=](queue& q, transaction& tx,
-                                   jobs held) { EXPECT_EQ(q.ack_many(tx, held), all); }),
-        of_jobs("RetryMany",
-                [](queue& q, transaction& tx, jobs held) {
-                    EXPECT_THAT(q.retry_many(tx, held, 1s, "no"),
-                                ElementsAre(retry_outcome::waiting, retry_outcome::dead,
-                                            retry_outcome::waiting));
-                }),
-        of_jobs("FailMany", [=](queue& q, transaction& tx,
-                                jobs held) { EXPECT_EQ(q.fail_many(tx, held, "no"), all); }),
-        of_jobs("ExtendMany", [=](queue& q, transaction& tx,
-                                  jobs held) { EXPECT_EQ(q.extend_many(tx, held, 900s), all); }),
-        of_jobs("ReleaseMany", [=](queue& q, transaction& tx,
-                                   jobs held) { EXPECT_EQ(q.release_many(tx, held), all); }),
-        of_jobs("SnoozeMany", [=](queue& q, transaction& tx,
-                                  jobs held) { EXPECT_EQ(q.snooze_many(tx, held, 9s), all); }),
-    };
 }
 
 std::vector<verb> job_verbs()
@@ -292,13 +257,6 @@ std::vector<verb> transport_verbs()
          [](world& env) -> work {
              EXPECT_TRUE(env.db.run(env.claimed_message("g")->nack(900s)));
              return [&env](transaction& tx) { EXPECT_TRUE(env.messages.unpark(tx, "g")); };
-         }},
-        {"Repair",
-         [](world& env) -> work {
-             env.other.sql("INSERT INTO harel_transport_groups (group_id) VALUES ('ghost');"
-                           "INSERT INTO harel_transport_messages (group_id, event)"
-                           " VALUES ('orphan', '1'), ('another', '1')");
-             return [&env](transaction& tx) { EXPECT_EQ(env.messages.repair(tx), 3U); };
          }},
     };
 }
@@ -376,7 +334,7 @@ std::vector<verb> other_verbs()
 std::vector<verb> all_verbs()
 {
     std::vector<verb> all;
-    for (auto part : {queue_verbs(), job_verbs(), many_jobs_verbs(), transport_verbs(),
+    for (auto part : {queue_verbs(), job_verbs(), std::vector{ack_many_jobs()}, transport_verbs(),
                       schedule_verbs(), other_verbs()}) {
         all.insert(all.end(), part.begin(), part.end());
     }

@@ -29,6 +29,21 @@ TEST_F(CommandConfigure, ChangesOnlyTheSettingsThatAreGiven)
     EXPECT_THAT(output_of("skein ls"), HasSubstr("limited"));
 }
 
+TEST_F(CommandConfigure, KeepsFinishedJobsForEveryProcess)
+{
+    output_of("skein enqueue q 1 2; skein configure q --keep-finished 1h;"
+              "skein ack $(skein claim q | head -n 1); skein work q --until-empty -- true");
+    EXPECT_THAT(output_of("skein ls"),
+                ::testing::AllOf(HasSubstr("2 finished"), ::testing::Not(HasSubstr("limited"))));
+    EXPECT_EQ(output_of("skein configure q --concurrency 1 --json"),
+              "{\"queue\":\"q\",\"concurrency\":1,\"keep_finished_s\":3600.0}\n");
+    EXPECT_THAT(output_of("skein configure q"), HasSubstr("keep finished:   3600 s\n"));
+    EXPECT_EQ(output_of("skein configure q --keep-finished none --json"),
+              "{\"queue\":\"q\",\"concurrency\":1}\n");
+    EXPECT_EQ(run("skein configure q --keep-finished 0").code, 2);
+    EXPECT_EQ(run("skein configure q --key k --keep-finished 1h").code, 2);
+}
+
 TEST_F(CommandConfigure, LimitsClaimsAndWhySaysSo)
 {
     output_of("skein enqueue q 1 2; skein configure q --concurrency 1; skein claim q");

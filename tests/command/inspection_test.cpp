@@ -48,12 +48,20 @@ TEST_F(CommandInspection, JsonOutputKeepsPayloadsByteForByte)
                 HasSubstr("\"payload\":" + payload + "}\n"));
 }
 
+TEST_F(CommandInspection, UnknownFormsAreNotTakenForOtherCommands)
+{
+    output_of("skein enqueue q 1");
+    for (const std::string form : {"lock ls", "limit ls", "dead show q 1", "upgrade", "bench",
+                                   "init --dry-run", "metrics --json"}) {
+        EXPECT_EQ(run("skein " + form).code, 2) << form;
+    }
+}
+
 TEST_F(CommandInspection, ListsLocksThatAreHeld)
 {
-    EXPECT_THAT(output_of("skein lock run reindex --owner me -- skein lock ls"),
+    EXPECT_THAT(output_of("skein lock run reindex --owner me -- skein ls"),
                 HasSubstr("lock  reindex         held by me#"));
-    EXPECT_EQ(run("skein lock ls"), (script_end{1, ""}));
-    EXPECT_EQ(run("skein limit ls"), (script_end{1, ""}));
+    EXPECT_EQ(run("skein ls"), (script_end{1, ""}));
 }
 
 TEST_F(CommandInspection, ShowsTheDatabaseAQueueAndAJob)

@@ -147,7 +147,7 @@ TEST_F(CommandJobs, DeadLettersCanBeListedRedrivenAndRemoved)
                   "broken >&2; exit 3' 2>/dev/null"),
               (script_end{0, "1\n2\n3\n"}));
     EXPECT_THAT(output_of("skein dead ls q --newest -n 1"), HasSubstr("exit code 3: broken  3\n"));
-    EXPECT_THAT(output_of("skein dead show q 2"), HasSubstr("last_error\nexit code 3: broken\n"));
+    EXPECT_THAT(output_of("skein show q 2"), HasSubstr("last_error\nexit code 3: broken\n"));
     EXPECT_EQ(output_of("skein dead redrive q 2"), "1 redriven\n");
     EXPECT_EQ(run("skein dead redrive q 2").code, 1);
     EXPECT_EQ(

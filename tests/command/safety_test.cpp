@@ -68,7 +68,7 @@ TEST_F(CommandSafety, ChangesNothingInAFileThatItLooksAt)
 sqlite3 app.db 'CREATE TABLE customers (name)'
 cp app.db before
 for look in ls show stats check 'find q' 'dead ls q' 'group ls' 'stream read t' \
-    'stream consumers t' 'schedule ls' 'schedule next' 'lock ls' 'limit ls' 'result 1' \
+    'stream consumers t' 'schedule ls' 'schedule next' 'result 1' \
     'prune --dry-run' 'cancel q --all --dry-run' 'backup copy'; do
     skein $look > /dev/null 2>&1 || [ $? = 1 ] || echo "$look has failed"
     cmp -s app.db before || echo "$look has changed it"
@@ -117,7 +117,7 @@ skein enqueue q 1 2
 skein fail $(skein claim q | head -n 1) --error "$attack"
 skein work q --until-empty --result -- printf "$attack"
 skein enqueue "$attack" 3)sh");
-    for (const std::string command : {"result 1", "dead show q 1", "dead ls q", "ls", "stats"}) {
+    for (const std::string command : {"result 1", "show q 1", "dead ls q", "ls", "stats"}) {
         EXPECT_THAT(shown_by("NO_COLOR=1 skein " + command),
                     AllOf(HasSubstr("evil"), Not(HasSubstr("\033]")), Not(HasSubstr("\a"))))
             << command;

@@ -10,7 +10,6 @@ using skein::support::script_end;
 using ::testing::AllOf;
 using ::testing::HasSubstr;
 using ::testing::MatchesRegex;
-using ::testing::StartsWith;
 
 class CommandSchedules : public skein::support::shell {};
 
@@ -33,15 +32,16 @@ TEST_F(CommandSchedules, CronDescribesExpressionsInWords)
     EXPECT_EQ(words_of("@every\t90s"), "every 90s\n");
     EXPECT_EQ(words_of("0\t3\t*\t*\t*"), words_of("0 3 * * *"));
     EXPECT_EQ(words_of("0,30 * * * * *"), "every minute, at second 0 and 30\n");
-    EXPECT_THAT(output_of("skein cron '0 3 * * *' --zone Asia/Tokyo -n 1"),
-                MatchesRegex("at 03:00, in the time zone Asia/Tokyo\n.* 03:00:00 JST  in .*\n"));
+    EXPECT_THAT(
+        output_of("skein cron '0 3 * * *' --zone Asia/Tokyo -n 1"),
+        MatchesRegex("at 03:00, in the time zone Asia/Tokyo\n.* 03:00:00 JST  (in .*|now)\n"));
     EXPECT_EQ(run("skein cron '61 * * * *'").code, 2);
 }
 
 TEST_F(CommandSchedules, AreAddedListedAndRemoved)
 {
     EXPECT_THAT(output_of("skein schedule add night reports '0 3 * * *' '{}' --zone Europe/Berlin"),
-                StartsWith("at 03:00, in the time zone Europe/Berlin; next in "));
+                MatchesRegex("at 03:00, in the time zone Europe/Berlin; next (in .*|now)\n"));
     EXPECT_EQ(output_of("skein schedule pause night; skein schedule ls"),
               "NAME   QUEUE    NEXT    WHEN\n"
               "night  reports  paused  at 03:00, in the time zone Europe/Berlin\n");

@@ -42,10 +42,10 @@ TEST_F(CommandSchema, RefusesAnUnknownEngineAndAnInvalidTransport)
     EXPECT_EQ(run("skein schema --transport 'a b'").code, 2);
 }
 
-class CommandUpgrade : public skein::support::shell {
+class CommandInit : public skein::support::shell {
 protected:
     /// Makes a file with one job, one message, and two schemas that each lack an index.
-    CommandUpgrade()
+    CommandInit()
     {
         output_of(R"sh(set -e
 skein enqueue q 1 && skein publish g 1
@@ -60,54 +60,40 @@ WHERE name IN ('_skein_dead_by_time', '_skein_harel_free_groups') ORDER BY name"
     }
 };
 
-TEST_F(CommandUpgrade, UpgradesOnlyTheMainSchemaByDefaultAndKeepsItsJobs)
+TEST_F(CommandInit, UpgradesTheMainSchemaAndTheDefaultTransportAndKeepsTheJobs)
 {
-    EXPECT_EQ(output_of("skein upgrade"), "upgraded\n");
-    EXPECT_EQ(indexes(), "_skein_dead_by_time\n");
-    EXPECT_EQ(output_of("skein upgrade"), "there is nothing to upgrade\n");
-    EXPECT_EQ(output_of("skein upgrade --json"), "{\"is_upgraded\":false}\n");
+    output_of("skein init");
+    EXPECT_EQ(indexes(), "_skein_dead_by_time\n_skein_harel_free_groups\n");
     EXPECT_EQ(output_of("skein claim q | tail -n 1"), "1\n");
 }
 
-TEST_F(CommandUpgrade, UpgradesOrCreatesOnlyTheNamedTransports)
+TEST_F(CommandInit, UpgradesOrCreatesOnlyTheNamedTransports)
 {
-    EXPECT_EQ(output_of("skein upgrade --transport harel --transport b"), "upgraded\n");
-    EXPECT_EQ(indexes(), "_skein_harel_free_groups\n");
-    EXPECT_EQ(output_of("sqlite3 app.db 'SELECT count(*) FROM b_transport_messages'"), "0\n");
-}
-
-TEST_F(CommandUpgrade, DryRunPrintsTheStatementsAndChangesNothing)
-{
-    output_of("skein upgrade --dry-run > upgrade.sql");
-    EXPECT_EQ(indexes(), "");
-    EXPECT_THAT(output_of("skein upgrade --dry-run --json"), StartsWith("{\"sql\":\""));
-    output_of("sqlite3 -bail app.db < upgrade.sql");
+    output_of("skein init --transport b");
     EXPECT_EQ(indexes(), "_skein_dead_by_time\n");
-    EXPECT_EQ(output_of("skein upgrade --dry-run"), "");
+    EXPECT_EQ(output_of("sqlite3 app.db 'SELECT count(*) FROM b_transport_messages'"), "0\n");
+    output_of("skein init --transport b --transport harel");
+    EXPECT_EQ(indexes(), "_skein_dead_by_time\n_skein_harel_free_groups\n");
 }
 
-TEST_F(CommandUpgrade, FailedStatementUndoesTheWholeUpgrade)
+TEST_F(CommandInit, FailedStatementUndoesTheUpgradeOfItsSchema)
 {
-    output_of("sqlite3 app.db 'CREATE VIEW b_transport_messages AS SELECT 1 AS line'");
-    EXPECT_EQ(run("skein upgrade --transport harel --transport b").code, 3);
-    EXPECT_EQ(indexes(), "");
+    output_of("sqlite3 app.db 'CREATE VIEW b_transport_groups AS SELECT 1 AS line'");
+    EXPECT_EQ(run("skein init --transport b").code, 3);
+    EXPECT_THAT(output_of("sqlite3 app.db .tables"), Not(HasSubstr("b_transport_messages")));
 }
 
-TEST_F(CommandUpgrade, RefusesAFileOfANewerSkein)
+TEST_F(CommandInit, RefusesAFileOfANewerSkein)
 {
     output_of("sqlite3 app.db \"UPDATE _skein_meta SET version = 99 WHERE name = 'main'\"");
-    EXPECT_EQ(run("skein upgrade").code, 3);
+    EXPECT_EQ(run("skein init").code, 3);
     EXPECT_EQ(indexes(), "");
 }
 
-TEST_F(CommandUpgrade, RefusesAMissingFileAnInvalidTransportAndAServer)
+TEST_F(CommandInit, RefusesAnInvalidTransportBeforeAnyChange)
 {
-    EXPECT_EQ(run("skein --db missing.db upgrade").code, 3);
-    EXPECT_THAT(output_of("ls"), Not(HasSubstr("missing.db")));
-    EXPECT_EQ(run("skein upgrade --transport 'a b'").code, 2);
-    const skein::support::script_end server = run("skein --db postgresql://nowhere/app upgrade");
-    EXPECT_EQ(server.code, 2);
-    EXPECT_THAT(server.text, HasSubstr("For a PostgreSQL server, run `skein init`"));
+    EXPECT_EQ(run("skein init --transport 'a b'").code, 2);
+    EXPECT_EQ(indexes(), "");
 }
 
 } // namespace

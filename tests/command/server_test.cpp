@@ -94,7 +94,7 @@ skein stream forget numbers c)sh"),
 TEST_F(CommandOnPostgres, FireSchedulesAndHoldLocks)
 {
     EXPECT_EQ(output_of(R"sh(
-skein schedule add night reports '0 3 * * *' '{"a":1}' > /dev/null
+skein schedule add night reports '@every 24h' '{"a":1}' > /dev/null
 skein schedule next -n 2 --json | grep -c night
 skein schedule fire night > /dev/null
 skein claim reports | tail -n 1
@@ -185,7 +185,7 @@ TEST_F(CommandOnPostgres, InspectionCommandsWork)
                   "transport  harel (default)      1  1 group, 1 waiting, the first published "),
               HasSubstr("stream     orders                  offsets 1 to 1\n"),
               HasSubstr("channel    news                 1  \n")));
-    EXPECT_THAT(output_of("skein lock run reindex --owner me -- skein lock ls"),
+    EXPECT_THAT(output_of("skein lock run reindex --owner me -- skein ls"),
                 HasSubstr("held by me#"));
     EXPECT_EQ(output_of("skein check"), "all is well\n");
     EXPECT_EQ(output_of("skein prune --passed-events --yes"), "nothing to remove\n");

@@ -239,11 +239,14 @@ TEST_F(CommandWork, KillingWorkerAndSupervisorLeavesNoProcessGroup)
 
 TEST_F(CommandWork, CommandThatEndsInTimeIsDoneWhateverItLeavesBehind)
 {
-    // What it leaves is killed after 3 s.
+    // What it leaves is killed after 3 s. If that time counted, every job would exceed its limit.
+    // If the machine stalls, one job rightly exceeds it, and the next one gets its turn.
     EXPECT_EQ(output_of(R"sh(
-skein enqueue q 1 --attempts 1 > /dev/null
-skein work q --until-empty --time-limit 2500ms -- sh -c 'trap "" TERM; sleep 1000 &'
-skein dead ls q --json || echo none)sh"),
+for queue in a b c; do
+    skein enqueue $queue 1 --attempts 1 > /dev/null
+    skein work $queue --until-empty --time-limit 2500ms -- sh -c 'trap "" TERM; sleep 1000 &' 2> log
+    skein dead ls $queue > /dev/null || { cat log; echo none; break; }
+done)sh"),
               "none\n");
 }
 

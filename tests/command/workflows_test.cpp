@@ -67,7 +67,7 @@ TEST_F(CommandWorkflows, EnqueueRunsAJobAfterAFailureOnlyIfAskedTo)
     output_of("skein enqueue first 1; skein enqueue next 2 --after 1; "
               "skein enqueue next 3 --after 1 --even-if-failed; skein cancel first 1");
     EXPECT_EQ(output_of("skein work next --until-empty -- sh -c 'cat; echo'"), "3\n");
-    EXPECT_THAT(output_of("skein dead show next 2"),
+    EXPECT_THAT(output_of("skein show next 2"),
                 AllOf(HasSubstr("dependency failed: "), HasSubstr("  1  dependency  cancelled\n")));
 }
 

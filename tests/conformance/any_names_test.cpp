@@ -80,7 +80,7 @@ TEST_P(AnyName, QueueCanBeControlled)
     EXPECT_TRUE(db_.run(queue_.change(ids[0], {.priority = 1})));
     EXPECT_EQ(db_.run(queue_.change_many({.all = true}, {.priority = 2})), 3U);
     EXPECT_TRUE(db_.run(queue_.cancel(ids[0])));
-    EXPECT_TRUE(db_.run(db_.database().cancel_job(ids[1])));
+    EXPECT_TRUE(db_.run(queue_.cancel(ids[1])));
     EXPECT_EQ(db_.run(queue_.cancel_many({.all = true})), 1U);
 }
 

@@ -222,11 +222,11 @@ TEST_F(ClaimLoop, EndsEveryWaitWhenItsTaskGroupStops)
     db_.run(hourly.take());
     expect_end_at_stop(hourly.take());
 
-    db_.run(queue_.configure({.max_jobs = 1}));
+    db_.run(queue_.replace_settings({.max_jobs = 1}));
     const std::array ids{enqueue()};
     expect_end_at_stop(queue_.enqueue("2"));
     expect_end_at_stop(db.results().wait(ids[0]));
-    expect_end_at_stop(db.results().wait_all(ids));
+    expect_end_at_stop(db.results().wait_many(ids));
     task_group inner;
     inner.start([&](const std::stop_token&) { return hourly.take(); });
     expect_end_at_stop(inner.join());
@@ -234,7 +234,7 @@ TEST_F(ClaimLoop, EndsEveryWaitWhenItsTaskGroupStops)
 
 TEST_F(ClaimLoop, KeepsTheAttemptOfAJobWhoseWaitTheStopEnds)
 {
-    db_.run(queue_.configure({.max_jobs = 1}));
+    db_.run(queue_.replace_settings({.max_jobs = 1}));
     enqueue("1", {.max_attempts = 1});
     const auto forward = [this]() -> asio::awaitable<void> {
         const job held = co_await queue_.claim();

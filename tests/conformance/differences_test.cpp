@@ -55,12 +55,11 @@ TEST_F(Differences, OnlyAFileTakesTheTypeOfAPlaceholderFromItsValue)
     EXPECT_EQ(found.get<int>(1), 8);
 }
 
-TEST_F(Differences, OnlyAFileHasAPathABackupAndUnprefixedTables)
+TEST_F(Differences, OnlyAFileHasAPathAndABackup)
 {
     const support::temporary_directory directory;
     EXPECT_EQ(database_.path().empty(), !is_file_);
     expect_only_on_file([&] { db_.run(database_.backup(directory / "copy.db")); });
-    expect_only_on_file([&] { db_.run(database_.transport().adopt_unprefixed_tables()); });
 }
 
 TEST_F(Differences, OnlyAFileHasOneWriterAtATime)

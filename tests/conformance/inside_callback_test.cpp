@@ -84,17 +84,11 @@ TEST_F(InsideACallback, QueueVerbsWithATransactionOverloadAreRefused)
     expect_refused("enqueue", [&] { return queue.enqueue(value); });
     expect_refused("enqueue_many", [&] { return queue.enqueue_many(jobs); });
     expect_refused("cancel", [&] { return queue.cancel(1); });
-    expect_refused("cancel_job", [&] { return database_.cancel_job(1); });
     expect_refused("sweep_expired", [&] { return queue.sweep_expired(); });
     expect_refused("change", [&] { return queue.change(1, {.priority = 2}); });
     expect_refused("request_stop", [&] { return queue.request_stop(1); });
     const std::span<const job> held(&claimed, 1);
     expect_refused("ack_many", [&] { return queue.ack_many(held); });
-    expect_refused("retry_many", [&] { return queue.retry_many(held); });
-    expect_refused("fail_many", [&] { return queue.fail_many(held, "no"); });
-    expect_refused("extend_many", [&] { return queue.extend_many(held, 5s); });
-    expect_refused("release_many", [&] { return queue.release_many(held); });
-    expect_refused("snooze_many", [&] { return queue.snooze_many(held, 5s); });
     expect_refused("ack", [&] { return claimed.ack(); });
     expect_refused("retry", [&] { return claimed.retry(); });
     expect_refused("fail", [&] { return claimed.fail("no"); });
@@ -178,8 +172,8 @@ TEST_F(InsideACallback, OtherQueueAndDatabaseVerbsAreRefused)
     expect_refused("drain", [&] { return skein::testing::drain(queue, handler); });
     expect_refused("pause", [&] { return queue.pause(); });
     expect_refused("resume", [&] { return queue.resume(); });
-    expect_refused("configure", [&] { return queue.configure({}); });
-    expect_refused("configure", [&] { return queue.configure("key", {}); });
+    expect_refused("replace_settings", [&] { return queue.replace_settings({}); });
+    expect_refused("replace_settings", [&] { return queue.replace_settings("key", {}); });
     expect_refused("settings", [&] { return queue.settings(); });
     expect_refused("settings", [&] { return queue.settings("key"); });
     expect_refused("usage", [&] { return queue.usage(); });
@@ -209,7 +203,6 @@ TEST_F(InsideACallback, OtherQueueAndDatabaseVerbsAreRefused)
     expect_refused("errors", [&] { return queue.dead_letters().errors(); });
     expect_refused("inspect", [&] { return database_.inspect(); });
     expect_refused("check", [&] { return database_.check(); });
-    expect_refused("examine", [&] { return database_.examine(); });
     if (is_on_sqlite_) {
         expect_refused("backup", [&] { return database_.backup("copy"); });
     }
@@ -225,7 +218,7 @@ TEST_F(InsideACallback, OtherQueueAndDatabaseVerbsAreRefused)
     const skein::results results = database_.results();
     expect_refused("wait", [&] { return results.wait(1); });
     expect_refused("wait_within", [&] { return results.wait_within(1s, 1); });
-    expect_refused("wait_all", [&] { return results.wait_all({}); });
+    expect_refused("wait_many", [&] { return results.wait_many({}); });
     expect_refused("ping", [&] { return database_.ping(); });
     expect_refused("results prune", [&] { return results.prune(); });
     const job_fence fence = claimed.detach();
@@ -235,8 +228,6 @@ TEST_F(InsideACallback, OtherQueueAndDatabaseVerbsAreRefused)
 TEST_F(InsideACallback, OtherVerbsOfTheRemainingHandlesAreRefused)
 {
     const skein::transport messages = database_.transport();
-    expect_refused("adopt_unprefixed_tables",
-                   [&] { return database_.transport().adopt_unprefixed_tables(); });
     expect_refused("transport claim", [&] { return messages.claim(); });
     expect_refused("peek", [&] { return messages.peek("g"); });
     expect_refused("skip", [&] { return messages.skip("g", 1, skein::to_group{"h"}); });
@@ -265,7 +256,6 @@ TEST_F(InsideACallback, OtherVerbsOfTheRemainingHandlesAreRefused)
     expect_refused("holder", [&] { return lock.holder(); });
     const skein::rate_limit limit = database_.rate_limit("r", fixed_window(1, 1s));
     expect_refused("take", [&] { return limit.take(); });
-    expect_refused("prune limits", [&] { return database_.prune_rate_limits(1s); });
     expect_refused("run", [&] { return database_.scheduler().run(); });
     expect_refused("list", [&] { return database_.scheduler().list(); });
     const auto nothing = [](transaction&) {};

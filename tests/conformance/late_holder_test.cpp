@@ -52,13 +52,12 @@ TEST_F(LateHolder, LosesItsJobThreeSecondsAfterAStepOfTheClock)
     EXPECT_EQ(claim().id(), id);
 }
 
-TEST_F(LateHolder, KeepsAJobInItsLastAttemptFromASweepInATransaction)
+TEST_F(LateHolder, KeepsAJobInItsLastAttemptFromASweep)
 {
     enqueue("null", {.max_attempts = 1});
     const job held = claim_in_other_process();
     step_clock();
-    const auto sweep = [this](transaction& tx) { return queue_.sweep_expired(tx); };
-    EXPECT_EQ(db_.run(db_.database().transaction(sweep)), 0U);
+    EXPECT_EQ(db_.run(queue_.sweep_expired()), 0U);
 }
 
 TEST_F(LateHolder, GetsNoGraceIfItsLeaseLapsedBeforeTheClockStep)

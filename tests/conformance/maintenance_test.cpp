@@ -62,7 +62,8 @@ TEST_F(Maintenance, DefaultsRemoveExpiredRowsButNoDeadLettersOrEvents)
     const results kept = db_.database().results();
     db_.run(kept.save(1000, "1", 10s));
     db_.run(kept.save(1001, "1", forever));
-    const queue keeping = db_.database().queue("q", {.keep_finished = 10s});
+    const queue keeping = db_.database().queue("q");
+    db_.run(keeping.replace_settings({.keep_finished = 10s}));
     db_.run(keeping.enqueue("1", {.unique = {.key = "u", .period = 10s}}));
     EXPECT_TRUE(db_.run(db_.run(keeping.claim()).ack()));
     const rate_limit limit = db_.database().rate_limit("r", fixed_window(1, 60s));
@@ -155,7 +156,7 @@ TEST_F(Maintenance, MakesAPassAtOnceAndAfterEachInterval)
 {
     die(queue_, "1");
     auto maintaining =
-        db_.launch(db_.database().maintain_every(60s, {.dead_letters = {.keep = 0}}));
+        db_.launch(db_.database().maintain({.dead_letters = {.keep = 0}, .interval = 60s}));
     EXPECT_THAT(letters(queue_), IsEmpty());
     for (int pass = 0; pass < 2; ++pass) {
         die(queue_, "1");
@@ -203,7 +204,7 @@ TEST_F(Maintenance, RefusesInvalidDurations)
     for (const duration interval :
          {duration(0), duration(std::numeric_limits<double>::quiet_NaN())}) {
         support::expect_refused("interval: ",
-                                [&] { return db_.database().maintain_every(interval); });
+                                [&] { return db_.database().maintain({.interval = interval}); });
     }
     EXPECT_THAT(refusal({.dead_letters = {.older_than = -1s}}),
                 HasSubstr("dead_letters.older_than: "));

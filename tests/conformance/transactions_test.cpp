@@ -186,12 +186,10 @@ TEST_F(Transactions, CanGiveBackFailAndRedriveJobsAndUnparkMessages)
     EXPECT_EQ(counts.scheduled, 2U);
     EXPECT_EQ(counts.dead, 1U);
     EXPECT_EQ(db_.run(transport_.counts()).parked, 1U);
-    const auto repair = [&](transaction& tx) {
+    commit([&](transaction& tx) {
         EXPECT_TRUE(transport_.unpark(tx, "g"));
         EXPECT_TRUE(queue_.dead_letters().redrive(tx, failed.id()));
-        return transport_.repair(tx);
-    };
-    EXPECT_EQ(commit(repair), 0U);
+    });
     EXPECT_EQ(pending(), 2U);
     EXPECT_TRUE(db_.run(transport_.try_claim()));
 }
@@ -201,15 +199,12 @@ TEST_F(Transactions, ControlJobs)
     const enqueued_job first = db_.run(queue_.enqueue("1", {.due = 1h}));
     const enqueued_job second = db_.run(queue_.enqueue("2", {.due = 1h}));
     const enqueued_job third = db_.run(queue_.enqueue("3", {.due = 1h}));
-    db_.run(queue_.enqueue("4", {.expires_in = 5s}));
-    db_.advance(6s);
     commit([&](auto& tx) {
         EXPECT_TRUE(queue_.cancel(tx, first.id));
-        EXPECT_TRUE(db_.database().cancel_job(tx, second.id));
-        EXPECT_FALSE(db_.database().cancel_job(tx, second.id));
+        EXPECT_TRUE(queue_.cancel(tx, second.id));
+        EXPECT_FALSE(queue_.cancel(tx, second.id));
         EXPECT_TRUE(queue_.change(tx, third.id, {.payload = "5", .due = 0s}));
         EXPECT_FALSE(queue_.request_stop(tx, third.id));
-        EXPECT_EQ(queue_.sweep_expired(tx), 1U);
     });
     job last = db_.run(queue_.claim());
     EXPECT_EQ(last.payload(), "5");

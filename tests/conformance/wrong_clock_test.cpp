@@ -43,7 +43,8 @@ protected:
     {
         enqueue();
         EXPECT_TRUE(db_.run(claim().fail("no")));
-        const queue keeping = db().queue("kept", {.keep_finished = 1h});
+        const queue keeping = db().queue("kept");
+        db_.run(keeping.replace_settings({.keep_finished = 1h}));
         db_.run(keeping.enqueue("1"));
         EXPECT_TRUE(db_.run(db_.run(keeping.claim()).ack()));
         db_.run(db().results().save(++last_result_, "1", 1h));

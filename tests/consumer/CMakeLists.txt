@@ -10,7 +10,7 @@ if(DEFINED SKEIN_SOURCE_DIR)
     FetchContent_Declare(skein SOURCE_DIR ${SKEIN_SOURCE_DIR})
     FetchContent_MakeAvailable(skein)
 else()
-    find_package(skein CONFIG REQUIRED)
+    find_package(skein 1.0 CONFIG REQUIRED)
     # What a program loads at run time, for users who package it.
     if(TARGET skein::extension)
         file(GENERATE OUTPUT extension.txt CONTENT "$<TARGET_FILE:skein::extension>")

@@ -19,7 +19,6 @@ MAINTENANCE = "src/api/maintenance.cpp"
 DATABASE = "include/skein/database.hpp"
 ELSEWHERE = {
     "database::lock": (DATABASE, r" lock\([^;]*seconds\{(\d+)", "s"),
-    "database::maintain": (MAINTENANCE, r"minutes default_interval\{(\d+)", "min"),
     "database::ping": (DATABASE, r" ping\([^;]*seconds\{(\d+)", "s"),
     "database::signal": KEPT,
     "enqueue_options::priority": ("src/api/arguments/jobs.cpp", r"priority.value_or\((\d+)", ""),
@@ -41,6 +40,8 @@ def as_in_the_guide(initializer):
         return "0"
     if length := re.fullmatch(r"std::chrono::(\w+)\{(\d+)\}", initializer):
         return f"{length[2]} {UNITS[length[1]]}"
+    if backoff := re.fullmatch(r"\{\.initial = (.*),\s+\.max = (.*)\}", initializer):
+        return " to ".join(map(as_in_the_guide, backoff.groups()))
     return initializer.rpartition("::")[2].strip('"')
 
 
@@ -49,7 +50,7 @@ def defaults_in_the_sources():
     for header in ROOT.glob("include/skein/**/*.hpp"):
         if header.parent.name == "detail":
             continue
-        namespace = "" if header.parent.name == "skein" else f"{header.parent.name}::"
+        namespace = "" if header.parent.name in ("skein", "inspection") else f"{header.parent.name}::"
         for struct, body in OPTIONS.findall(header.read_text("utf-8")):
             for member, initializer in MEMBER.findall(re.sub(r"//.*", "", body)):
                 defaults[f"{namespace}{struct}::{member}"] = as_in_the_guide(initializer)

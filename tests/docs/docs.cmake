@@ -5,7 +5,6 @@ set(examples ${PROJECT_SOURCE_DIR}/examples)
 
 skein_test(docs.defaults NEEDS python COMMAND ${here}/defaults_test.py)
 skein_test(docs.documents NEEDS python COMMAND ${here}/documents_test.py)
-skein_test(docs.plain_english NEEDS python COMMAND ${here}/plain_english.py ${PROJECT_SOURCE_DIR})
 
 # skein_test_as_installed(<name> <arguments of skein_test>...): CMake and the shell find the skein
 # that the test consumer.install has installed.

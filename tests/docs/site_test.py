@@ -20,7 +20,7 @@ SEARCH_BOX = "document.querySelector('#search-box input')"
 HEADERS = [path for path in ROOT.glob("include/**/*.hpp") if path.parent.name != "detail"]
 
 PUBLIC_NAMESPACE = re.compile(
-    r"(?ms)^namespace skein(?:::inline[^{]*|(::(?:postgres|schema|testing|web)) )\{$(.*?)^\} // namespace")
+    r"(?ms)^namespace skein(::(?:postgres|schema|testing|web))?::inline[^{]*\{$(.*?)^\} // namespace")
 DECLARATION = re.compile(
     r"(?m)^(?:(?:class|struct|enum class) (?:SKEIN_EXPORT )?(\w+) "  # a type
     r"|(?:using|concept|inline constexpr \S+) (\w+)"  # an alias, a concept or a constant

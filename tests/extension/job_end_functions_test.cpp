@@ -126,6 +126,21 @@ TEST_F(JobEndFunctions, AckListsOfLapsedLeasesOnlyByAttempt)
     EXPECT_EQ(call("honker_ack_batch('[[1,1]]', 'other')"), "0");
 }
 
+TEST_F(JobEndFunctions, KeepTheAcknowledgedJobsOfAQueueWithThatSetting)
+{
+    EXPECT_EQ(call(R"(skein_replace_settings('q', '{"keep_finished_s":5}'))"), "1");
+    for (const char* const queue : {"q", "q", "q", "q", "q", "plain"}) {
+        enqueue(queue);
+        claim(queue);
+    }
+    EXPECT_EQ(call("honker_ack(1, 'w')"), "1");
+    EXPECT_EQ(call("honker_ack(2, 'w', 1)"), "1");
+    EXPECT_EQ(call("honker_ack(5, 'other')"), "0");
+    EXPECT_EQ(call("honker_ack_batch('[3,[4,1],[5,2],6]', 'w')"), "3");
+    EXPECT_EQ(value("SELECT group_concat(id) FROM _skein_finished_jobs WHERE kept_until = 1005"),
+              "1,2,3,4");
+}
+
 TEST_F(JobEndFunctions, RetryUntilThereAreNoAttemptsLeft)
 {
     enqueue("q", "0, 2, NULL");

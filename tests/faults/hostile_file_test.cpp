@@ -50,7 +50,8 @@ void try_to(Work work)
 void use_jobs(const skein::database& db)
 {
     const skein::headers about{{"from", "ann"}};
-    const skein::queue queue = db.queue("q", {.keep_finished = 60s});
+    const skein::queue queue = db.queue("q");
+    try_to([&] { sync_wait(queue.replace_settings({.keep_finished = 60s})); });
     try_to([&] { sync_wait(queue.enqueue("1", {.headers = &about})); });
     try_to([&] { sync_wait(queue.enqueue("2", {.unique = {.key = "u", .period = 60s}})); });
     try_to([&] { sync_wait(queue.enqueue("3", {.concurrency = {.key = "l", .limit = 2}})); });

@@ -55,7 +55,9 @@ void use_stored_queue(const skein::database& db, const skein::queue& jobs)
     const skein::unique_options debounce{.key = "k", .moves_due_time = true, .max_wait = 1h};
     unless_refused(jobs.enqueue("1", {.unique = debounce, .concurrency = {.key = "k"}}));
     std::vector<skein::job> batch = unless_refused(jobs.claim_many_within(0s, 10));
-    unless_refused(jobs.retry_many(batch, 1s, "again"));
+    for (skein::job& job : batch) {
+        unless_refused(job.retry(1s, "again"));
+    }
 }
 
 [[noreturn]] void use_and_exit(const std::filesystem::path& path,

@@ -37,7 +37,7 @@ struct choices : FuzzedDataProvider {
 
 void use_queue(const database& db, choices& any)
 {
-    const queue jobs = db.queue("q", {any.length(), any.number(), any.maybe(any.length())});
+    const queue jobs = db.queue("q", {any.length(), any.number()});
     const headers about{{any.text, any.text}};
     sync_wait(jobs.enqueue("1", {.due = any.maybe(any.due()),
                                  .priority = any.number(),
@@ -63,12 +63,13 @@ void configure_queue(const database& db, choices& any)
     queue_settings settings{any.limit(), any.limit(), any.maybe(any.pace()), any.limit(),
                             any.limit()};
     settings.max_dead_letters = any.limit();
+    settings.keep_finished = any.maybe(any.length());
     if (settings.max_jobs || settings.max_bytes) {
         settings.when_full =
             any.ConsumeBool() ? overflow_policy::refuse : overflow_policy::drop_oldest;
     }
-    sync_wait(jobs.configure(settings));
-    sync_wait(jobs.configure(any.text, {any.limit(), any.maybe(any.pace())}));
+    sync_wait(jobs.replace_settings(settings));
+    sync_wait(jobs.replace_settings(any.text, {any.limit(), any.maybe(any.pace())}));
     sync_wait(jobs.usage());
 }
 

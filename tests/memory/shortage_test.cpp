@@ -375,7 +375,7 @@ TEST_P(MemoryShortage, IsSafeInARelay)
         }
     };
     run_short_of_memory(prepare, [](short_of_memory& program) {
-        const skein::relay_options quick{.initial_pause = 1ms, .max_pause = 1ms, .lock_ttl = 1s};
+        const skein::relay_options quick{.backoff = {.initial = 1ms, .max = 1ms}, .lock_ttl = 1s};
         const skein::stream events = program.db().stream("name");
         int taken = 0;
         while (taken != 3) {

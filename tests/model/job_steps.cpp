@@ -188,19 +188,25 @@ void player::finish_jobs()
     std::vector<job> held = take_some(source, job_claims_.at(queue_));
     switch (pick(8)) {
     case 0:
-        say_outcomes("retry", source.retry_many(held, pick_seconds("delay", -1, 3), "late"));
+        say_each_outcome("retry", held, [this](job& claimed) {
+            return claimed.retry(pick_seconds("delay", -1, 3), "late");
+        });
         return sweep_for_server();
     case 1:
-        say_outcomes("release", source.release_many(held));
+        say_each_outcome("release", held, [](job& claimed) { return claimed.release(); });
         return sweep_for_server();
     case 2:
-        say_outcomes("snooze", source.snooze_many(held, pick_seconds("delay", -1, 3)));
+        say_each_outcome("snooze", held, [this](job& claimed) {
+            return claimed.snooze(pick_seconds("delay", -1, 3));
+        });
         return sweep_for_server();
     case 3:
-        return say_outcomes("fail", source.fail_many(held, "bad"));
+        return say_each_outcome("fail", held, [](job& claimed) { return claimed.fail("bad"); });
     case 4:
     case 5:
-        say_outcomes("extend", source.extend_many(held, pick_seconds("lease", 0, 8)));
+        say_each_outcome("extend", held, [this](job& claimed) {
+            return claimed.extend(pick_seconds("lease", 0, 8));
+        });
         for (job& extended : held) {
             said_ << (extended.stop_requested() ? " stops" : " goes on");
             keep(std::move(extended), job_claims_.at(queue_));
@@ -267,14 +273,18 @@ void player::pause_or_resume()
 
 void player::configure_keys()
 {
-    said_ << "configure";
+    said_ << "replace_settings";
     std::optional<std::int64_t> limit;
     if (pick(2) == 0) {
         limit = pick("limit", 1, 3);
     }
+    queue_settings settings{.key_concurrency = limit};
+    if (pick("keeps finished", 0, 1) == 1) {
+        settings.keep_finished = forever; // the engines differ in when they prune
+    }
     const bool is_changed =
-        pick(3) == 0 ? run(jobs().configure({.key_concurrency = limit}))
-                     : run(jobs().configure(pick_name("key", 2), {.concurrency = limit}));
+        pick(3) == 0 ? run(jobs().replace_settings(settings))
+                     : run(jobs().replace_settings(pick_name("key", 2), {.concurrency = limit}));
     said_ << ": " << is_changed;
 }
 
@@ -283,7 +293,8 @@ void player::sweep_and_count()
     said_ << "sweep: " << run(jobs().sweep_expired());
     const queue_counts counts = run(jobs().counts());
     said_ << ", " << counts.pending + counts.scheduled << " wait, " << counts.processing << " run, "
-          << counts.lapsed << " have lapsed, " << counts.dead << " are dead";
+          << counts.lapsed << " have lapsed, " << counts.dead << " are dead, " << counts.finished
+          << " are kept";
     for (const job_info& letter :
          run(jobs().dead_letters().list({}, {.limit = 10}, dead_letter_order::newest_first))) {
         said_ << describe(letter);

@@ -67,9 +67,13 @@ void player::finish_messages()
     std::vector<message> held = take_some(source, message_claims_);
     switch (pick(6)) {
     case 0:
-        return say_outcomes("nack", source.nack_many(held, pick_seconds("delay", 0, 3)));
+        return say_each_outcome("nack", held, [this](message& claimed) {
+            return claimed.nack(pick_seconds("delay", 0, 3));
+        });
     case 1:
-        say_outcomes("extend", source.extend_many(held, pick_seconds("lease", 0, 8)));
+        say_each_outcome("extend", held, [this](message& claimed) {
+            return claimed.extend(pick_seconds("lease", 0, 8));
+        });
         for (message& extended : held) {
             keep(std::move(extended), message_claims_);
         }

@@ -169,6 +169,17 @@ private:
         }
     }
 
+    /// Awaits `call(handle)` for one handle after the other, so that all engines see one order.
+    template <class Handle, class Call>
+    void say_each_outcome(const char* label, std::vector<Handle>& handles, Call call)
+    {
+        said_ << ' ' << label << ':';
+        for (Handle& handle : handles) {
+            const auto outcome = run(call(handle));
+            said_ << ' ' << static_cast<int>(outcome);
+        }
+    }
+
     std::unique_ptr<subject> subject_;
     const features features_;
     const engine_kind compared_;

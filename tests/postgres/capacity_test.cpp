@@ -17,7 +17,7 @@ protected:
 
     void bound(std::int64_t max_jobs, overflow_policy policy) const
     {
-        sync_wait(jobs_.configure({.max_jobs = max_jobs, .when_full = policy}));
+        sync_wait(jobs_.replace_settings({.max_jobs = max_jobs, .when_full = policy}));
     }
 
     const queue jobs_ = db_.queue("q");
@@ -70,10 +70,12 @@ TEST_F(PostgresCapacity, CountsTheDropsOfConcurrentWritersExactly)
 TEST_F(PostgresCapacity, LetsOnlyOneOfTwoWritersDropTheExcessOverALoweredLimit)
 {
     sync_wait(jobs_.enqueue_many(std::vector<new_job>(22, new_job{"1"})));
-    sync_wait(jobs_.fail_many(sync_wait(jobs_.claim_many(10)), "broken"));
+    for (job& claimed : sync_wait(jobs_.claim_many(10))) {
+        sync_wait(claimed.fail("broken"));
+    }
     other_.sql("SELECT skein_claim('q', 'w')");
     job doomed = sync_wait(jobs_.claim());
-    sync_wait(jobs_.configure(
+    sync_wait(jobs_.replace_settings(
         {.max_jobs = 8, .when_full = overflow_policy::drop_oldest, .max_dead_letters = 6}));
     other_.sql("BEGIN; SELECT skein_enqueue('q', '2'); SELECT skein_fail(11, 'w', 1, 'broken')");
     sync_wait(jobs_.enqueue("3"));

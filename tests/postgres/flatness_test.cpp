@@ -66,6 +66,14 @@ protected:
         other_.sql("CREATE TABLE customers (name TEXT)");
     }
 
+    /// Finishes jobs that stay. Later acks delete their jobs again.
+    void pass_and_keep(std::size_t count)
+    {
+        sync_wait(jobs_.replace_settings({.keep_finished = 1h}));
+        pass(jobs_, count);
+        sync_wait(jobs_.replace_settings({}));
+    }
+
     void enqueue(std::size_t count, const enqueue_options& options = {}) const
     {
         sync_wait(jobs_.enqueue_many(std::vector<new_job>(count, new_job{"1", options})));
@@ -315,7 +323,7 @@ TEST_F(PostgresFlatness, CostOfJobsIsConstantBesideThoseThatCannotBeClaimed)
 
 TEST_F(PostgresFlatness, CostOfJobsIsConstantBesideManyKeysWithHeldAndReleasedJobs)
 {
-    sync_wait(jobs_.configure(
+    sync_wait(jobs_.replace_settings(
         {.concurrency = 1'000, .key_concurrency = 1, .rate = paced(1'000'000, 1s, 1'000)}));
     std::int64_t priority = 0;
     const auto add_keys = [&](int count) {
@@ -324,7 +332,7 @@ TEST_F(PostgresFlatness, CostOfJobsIsConstantBesideManyKeysWithHeldAndReleasedJo
         for (int index = 0; index != count; ++index) {
             const std::string key = std::to_string(priority) + ' ' + std::to_string(index);
             if (index % 10 == 0) {
-                sync_wait(jobs_.configure(key, {.rate = paced(1, 1h)}));
+                sync_wait(jobs_.replace_settings(key, {.rate = paced(1, 1h)}));
             }
             added.insert(added.end(), 3,
                          new_job{"1", {.priority = priority, .concurrency = {.key = key}}});
@@ -348,7 +356,7 @@ TEST_F(PostgresFlatness, CostOfHeartbeatsIsConstantBesideFinishedJobsThatAreKept
                                " '{NULL}', '{NULL}', '{NULL}', '{NULL}', '{NULL}', '{NULL}')";
     const int pages = pages_.of(extend);
     enqueue(10 * few);
-    pass(timed_.queue("q", {.keep_finished = 1h}), 10 * few);
+    pass_and_keep(10 * few);
     EXPECT_LT(pages_.of(extend), pages + slack);
 }
 
@@ -359,7 +367,7 @@ TEST_F(PostgresFlatness, CostOfAcksIsConstantBesideFinishedJobsThatThePlannerDoe
     const job held = sync_wait(jobs_.claim("w"));
     const std::string ack = "skein_ack(" + std::to_string(held.id()) + ", 'w', 1, result => '1')";
     const int pages = pages_.of(ack);
-    pass(timed_.queue("q", {.keep_finished = 1h}), many);
+    pass_and_keep(many);
     EXPECT_LT(pages_.of(ack), pages + slack);
 }
 
@@ -368,7 +376,9 @@ TEST_F(PostgresFlatness, CostOfMessagesIsConstantBesideThoseThatCannotBeClaimed)
     const auto add = [&](int count) {
         publish(2 * count);
         const auto half = static_cast<std::size_t>(count);
-        sync_wait(orders_.nack_many(sync_wait(orders_.claim_many(half)), 1h));
+        for (message& parked : sync_wait(orders_.claim_many(half))) {
+            sync_wait(parked.nack(1h));
+        }
         std::vector<message> held = sync_wait(orders_.claim_many(half));
         for (message& claimed_message : held) {
             static_cast<void>(claimed_message.detach());

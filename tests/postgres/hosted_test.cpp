@@ -42,7 +42,7 @@ protected:
         sync_wait(db.stream("t").publish("1"));
         sync_wait(db.stream("t").prune({.keep = 0}));
         sync_wait(db.channel("c").notify("1"));
-        sync_wait(db.scheduler().add("n", "q", "0 3 * * *", "1"));
+        sync_wait(db.scheduler().add("n", "q", "@every 24h", "1"));
         EXPECT_TRUE(sync_wait(db.lock("l").try_acquire()));
         sync_wait(db.rate_limit("r", fixed_window(1, 1s)).try_take());
         sync_wait(db.check());

@@ -62,7 +62,7 @@ TEST_F(PostgresInspection, ListsObjectsOtherThanQueuesAndTransports)
     sync_wait(events.publish("2"));
     sync_wait(events.consumer("reader"));
     sync_wait(db_.channel("news").notify("3"));
-    sync_wait(db_.scheduler().add("daily", "mails", "0 0 * * *", "4"));
+    sync_wait(db_.scheduler().add("daily", "mails", "@every 24h", "4"));
     const auto guard = sync_wait(db_.lock("reindex", 30s, "me").acquire());
     sync_wait(db_.rate_limit("fixed", skein::fixed_window(5, 60s)).take());
     const skein::rate_limit_options paced = skein::paced(1, 3600s, 3);

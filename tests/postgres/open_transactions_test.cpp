@@ -83,8 +83,6 @@ const std::map<std::string, open_verb>& open_verbs()
          [](subjects& on, transaction& tx) {
              EXPECT_TRUE(on.jobs.dead_letters().redrive(tx, on.dead_id));
          }},
-        {"sweep",
-         [](subjects& on, transaction& tx) { static_cast<void>(on.jobs.sweep_expired(tx)); }},
         {"save_result",
          [](subjects& on, transaction& tx) { on.db.results().save(tx, on.dead_id, "1"); }},
         {"publish_leased",
@@ -94,8 +92,6 @@ const std::map<std::string, open_verb>& open_verbs()
          [](subjects& on, transaction& tx) { EXPECT_TRUE(on.own_message->ack(tx)); }},
         {"nack_message",
          [](subjects& on, transaction& tx) { EXPECT_TRUE(on.own_message->nack(tx)); }},
-        {"repair",
-         [](subjects& on, transaction& tx) { static_cast<void>(on.messages.repair(tx)); }},
         {"publish_event",
          [](subjects& on, transaction& tx) { on.db.stream("own").publish(tx, "1"); }},
         {"notify", [](subjects& on, transaction& tx) { on.db.channel("own").notify(tx, "1"); }},

@@ -126,7 +126,7 @@ constexpr std::array calls_in_transactions{
     "skein_harel_publish('{g}', '{1}', '{0}', '{}', '{true}', '{}')",
     "skein_harel_finish(1000, '{1,2}', '{g,h}', '{w,w}', '{ack,release}', '{}', '{false,true}',"
     " '{}', '{}', '{}', '{}', '{}', '{}', '{}')",
-    "skein_harel_finish(1000, '{1,2}', '{g,h}', '{w,w}', '{bury,shelve}', '{}', '{}', '{}', '{}',"
+    "skein_harel_finish(1000, '{1,2}', '{g,h}', '{w,w}', '{shelve,shelve}', '{}', '{}', '{}', '{}',"
     " '{1,1}', '{}', '{q,q}', '{why,why}')",
     "skein_harel_finish(1000, '{1}', '{g}', '{w}', '{extend}', '{0}', '{true}', '{}', '{}', '{}',"
     " '{}', '{}', '{}')",
@@ -145,7 +145,7 @@ constexpr std::array other_calls{
     "skein_poll_wait(1000, 12, 'w', 1, 1, 'signal', 'go', NULL)",
     "skein_await_jobs(1000, 12, 'w', 1, 1, 'j', '{15,16}')",
     "skein_suspend(1000, 11, 1, 1)",
-    "skein_configure_key(1000, 's', 'tenant', 2, NULL, NULL, NULL)",
+    "skein_set_key_settings(1000, 's', 'tenant', 2, NULL, NULL, NULL)",
     "skein_remove_dead_letters('{5}')",
     "skein_find_end(1000, 1)",
     "skein_harel_claim(0, NULL, false, 1000, '{w}', '{300}', '{true}')",

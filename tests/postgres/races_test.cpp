@@ -131,19 +131,6 @@ TEST_F(PostgresRace, WaiterGetsTheJobWhenASkippedEnqueueRollsBack)
     EXPECT_EQ(second.result().payload(), "1");
 }
 
-TEST_F(PostgresRace, RepairAndClaimLeaveHealthyGroupsFree)
-{
-    const transport messages = db_.transport();
-    sync_wait(messages.publish("a", "1"));
-    other_.sql("INSERT INTO harel_transport_groups (group_id) VALUES ('z')");
-    const auto claim = [&] { return sync_wait(messages.try_claim()).has_value(); };
-    const auto repair = [&](transaction& tx) {
-        EXPECT_EQ(messages.repair(tx), 1U);
-        EXPECT_TRUE(std::async(std::launch::async, claim).get());
-    };
-    sync_wait(db_.transaction(repair));
-}
-
 TEST_F(PostgresRace, AckAndWaiterLoseNoResult)
 {
     const database one = open({.postgres = {.connections = 1}});

@@ -67,7 +67,7 @@ protected:
         sync_wait(billing.publish("g", "1"));
         EXPECT_TRUE(sync_wait(sync_wait(billing.claim()).ack()));
         sync_wait(db.stream("s").publish("1"));
-        sync_wait(db.scheduler().add("n", "q", "0 3 * * *", "1"));
+        sync_wait(db.scheduler().add("n", "q", "@every 24h", "1"));
         EXPECT_TRUE(sync_wait(sync_wait(db.lock("l").acquire()).release()));
         EXPECT_TRUE(sync_wait(db.rate_limit("r", fixed_window(9, 1s)).try_take()).is_taken);
         EXPECT_THAT(sync_wait(db.queue("q").list()), ::testing::IsEmpty());
@@ -162,7 +162,7 @@ TEST_F(PostgresRoles, AForgedSettingDoesNotRedirectAWrapperToAnotherJob)
 TEST_F(PostgresRoles, AForgedSettingDoesNotLetAWrapperExceedACapacity)
 {
     run_as_owner(postgres::schema_text() + support::guide_sql("enqueue_only.sql", owner_, role_));
-    sync_wait(open_as(owner_).queue("emails").configure({.max_jobs = 1}));
+    sync_wait(open_as(owner_).queue("emails").replace_settings({.max_jobs = 1}));
     const support::plain_server_connection attacker(connection_of(role_));
     attacker.sql("SELECT enqueue_email('1', 'ann')");
     attacker.sql("SET skein.growth = '{\"" + other_.sql("SELECT skein_claims_lock('emails')") +

@@ -25,7 +25,7 @@ protected:
         sync_wait(db_.queue("q").enqueue("1"));
         sync_wait(db_.transport().publish("g", "1"));
         sync_wait(db_.stream("s").publish("1"));
-        sync_wait(db_.scheduler().add("n", "q", "0 3 * * *", "1"));
+        sync_wait(db_.scheduler().add("n", "q", "@every 24h", "1"));
         sync_wait(db_.lock("l").try_acquire());
         sync_wait(db_.rate_limit("r", fixed_window(1, 1s)).try_take());
     }
@@ -123,17 +123,6 @@ TEST_F(PostgresSafety, FunctionsHaveSafeSearchPathsAndPrivileges)
     EXPECT_EQ(functions_where("EXISTS (SELECT FROM unnest(proconfig) AS setting WHERE"
                               " setting LIKE 'search_path=%' AND setting NOT LIKE '%pg_temp')"),
               "");
-}
-
-TEST_F(PostgresSafety, ReportsAndReplacesTheUnsafeFunctionOfAnOlderSchema)
-{
-    sync_wait(db_.queue("q").enqueue("1"));
-    other_.sql("CREATE FUNCTION skein_move_in() RETURNS VOID LANGUAGE sql SECURITY DEFINER AS '';"
-               "UPDATE skein_parts SET version = 2 WHERE name = 'common'");
-    const auto unsafe = ::testing::Field(&finding::what, HasSubstr("any role can run code"));
-    EXPECT_THAT(sync_wait(open().check()), ::testing::Contains(unsafe));
-    sync_wait(open().transport().publish("g", "1")); // which itself does not use the function
-    EXPECT_THAT(sync_wait(open().check()), Not(::testing::Contains(unsafe)));
 }
 
 TEST_F(PostgresSafety, CommitsSynchronouslyWhateverTheRoleInherits)

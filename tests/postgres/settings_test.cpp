@@ -54,25 +54,25 @@ protected:
 TEST_F(PostgresSettings, LimitAQueueExactlyUnderConcurrentClaims)
 {
     enqueue(40);
-    sync_wait(jobs_.configure({.concurrency = 7}));
+    sync_wait(jobs_.replace_settings({.concurrency = 7}));
     EXPECT_EQ(claim_together(), 7U);
 }
 
 TEST_F(PostgresSettings, GiveEachPermitOnceUnderConcurrentClaims)
 {
     enqueue(40, {.concurrency = {.key = "k", .limit = 40}});
-    sync_wait(jobs_.configure("k", {.rate = paced(1, 1h, 5)}));
+    sync_wait(jobs_.replace_settings("k", {.rate = paced(1, 1h, 5)}));
     EXPECT_EQ(claim_together(), 5U);
 
-    sync_wait(jobs_.configure("k", {}));
-    sync_wait(jobs_.configure({.rate = paced(1, 1h, 7)}));
+    sync_wait(jobs_.replace_settings("k", {}));
+    sync_wait(jobs_.replace_settings({.rate = paced(1, 1h, 7)}));
     EXPECT_EQ(claim_together(), 5U + 7U);
 }
 
 TEST_F(PostgresSettings, ClaimBacksOffWhileAnOpenTransactionClaimsFromALimitedQueue)
 {
     enqueue(3);
-    sync_wait(jobs_.configure({.concurrency = 2, .rate = paced(1, 1h, 2)}));
+    sync_wait(jobs_.replace_settings({.concurrency = 2, .rate = paced(1, 1h, 2)}));
     other_.sql("BEGIN; SELECT skein_claim('q', 'w', 2)");
     EXPECT_EQ(pause_of_claim(), 1.0);
     enqueue(1);
@@ -84,7 +84,7 @@ TEST_F(PostgresSettings, ClaimBacksOffWhileAnOpenTransactionClaimsFromALimitedQu
 TEST_F(PostgresSettings, LetAnOpenTransactionKeepOnlyThePermitsOfItsKey)
 {
     enqueue(3, {.concurrency = {.key = "k", .limit = 9}});
-    sync_wait(jobs_.configure("k", {.rate = paced(1, 1h, 3)}));
+    sync_wait(jobs_.replace_settings("k", {.rate = paced(1, 1h, 3)}));
     job running = sync_wait(jobs_.claim());
     other_.sql("BEGIN; SELECT skein_claim('q', 'w')");
 
@@ -105,7 +105,7 @@ TEST_F(PostgresSettings, ClaimInSqlObeysAKeyLimitThatWasJustLowered)
     }
     sync_wait(jobs_.enqueue_many(others));
     enqueue(3, {.concurrency = {.key = "z", .limit = 3}});
-    sync_wait(jobs_.configure({.key_concurrency = 1}));
+    sync_wait(jobs_.replace_settings({.key_concurrency = 1}));
     for (const char* const count : {"1", "0", "0"}) {
         EXPECT_EQ(other_.sql("SELECT count(*) FROM skein_claim('q', 'w', 9)"), count);
     }

@@ -78,7 +78,7 @@ TEST_F(PostgresSharedCalls, ClaimFromSeveralQueuesInOneCommit)
 
 TEST_F(PostgresSharedCalls, ClaimFromAQueueWithAConcurrencyLimitSeparately)
 {
-    sync_wait(db_.queue("b").configure({.concurrency = 5}));
+    sync_wait(db_.queue("b").replace_settings({.concurrency = 5}));
     const auto claims = claim_from_all();
     EXPECT_EQ(commits_of_claims(), "2");
 }

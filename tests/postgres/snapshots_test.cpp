@@ -115,7 +115,6 @@ TEST_F(PostgresSnapshot, CannotTakeAJobWhoseHeartbeatsItMisses)
     span_heartbeats(read, heartbeats, [&](transaction& tx) {
         EXPECT_FALSE(jobs_.change(tx, held.id(), {.priority = 1}));
         EXPECT_FALSE(jobs_.enqueue(tx, "3", {.unique = {.key = "k"}}).is_created());
-        EXPECT_EQ(jobs_.sweep_expired(tx), 0U);
     });
     EXPECT_TRUE(sync_wait(held.ack()));
     EXPECT_TRUE(sync_wait(last_attempt.ack()));

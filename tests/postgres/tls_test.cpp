@@ -15,12 +15,25 @@ namespace {
 using namespace std::chrono_literals;
 using namespace skein;
 
-std::string unused_port()
-{
-    asio::io_context context;
-    const asio::ip::tcp::acceptor socket(context, {asio::ip::address_v4::loopback(), 0});
-    return std::to_string(socket.local_endpoint().port());
-}
+/// Binds a port without listening. The system then gives it to nobody else, but a server that names
+/// it and sets SO_REUSEADDR can listen there.
+class reserved_port {
+public:
+    reserved_port()
+    {
+        socket_.set_option(asio::socket_base::reuse_address(true));
+        socket_.bind({asio::ip::address_v4::loopback(), 0});
+    }
+
+    [[nodiscard]] std::string number() const
+    {
+        return std::to_string(socket_.local_endpoint().port());
+    }
+
+private:
+    asio::io_context context_;
+    asio::ip::tcp::socket socket_{context_, asio::ip::tcp::v4()};
+};
 
 /// A server with a certificate for "localhost", and a role whose password is in a file.
 class PostgresTls : public ::testing::Test {
@@ -50,7 +63,8 @@ protected:
     }
 
     const support::temporary_directory files_;
-    const std::string port_ = unused_port();
+    const reserved_port reservation_;
+    const std::string port_ = reservation_.number();
     const support::own_server server_{support::own_server::started_by{"tls", port_}};
     const support::plain_server_connection admin_{server_.connection()};
 };
@@ -72,7 +86,8 @@ TEST_F(PostgresTls, VerifiesTheHostNameAndCarriesALargePayload)
 
 TEST_F(PostgresTls, ReadsTheWholeOfALargeRecord)
 {
-    const std::string proxy_port = unused_port();
+    const reserved_port reservation;
+    const std::string proxy_port = reservation.number();
     const support::own_server proxy(
         support::own_server::started_by{"tls_proxy", server_.file() + ' ' + proxy_port});
     const std::string payload = '"' + std::string(5'000, 'x') + '"';

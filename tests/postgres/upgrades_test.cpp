@@ -101,7 +101,7 @@ TEST_F(PostgresUpgrade, FreezesNoWorkerDuringADumpAndThePreviousReleaseRunsOn)
 TEST_F(PostgresUpgrade, ReadsShowStoredSettingsWhileAnUnrelatedMigrationIsPending)
 {
     const queue_settings settings{.concurrency = 2, .max_jobs = 5};
-    sync_wait(db_.queue("q").configure(settings));
+    sync_wait(db_.queue("q").replace_settings(settings));
     sync_wait(db_.queue("q").enqueue("1"));
     for (const char* const name : {"'common'", "'queues'"}) {
         other_.sql(std::string("UPDATE skein_parts SET version = version - 1 WHERE name = ") +

@@ -44,7 +44,7 @@ bool capacities::fits(const producer& call, const queue_usage& usage) const
            usage.bytes + call.jobs * std::ssize(call.payload) <= settings_.max_bytes;
 }
 
-asio::awaitable<void> capacities::configure(database db)
+asio::awaitable<void> capacities::replace_settings(database db)
 {
     using enum overflow_policy;
     world& chance = stage_.surroundings;
@@ -54,7 +54,7 @@ asio::awaitable<void> capacities::configure(database db)
                                   chance.one_of({wait, wait, refuse, drop_oldest, drop_oldest}),
                               .max_dead_letters = kept_dead_letters};
     const queue target = db.queue(bounded_queue);
-    co_await target.configure(next);
+    co_await target.replace_settings(next);
     chance.note(bounded_queue, "holds " + std::to_string(*next.max_jobs) + " jobs and " +
                                    std::to_string(*next.max_bytes) +
                                    " bytes, then: " + to_string(next.when_full));

@@ -22,7 +22,7 @@ public:
     /// Starts an enqueue in that process, or cancels one.
     void produce(process& host);
     /// Stores another capacity.
-    [[nodiscard]] asio::awaitable<void> configure(database db);
+    [[nodiscard]] asio::awaitable<void> replace_settings(database db);
     /// Compares the queue with the books. Call it while no process has anything to do.
     [[nodiscard]] asio::awaitable<void> inspect(database db);
 

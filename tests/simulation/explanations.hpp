@@ -3,6 +3,7 @@
 #include "simulation/records.hpp"
 #include "simulation/scenario.hpp"
 
+#include <skein/inspection/job_explanation.hpp>
 #include <skein/job_info.hpp>
 
 #include <cstdint>

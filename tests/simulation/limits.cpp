@@ -67,7 +67,7 @@ void limits::set_paused(const std::string& queue, bool is_paused)
     usages_[queue].is_paused = is_paused;
 }
 
-void limits::configure(const std::string& queue, const queue_settings& settings)
+void limits::replace_settings(const std::string& queue, const queue_settings& settings)
 {
     usage& place = usages_[queue];
     place.concurrency = settings.concurrency;
@@ -77,7 +77,7 @@ void limits::configure(const std::string& queue, const queue_settings& settings)
     set_rate(place, settings.rate);
 }
 
-void limits::configure(const std::string& key, const key_settings& settings)
+void limits::replace_settings(const std::string& key, const key_settings& settings)
 {
     usage& place = usages_[key];
     place.concurrency = settings.concurrency;

@@ -40,8 +40,8 @@ public:
     // What operators and producers have done.
 
     void set_paused(const std::string& queue, bool is_paused);
-    void configure(const std::string& queue, const queue_settings& settings);
-    void configure(const std::string& key, const key_settings& settings);
+    void replace_settings(const std::string& queue, const queue_settings& settings);
+    void replace_settings(const std::string& key, const key_settings& settings);
     void on_request(const job_order& order);
 
     // What happens to jobs.

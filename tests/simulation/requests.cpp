@@ -116,7 +116,7 @@ std::string describe_limit(std::optional<std::int64_t> limit)
 }
 
 /// Sets, raises, lowers or lifts the stored settings of a queue or of a key.
-asio::awaitable<void> configure(stage parts, database db)
+asio::awaitable<void> replace_settings(stage parts, database db)
 {
     world& chance = parts.surroundings;
     const auto choose_limit = [&chance] {
@@ -132,15 +132,16 @@ asio::awaitable<void> configure(stage parts, database db)
     if (chance.one_in(2)) {
         const std::string key = choose_key(parts, name);
         const key_settings settings{limit, rate};
-        co_await target.configure(key, settings);
+        co_await target.replace_settings(key, settings);
         chance.note("", key + change);
-        parts.book.rules.configure(key, settings);
+        parts.book.rules.replace_settings(key, settings);
     } else {
-        const queue_settings settings{limit, choose_limit(), rate};
-        co_await target.configure(settings);
+        queue_settings settings{limit, choose_limit(), rate};
+        settings.keep_finished = chance.one_of<std::optional<duration>>({5s, std::nullopt});
+        co_await target.replace_settings(settings);
         chance.note("",
                     name + change + ", and for keys " + describe_limit(settings.key_concurrency));
-        parts.book.rules.configure(name, settings);
+        parts.book.rules.replace_settings(name, settings);
     }
 }
 
@@ -212,7 +213,7 @@ asio::awaitable<void> make_request(stage parts, database db)
         return burst(parts, std::move(db));
     }
     if (parts.plan.has_settings && about_every(6s)) {
-        return configure(parts, std::move(db));
+        return replace_settings(parts, std::move(db));
     }
     if (parts.plan.has_tenants && about_every(15s)) {
         return add_backlog_of_tenant(parts, db);
@@ -251,8 +252,8 @@ asio::awaitable<void> wind_down(stage parts, database db)
         const queue target = db.queue(name);
         co_await target.cancel_many(of_bursts);
         const queue_settings unlimited;
-        co_await target.configure(unlimited);
-        parts.book.rules.configure(name, unlimited);
+        co_await target.replace_settings(unlimited);
+        parts.book.rules.replace_settings(name, unlimited);
         auto resumption = set_paused(parts, target, false);
         co_await std::move(resumption);
     }

@@ -297,7 +297,7 @@ void conclude_batch(const stage& parts, std::list<performance>& acts, batch<>& j
         } catch (const permanent_failure& failure) {
             item->mark_dead(failure.what());
         } catch (const std::runtime_error& failure) {
-            item->mark_failed(failure.what());
+            item->mark_retried(failure.what());
         }
         ++item;
     }

@@ -37,7 +37,7 @@ public:
         client_.spawn(set_up(stage_, client_.db()));
         settle();
         if (plan_.has_bounded_queue()) {
-            client_.spawn(bounded_.configure(client_.db()));
+            client_.spawn(bounded_.replace_settings(client_.db()));
             settle();
         }
         const instant time_with_faults = plan_.has_workflows ? 45s : 60s; // workflows cost more
@@ -147,7 +147,7 @@ private:
     {
         const std::vector<process*> hosts = living();
         if (!is_locked_ && world_.one_in(200)) {
-            client_.spawn(bounded_.configure(client_.db()));
+            client_.spawn(bounded_.replace_settings(client_.db()));
         } else if (!hosts.empty() && world_.one_in(20)) {
             process& host = *hosts[world_.below(hosts.size())];
             if (host.state() == condition::healthy) {

@@ -130,7 +130,10 @@ void add_producers(function_table& table, const skein::database& db)
         }
         return rows;
     };
-    table["cancel_job"] = [&](json& call) { return single(sync_wait(db.cancel_job(call[0]))); };
+    table["cancel_job"] = [&](json& call) {
+        const auto job = sync_wait(db.find_job(call[0]));
+        return single(job && sync_wait(db.queue(job->queue).cancel(job->id)));
+    };
     table["signal"] = [&](json& call) {
         const auto value = value_or<std::string>(call[1], "null");
         return single(sync_wait(db.signal(text(call[0]), value, time_to_live(call[2]["ttl_s"]))));
@@ -147,8 +150,7 @@ void add_producers(function_table& table, const skein::database& db)
 std::optional<skein::job> attach_job(const skein::database& db, json& call)
 {
     const auto found = sync_wait(db.find_job(call[0]));
-    const auto queue =
-        db.queue(found ? found->queue : "", {.keep_finished = length(call[4]["keep_finished_s"])});
+    const auto queue = db.queue(found ? found->queue : "");
     return sync_wait(queue.attach({call[0], call[1], call[2]}));
 }
 
@@ -227,31 +229,33 @@ json limit_and_rate(std::optional<std::int64_t> limit, const std::optional<skein
 
 void add_settings(function_table& table, const skein::database& db)
 {
-    table["configure"] = [&](json& call) {
+    table["replace_settings"] = [&](json& call) {
         json& given = call[1];
         skein::queue_settings settings{.concurrency = number(given["concurrency"]),
                                        .key_concurrency = number(given["key_concurrency"]),
                                        .rate = rate_of(given),
                                        .max_jobs = number(given["max_jobs"]),
                                        .max_bytes = number(given["max_bytes"]),
-                                       .max_dead_letters = number(given["max_dead_letters"])};
+                                       .max_dead_letters = number(given["max_dead_letters"]),
+                                       .keep_finished = length(given["keep_finished_s"])};
         for (const auto policy :
              {skein::overflow_policy::refuse, skein::overflow_policy::drop_oldest}) {
             settings.when_full =
                 given["when_full"] == to_string(policy) ? policy : settings.when_full;
         }
-        return single(sync_wait(db.queue(text(call[0])).configure(settings)));
+        return single(sync_wait(db.queue(text(call[0])).replace_settings(settings)));
     };
-    table["configure_key"] = [&](json& call) {
+    table["replace_key_settings"] = [&](json& call) {
         const skein::key_settings settings{number(call[2]["concurrency"]), rate_of(call[2])};
-        return single(sync_wait(db.queue(text(call[0])).configure(text(call[1]), settings)));
+        return single(sync_wait(db.queue(text(call[0])).replace_settings(text(call[1]), settings)));
     };
     table["settings"] = [&](json& call) {
         const auto stored = sync_wait(db.queue(text(call[0])).settings());
         json row = limit_and_rate(stored.concurrency, stored.rate);
         row.insert(row.end(),
                    {cell(stored.key_concurrency), cell(stored.max_jobs), cell(stored.max_bytes),
-                    to_string(stored.when_full), cell(stored.max_dead_letters)});
+                    to_string(stored.when_full), cell(stored.max_dead_letters),
+                    stored.keep_finished ? json(stored.keep_finished->count()) : json()});
         return json::array({row});
     };
     table["settings_of_key"] = [&](json& call) {

@@ -26,7 +26,7 @@ JSON_COMMANDS = [
     "stream tail t --consumer c -n 1", "stream consumers t", "stream trim t --passed --dry-run",
     "schedule add s q @yearly --missed skip --expires 1d --runs 9", "schedule fire s", "schedule ls", "schedule next",
     "cron @daily", "workers", "ls", "show", "stats", "check --max-dead 0", "prune",
-    "lock ls", "limit ls", "schema", "upgrade --dry-run", "upgrade", "backup <copy>", "group repair",
+    "schema", "backup <copy>", "group repair",
     "publish h 1 2", "group work --until-empty --backoff 10000d -- false", "group show h", "group skip h 2",
     "group unpark g", "dead redrive harel --all", "dead purge harel --all --yes",
     "enqueue r 5", "work r --until-empty --result -- echo 6", "result 7"]
@@ -142,7 +142,8 @@ class ReleasedInterface(Fixture):
             INSERT INTO _skein_steps (job_id, number, kind, name, began_at, ended_at, deadline, value)
             VALUES ({job}, 1, 'step', 's', 1, 2, NULL, CAST('8' AS BLOB)), ({job}, 2, 'signal', 't', 2, NULL, 3, NULL)""")
         yield from self.facts_of_json(f"show {job}")
-        self.value("""skein_ack(?, 'w', 1, NULL, '{"keep_finished_s":3600}')""", job)
+        yield from self.facts_of_json("configure w --keep-finished 1h")
+        self.value("skein_ack(?, 'w', 1)", job)
         yield from self.facts_of_json("find w --state finished")
 
     def facts_of_metrics(self):

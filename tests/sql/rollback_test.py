@@ -62,7 +62,7 @@ class ImitatedNewerRelease(Releases):
         self.finish_work(SKEIN)
         if ENGINE == "sqlite":
             self.pass_job_through_extension(ENGINE_FILE)
-            self.assertEqual(self.skein("upgrade", "--dry-run"), "")
+            self.skein("init")
             self.assertNotIn("altered_index", [finding["kind"] for finding in self.records("check")])
         self.assertEqual(upgraded ^ schema_of(self.db), set())
         self.skein("publish", "g", "1", "--transport", "another")

@@ -148,12 +148,12 @@ struct message_line {
 };
 
 struct storage_line {
-    std::string operator()(const storage_event::batch_failed& event) const
+    std::string operator()(const storage_event::commit_failed& event) const
     {
         return line("batch of ", event.operations, " failed: ", event.failure.code().message(), ' ',
                     event.failure.sqlite_code());
     }
-    std::string operator()(const storage_event::batch_finished& event) const
+    std::string operator()(const storage_event::commit_finished& event) const
     {
         return line("batch of ", event.operations, ", ", event.failed, " failed, ",
                     in_ms(event.duration), event.commit ? ", commit " + in_ms(*event.commit) : "");

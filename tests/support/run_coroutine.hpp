@@ -8,7 +8,7 @@
 #include <stdexcept>
 #include <utility>
 
-namespace skein::testing {
+namespace skein::testing::inline v1_0 {
 class manual_clock;
 }
 

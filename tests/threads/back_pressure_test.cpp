@@ -23,7 +23,7 @@ TEST(BackPressureOnThreads, DeliversEveryJobOfManyProducersOnce)
     const skein::support::test_storage storage;
     const skein::database db = storage.open(skein::threads::quick());
     const skein::queue bounded = db.queue("q");
-    skein::sync_wait(bounded.configure({.max_jobs = 2}));
+    skein::sync_wait(bounded.replace_settings({.max_jobs = 2}));
     std::vector<std::jthread> producers;
     for (int first = 0; first != 4 * jobs_of_each; first += jobs_of_each) {
         producers.emplace_back([bounded, first] {
@@ -45,7 +45,7 @@ TEST(BackPressureOnThreads, SurvivesTheEndOfTheContextOfItsDatabaseAtAnyPoint)
 {
     const skein::support::test_storage storage;
     const skein::database owner = storage.open(skein::threads::quick());
-    skein::sync_wait(owner.queue("q").configure({.max_jobs = 1}));
+    skein::sync_wait(owner.queue("q").replace_settings({.max_jobs = 1}));
     skein::sync_wait(owner.queue("q").enqueue("1"));
     for (int steps = 1; steps != 8; ++steps) {
         asio::io_context callers;

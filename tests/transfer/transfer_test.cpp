@@ -130,7 +130,8 @@ TEST_F(PostgresTransfer, KeepsTheUncountedAttemptsAndTheLapsesOfJobsInEveryState
 {
     const auto fill = [this](const database& db) {
         const support::plain_connection other(folder_ / "app.db");
-        const queue mail = db.queue("mail", {.keep_finished = 1h});
+        const queue mail = db.queue("mail");
+        sync_wait(mail.replace_settings({.keep_finished = 1h}));
         const auto claim_after_a_lapse = [&] {
             sync_wait(mail.enqueue("1"));
             sync_wait(sync_wait(mail.claim()).release());
@@ -155,7 +156,8 @@ TEST_F(PostgresTransfer, KeepsTheUncountedAttemptsAndTheLapsesOfJobsInEveryState
 TEST_F(PostgresTransfer, KeepsHowJobsHaveEnded)
 {
     const auto fill = [](const database& db) {
-        const queue work = db.queue("q", {.keep_finished = 10h});
+        const queue work = db.queue("q");
+        sync_wait(work.replace_settings({.keep_finished = 10h}));
         for (const char* const payload : {"1", "2", "3"}) {
             sync_wait(work.enqueue(payload));
         }
@@ -240,9 +242,11 @@ TEST_F(PostgresTransfer, KeepsACapacityWithItsUsageAndItsDrops)
                                 .max_dead_letters = 1};
     const auto fill = [&](const database& db) {
         const queue jobs = db.queue("q");
-        sync_wait(jobs.configure(stored));
+        sync_wait(jobs.replace_settings(stored));
         sync_wait(jobs.enqueue_many(std::vector<new_job>(3, new_job{"1"})));
-        sync_wait(jobs.fail_many(sync_wait(jobs.claim_many(2)), "broken"));
+        for (job& claimed : sync_wait(jobs.claim_many(2))) {
+            sync_wait(claimed.fail("broken"));
+        }
         sync_wait(jobs.enqueue_many(std::vector<new_job>(2, new_job{"22"})));
     };
     expect_both_ways(fill, [&](const auto& db, auto& /*time*/) {
@@ -251,8 +255,19 @@ TEST_F(PostgresTransfer, KeepsACapacityWithItsUsageAndItsDrops)
         EXPECT_EQ(sync_wait(jobs.usage()), (queue_usage{2, 4, 1, 1}));
         EXPECT_EQ(sync_wait(db.results().wait(1)).outcome, job_outcome::dropped);
         sync_wait(jobs.enqueue("333"));
-        sync_wait(jobs.fail_many(sync_wait(jobs.claim_many(1)), "broken"));
+        sync_wait(sync_wait(jobs.claim()).fail("broken"));
         EXPECT_EQ(sync_wait(jobs.usage()), (queue_usage{1, 3, 2, 2}));
+    });
+}
+
+TEST_F(PostgresTransfer, KeepsTheRetentionOfAQueueWithoutOtherSettings)
+{
+    const queue_settings stored{.keep_finished = 1h};
+    const auto fill = [&](const database& db) {
+        sync_wait(db.queue("q").replace_settings(stored));
+    };
+    expect_both_ways(fill, [&](const auto& db, auto& /*time*/) {
+        EXPECT_EQ(sync_wait(db.queue("q").settings()), stored);
     });
 }
 
@@ -263,8 +278,8 @@ TEST_F(PostgresTransfer, KeepsSettingsAndReleasedJobs)
     const clock::wall_time due{1'700'000'000s};
     const auto fill = [&](const database& db) {
         const queue jobs = db.queue("q");
-        sync_wait(jobs.configure(stored));
-        sync_wait(jobs.configure("slow", slow));
+        sync_wait(jobs.replace_settings(stored));
+        sync_wait(jobs.replace_settings("slow", slow));
         for (const char* const key : {"slow", "slow", "a", "a", "a", "a", "a"}) {
             sync_wait(jobs.enqueue("1", {.due = due, .concurrency = {.key = key, .limit = 3}}));
         }
@@ -278,7 +293,7 @@ TEST_F(PostgresTransfer, KeepsSettingsAndReleasedJobs)
         const std::vector<job> released = sync_wait(jobs.claim_many(9));
         ASSERT_EQ(released.size(), 1U) << "job 2 still waits for a permit";
         EXPECT_EQ(released.front().id(), 4);
-        sync_wait(jobs.configure({}));
+        sync_wait(jobs.replace_settings({}));
         const std::vector<job> more = sync_wait(jobs.claim_many(9));
         EXPECT_EQ(more.size(), 2U) << "the producer's limit applies again";
         sync_wait(jobs.cancel_many({.concurrency_key = "a"}));

@@ -35,7 +35,7 @@ class ItsUser(InABrowser):
 
     def test_selected_schedules_are_paused(self):
         for name in ("daily", "nightly"):
-            self.skein("schedule", "add", name, "reports", "0 3 * * *", "{}")
+            self.skein("schedule", "add", name, "reports", "@every 24h", "{}")
         self.open("schedules")
         self.browser.run("document.querySelector('th.pick input').click()")
         self.browser.click("button[name=do][value=pause]")

@@ -5,6 +5,7 @@ import html.parser
 import http.client
 import json
 import os
+import socket
 import sqlite3
 import subprocess
 import tempfile
@@ -17,6 +18,15 @@ from browser import Browser
 VOID = {"meta", "link", "input", "path"}
 ADD_SLASH = ('<script>location.pathname.endsWith("/")||'
              'location.replace(location.pathname+"/"+location.search)</script>')
+
+
+@contextlib.contextmanager
+def reserved_port():
+    """A port that the system gives to nobody else. A server that sets SO_REUSEADDR can listen there."""
+    with socket.socket() as reservation:
+        reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        reservation.bind(("127.0.0.1", 0))
+        yield reservation.getsockname()[1]
 
 
 class Page(html.parser.HTMLParser):
@@ -71,12 +81,14 @@ class Dashboard(unittest.TestCase):
     program = None
     cookie = ""
     options = ()
+    variables = {}
+    listen_port = 0
     expected_lines = ("time=",)
 
     def setUp(self):
         self.folder = tempfile.TemporaryDirectory()
         self.addCleanup(self.folder.cleanup)
-        self.environment = os.environ | {"SKEIN_DB": self.database()}
+        self.environment = os.environ | self.variables | {"SKEIN_DB": self.database()}
         self.skein("init")
         self.start()
 
@@ -117,9 +129,9 @@ class Dashboard(unittest.TestCase):
                              (job, number, kind, name, time_of(at), *end, value))
                 at += length or 0
 
-    def start(self, port=0):
+    def start(self):
         self.server = subprocess.Popen(
-            [self.program, "--json", "web", "--listen", f"localhost:{port}", *self.options],
+            [self.program, "--json", "web", "--listen", f"localhost:{self.listen_port}", *self.options],
             env=self.environment, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         self.addCleanup(lambda: self.server.returncode is not None or self.stop())
         self.links = json.loads(self.server.stdout.readline())
@@ -165,12 +177,13 @@ class Dashboard(unittest.TestCase):
         while text not in (found := self.get(page).page.text):
             self.assertLess(time.monotonic(), end, f"no {text!r} in {found}")
 
-    def wait_for_status(self, page, status):
-        """Reads a page until it has this status."""
+    def wait_for_status(self, page, status, **headers):
+        """Reads a page until it has this status, and returns that answer."""
         end = time.monotonic() + 60
-        while (found := self.get(page).status) != status:
-            self.assertLess(time.monotonic(), end, f"{page} still has the status {found}")
+        while (answer := self.get(page, **headers)).status != status:
+            self.assertLess(time.monotonic(), end, f"{page} still has the status {answer.status}")
             time.sleep(0.1)
+        return answer
 
     def do(self, page, **fields):
         """Sends a form, and returns the text of the page that the browser then reads."""

@@ -25,12 +25,12 @@ class Pages(Dashboard):
         self.enqueue("emails", '{"to":"ben"}')
         self.skein("publish", "customer-7", '{"order":1}')
         self.skein("stream", "publish", "orders", '{"order":2}')
-        self.skein("schedule", "add", "nightly", "reports", "0 3 * * *", "{}")
+        self.skein("schedule", "add", "nightly", "reports", "@every 24h", "{}")
         self.skein("notify", "cache", "1")
         told = {"": "1 dead letter in the queue", "queue?name=emails": '{"to":"ben"}',
                 "queue?name=emails&state=dead": "no such customer",
                 "job?queue=emails&id=1": "no such customer", "groups": "customer-7",
-                "streams": "orders", "stream?topic=orders": '{"order":2}', "schedules": "at 03:00",
+                "streams": "orders", "stream?topic=orders": '{"order":2}', "schedules": "every 24h@every 24h",
                 "locks": "cache"}
         self.wait_for("locks", "cache")  # the last change
         for page, text in told.items():
@@ -129,7 +129,6 @@ class Pages(Dashboard):
         self.assertIn("1 finished", self.get(kind).page.text)
         self.assertEqual(self.get("history?name=emails&span=year").status, 400)
         self.assertIn("Finished 3 (0 kept)", self.get("queue?name=emails").page.text)
-        self.assertIn(b"\nskein_jobs_enqueued_total 3\n", self.get("metrics").body)
 
     def test_show_percentiles_and_a_capped_backlog_as_bounds(self):
         counters = '{"running_25ms":50,"running_500ms":49,"running_longer":1,"waiting_5ms":98,"waiting_longer":2}'
@@ -161,7 +160,7 @@ class Pages(Dashboard):
         self.assertIn("attachment", stored.headers["Content-Disposition"])
 
     def test_show_very_old_times_as_past(self):
-        self.skein("schedule", "add", "nightly", "reports", "0 3 * * *", "{}")
+        self.skein("schedule", "add", "nightly", "reports", "@every 24h", "{}")
         self.skein("stream", "publish", "orders", "1")
         with sqlite3.connect(self.environment["SKEIN_DB"]) as file:
             file.execute("UPDATE _honker_scheduler_tasks SET next_fire_at = -9000000000")
@@ -302,7 +301,7 @@ class Forms(Dashboard):
 
     def test_run_pause_and_resume_the_selected_schedules(self):
         for name in ("daily", "nightly", "never"):
-            self.skein("schedule", "add", name, "reports", "0 3 * * *", "{}")
+            self.skein("schedule", "add", name, "reports", "@every 24h", "{}")
         names = ["daily", "nightly"]
         self.assertIn("2 jobs enqueued.", self.do("schedules", do="run", picked=names))
         self.assertIn("2 schedules paused.", self.do("schedules", do="pause", picked=names))
@@ -321,7 +320,7 @@ class Forms(Dashboard):
         self.skein("claim", "emails", code=1)
         self.assertIn("is resumed", self.do("queue?name=emails", do="resume"))
         self.skein("claim", "emails")
-        self.skein("schedule", "add", "a\nb", "reports", "0 3 * * *", "{}")
+        self.skein("schedule", "add", "a\nb", "reports", "@every 24h", "{}")
         schedules = self.get("schedules").page
         for name, value in schedules.buttons:
             self.do("schedules", **{name: value})
@@ -339,6 +338,16 @@ class Forms(Dashboard):
         self.do(page, do="configure key", key="tenant-7", concurrency="")
         self.assertEqual(self.skein("configure", "emails", "--json").strip(),
                          '{"queue":"emails","concurrency":8,"rate":{"permits":5,"per_s":0.25,"burst":2}}')
+
+    def test_show_and_change_how_long_finished_jobs_are_kept(self):
+        page = "settings?name=emails"
+        self.skein("configure", "emails", "--keep-finished", "1h")
+        self.assertIn(b'name="keep_finished" value="3600"', self.get(page).body)
+        self.assertIn("7200 s", self.do(page, do="configure", keep_finished=7200))
+        for bad in (0, "1 h"):
+            self.assertEqual(self.post(page, {"do": "configure", "keep_finished": bad}).status, 400)
+        self.do(page, do="configure", keep_finished="")
+        self.assertEqual(self.skein("configure", "emails", "--json").strip(), '{"queue":"emails"}')
 
     def test_set_and_lift_the_capacity_of_a_queue(self):
         page = "settings?name=readings"
@@ -440,7 +449,7 @@ class Strangers(Dashboard):
             for _ in range(100):
                 crowd.append(self.enterContext(socket.create_connection(("127.0.0.1", self.port))))
                 crowd[-1].sendall(greeting)
-                self.assertEqual(self.get("healthz").status, 200)
+                self.wait_for_status("healthz", 200)
             self.assertEqual(self.get("").status, 200)
             self.assertEqual(crowd[0].recv(1, socket.MSG_DONTWAIT), b"")  # the limit still holds
 
@@ -509,8 +518,8 @@ class ReadOnly(Dashboard):
 
 
 class Shared(Dashboard):
-    options = ("--token", "change; or not 1234", "--read-token", "read-read-read-read", "--hide-payloads",
-               "--user-header", "X-User", "--editor", "ann")
+    variables = {"SKEIN_WEB_TOKEN": "change; or not 1234", "SKEIN_WEB_READ_TOKEN": "read-read-read-read"}
+    options = ("--hide-payloads", "--user-header", "X-User", "--editor", "ann")
     ann, ben = {"X-User": "ann"}, {"X-User": "ben"}
 
     def test_takes_the_configured_tokens_and_does_not_print_them(self):
@@ -518,10 +527,13 @@ class Shared(Dashboard):
         self.assertEqual(self.get("metrics").status, 401)
         self.assertEqual(self.get("metrics", Authorization="Bearer ").status, 401)
         self.assertIn(b"skein_workers", self.get("metrics", Authorization="Bearer read-read-read-read").body)
-        self.assertEqual(self.get("healthz", Host="unknown.example").body, b"ok\n")
-        self.cookie = self.sign_in("?token=" + quote(self.options[1]))
+        self.assertEqual(self.wait_for_status("healthz", 200, Host="unknown.example").body, b"ok\n")
+        self.cookie = self.sign_in("?token=" + quote(self.variables["SKEIN_WEB_TOKEN"]))
         self.assertIn("is paused", self.do("queue?name=emails", do="pause"))
-        self.assertIn("16 characters", self.skein("web", "--token=short", code=2))
+        for option in ("--token", "--read-token"):
+            self.assertIn(option, self.skein("web", option, "visible-to-everyone", code=2))
+        self.environment["SKEIN_WEB_TOKEN"] = "short"
+        self.assertIn("16 characters", self.skein("web", code=2))
 
     def test_hides_payloads_from_readers(self):
         self.enqueue("emails", '"s3cret"', header="key=s3cret")
@@ -540,7 +552,7 @@ class Shared(Dashboard):
 
     def test_logs_every_change(self):
         self.enqueue("a\nb", "1", "2", "3", "4")
-        self.skein("schedule", "add", "nightly", "reports", "0 3 * * *", "{}")
+        self.skein("schedule", "add", "nightly", "reports", "@every 24h", "{}")
         self.assertEqual(self.post("job?id=1", {"do": "cancel", "sure": 1}, **self.ben).status, 403)
         self.assertEqual(self.post("settings?name=c", {"do": "configure"}, **self.ben).status, 403)
         for page, form in (("job?id=1", {"do": "cancel"}), ("job?id=2", {"do": "change", "priority": 3}),

@@ -194,8 +194,9 @@ class OnCall(InABrowser):
             subprocess.run(["promtool", "check", "metrics"], input=metrics, text=True, check=True)
             for name in re.findall(r"skein_\w+", alerts):
                 self.assertIn(f"# TYPE {name} ", metrics)
+            self.assertEqual(metrics.count("\nskein_schedule_overdue_seconds{"), 1)
             for line in ('jobs{queue="mail",state="pending"} 1', 'queue_workers{queue="mail"} 1',
-                         'job_attempts_total{queue="mail",outcome="dead"} 1', "overdue_schedules 1",
+                         'job_attempts_total{queue="mail",outcome="dead"} 1',
                          r'job_attempts_total{queue="odd \"\\%0A%25%FF",outcome="finished"} 1',
                          'job_running_seconds_bucket{queue="mail",le="+Inf"} 1',
                          'consumer_lag_events{topic="orders",consumer="billing"} 2'):

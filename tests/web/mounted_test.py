@@ -2,18 +2,15 @@
 """Reads the dashboard of a service that has mounted it: mounted_test.py <examples/27_dashboard>"""
 
 import http.cookiejar
-import socket
 import subprocess
 import sys
 import tempfile
 import urllib.parse
 import urllib.request
 
-from dashboard import Page
+from dashboard import Page, reserved_port
 
-with socket.create_server(("127.0.0.1", 0)) as free:
-    port = free.getsockname()[1]
-with tempfile.TemporaryDirectory() as folder:
+with reserved_port() as port, tempfile.TemporaryDirectory() as folder:
     service = subprocess.Popen([sys.argv[1], str(port)], cwd=folder, stdout=subprocess.PIPE, text=True)
     try:
         link = service.stdout.readline().strip()

@@ -3,14 +3,13 @@
 
 import base64
 import pathlib
-import socket
 import subprocess
 import sys
 import time
 import unittest
 
 from browser import Browser
-from dashboard import Dashboard
+from dashboard import Dashboard, reserved_port
 
 SHIPPED = pathlib.Path(__file__).resolve().parents[2] / "src/command/services/nginx.conf"
 TOKEN = "a-token-of-some-length"
@@ -24,7 +23,7 @@ http {
     client_body_temp_path body; proxy_temp_path proxy; fastcgi_temp_path fastcgi;
     uwsgi_temp_path uwsgi; scgi_temp_path scgi;
     server {
-        listen 127.0.0.1:%d reuseport;
+        listen 127.0.0.1:%d;
         %s
         location /kept { proxy_pass http://127.0.0.1:8080; proxy_set_header Host $host; }
         location /stripped { proxy_pass http://127.0.0.1:8080/; proxy_set_header Host $host; }
@@ -34,15 +33,14 @@ http {
 
 
 class BehindNginx(Dashboard):
-    options = ("--token", TOKEN, "--user-header", "X-Forwarded-User", "--editor", "ann")
+    variables = {"SKEIN_WEB_TOKEN": TOKEN}
+    options = ("--user-header", "X-Forwarded-User", "--editor", "ann")
 
     def setUp(self):
+        self.listen_port = self.enterContext(reserved_port())  # nginx must find it after a restart
         super().setUp()
         folder = pathlib.Path(self.folder.name)
-        reservation = self.enterContext(socket.socket())  # keeps a free port for nginx
-        reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEPORT, 1)
-        reservation.bind(("127.0.0.1", 0))
-        port = reservation.getsockname()[1]
+        port = self.enterContext(reserved_port())
         text = (CONFIGURATION % (port, SHIPPED.read_text())).replace("/etc/nginx", str(folder))
         (folder / "nginx.conf").write_text(text.replace(":8080", f":{self.port}"))
         (folder / "skein.htpasswd").write_text("ann:{PLAIN}secret\nben:{PLAIN}secret\n")
@@ -97,7 +95,7 @@ class BehindNginx(Dashboard):
         self.visit(f"/kept/?token={TOKEN}")
         self.stop()
         self.browser.wait_for_text("not connected", "#live")
-        self.start(self.port)
+        self.start()
         self.browser.wait_for_text("live", "#live")
 
     def test_findings_are_as_fresh_as_the_numbers(self):

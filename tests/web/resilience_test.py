@@ -26,7 +26,7 @@ class Resilience(Dashboard):
         self.wait_for("", "there is no such file")
         os.rename(self.database() + ".copy", self.database())
         self.wait_for("", "restored")
-        self.assertEqual(self.get("healthz").status, 200)
+        self.wait_for_status("healthz", 200)
         self.assertEqual(self.post("queue?name=restored", question).status, 200, "it asks again")
 
     @unittest.skipUnless(os.getuid() == 0, "only root can start it as another user")

@@ -20,10 +20,10 @@
 #include <utility>
 #include <vector>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 template <class Payload>
 class batch;
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0
 
 // How `run` calls batch handlers. Internal: to write one, see <skein/batch.hpp>.
 namespace skein::detail {

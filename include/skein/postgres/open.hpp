@@ -7,7 +7,7 @@
 
 #include <string>
 
-namespace skein::postgres {
+namespace skein::postgres::inline v1_0 {
 
 /// Opens a PostgreSQL database, for services that have outgrown one host, and serves it on a thread
 /// of its own. It connects at the first use. Link `skein::postgres` for it.
@@ -29,4 +29,4 @@ namespace skein::postgres {
 [[nodiscard]] SKEIN_EXPORT database open(const asio::any_io_executor& executor,
                                          std::string connection, database_options options = {});
 
-} // namespace skein::postgres
+} // namespace skein::postgres::inline v1_0

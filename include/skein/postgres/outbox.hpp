@@ -18,7 +18,7 @@
 
 struct pg_conn; // libpq's PGconn
 
-namespace skein::postgres {
+namespace skein::postgres::inline v1_0 {
 
 /// How an outbox writes.
 struct outbox_options {
@@ -108,4 +108,4 @@ private:
     bool wakes_waiters_;
 };
 
-} // namespace skein::postgres
+} // namespace skein::postgres::inline v1_0

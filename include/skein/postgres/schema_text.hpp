@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-namespace skein::postgres {
+namespace skein::postgres::inline v1_0 {
 
 /// Returns the SQL that creates or upgrades skein's tables and functions, for services that run
 /// their own migrations and set `database_options::create_schema` to false.
@@ -20,11 +20,12 @@ namespace skein::postgres {
 /// and its sequences, `SELECT`, `INSERT`, `UPDATE` and `DELETE` on its tables, and `EXECUTE` on its
 /// functions. Objects that a later run adds are granted to the same roles.
 ///
-/// The script fails if a newer release of skein has upgraded the schema.
+/// The script fails if a newer release of skein has upgraded the schema, or if the schema is older
+/// than 0.4. An upgrade also fails if `prefixes` leaves out a transport that the schema has.
 ///
 /// `prefixes`: the prefixes of the transports that you use; see `transport_options`.
 /// Throws: `errc::invalid_argument` for an invalid prefix.
 [[nodiscard]] SKEIN_EXPORT std::string schema_text(const std::vector<std::string_view>& prefixes = {
                                                        "harel"});
 
-} // namespace skein::postgres
+} // namespace skein::postgres::inline v1_0

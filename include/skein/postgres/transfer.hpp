@@ -11,7 +11,7 @@
 #include <map>
 #include <string>
 
-namespace skein::postgres {
+namespace skein::postgres::inline v1_0 {
 
 /// The options of a `transfer`.
 struct transfer_options {
@@ -114,4 +114,4 @@ private:
     transfer_options options_;
 };
 
-} // namespace skein::postgres
+} // namespace skein::postgres::inline v1_0

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-namespace skein::testing {
+namespace skein::testing::inline v1_0 {
 
 /// Outcomes of the jobs that `drain` has run. A job that was tried twice counts twice.
 struct drain_counts {
@@ -49,7 +49,7 @@ struct drain_report : drain_counts {
     friend bool operator==(const drain_report&, const drain_report&) = default;
 };
 
-} // namespace skein::testing
+} // namespace skein::testing::inline v1_0
 
 namespace skein::detail {
 
@@ -67,7 +67,7 @@ drain_messages(const transport& from, handler_function<message> handler,
 
 } // namespace skein::detail
 
-namespace skein::testing {
+namespace skein::testing::inline v1_0 {
 
 /// Runs everything that is due now, one at a time, as `skein::run` would, until nothing is due.
 /// That includes the jobs that the handler enqueues meanwhile. Use it to test handlers.
@@ -87,7 +87,7 @@ namespace skein::testing {
 /// A `throttled` job without a permit is held, and counts as `snoozed`. `rate_limit::take` advances
 /// a `manual_clock` to the time of its permit, so jobs that fall due meanwhile run, too. Nothing
 /// else moves that clock: a time limit does not pass, and a handler that waits for time, as in
-/// `results::wait_all_within(2s, ids)`, keeps the drain from ending. The waits of `job` do not
+/// `results::wait_many_within(2s, ids)`, keeps the drain from ending. The waits of `job` do not
 /// block the drain: they suspend the job, so advance the clock or send the signal, and drain again.
 ///
 /// `from`: a `queue`, a choice of several, or a `transport`.
@@ -114,4 +114,4 @@ template <class Handler>
     });
 }
 
-} // namespace skein::testing
+} // namespace skein::testing::inline v1_0

@@ -7,7 +7,7 @@
 #include <cstddef>
 #include <memory>
 
-namespace skein::testing {
+namespace skein::testing::inline v1_0 {
 
 /// A clock that moves only when told to, for tests of waits that take no real time.
 ///
@@ -60,4 +60,4 @@ private:
     std::shared_ptr<state> state_;
 };
 
-} // namespace skein::testing
+} // namespace skein::testing::inline v1_0

@@ -6,7 +6,7 @@
 
 struct sqlite3;
 
-namespace skein::testing {
+namespace skein::testing::inline v1_0 {
 
 /// A database in memory, for tests: it needs no directory and leaves no file behind.
 ///
@@ -40,4 +40,4 @@ private:
     sqlite3* kept_ = nullptr; ///< the data lives as long as its last connection
 };
 
-} // namespace skein::testing
+} // namespace skein::testing::inline v1_0

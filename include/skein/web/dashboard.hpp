@@ -12,8 +12,10 @@
 #include <string_view>
 
 namespace skein::web {
-
 class dashboard_owner;
+} // namespace skein::web
+
+namespace skein::web::inline v1_0 {
 
 /// The dashboard as a request handler for a RESTinio server of your own:
 ///
@@ -73,4 +75,4 @@ private:
     std::shared_ptr<const dashboard_owner> owner_;
 };
 
-} // namespace skein::web
+} // namespace skein::web::inline v1_0

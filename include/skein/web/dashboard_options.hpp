@@ -1,14 +1,14 @@
 #pragma once
 
 #include <skein/database.hpp>
-#include <skein/finding.hpp>
+#include <skein/inspection/finding.hpp>
 #include <skein/log.hpp>
 
 #include <functional>
 #include <string>
 #include <vector>
 
-namespace skein::web {
+namespace skein::web::inline v1_0 {
 
 /// What a viewer of the dashboard may do.
 enum class access {
@@ -47,6 +47,8 @@ struct dashboard_options {
     bool hides_payloads = false;
 
     /// The thresholds at which the dashboard shows a warning or an error.
+    ///
+    /// Stability: provisional.
     check_options thresholds = {};
 
     /// Receives a line for each change, on the dashboard's executor:
@@ -63,4 +65,4 @@ struct dashboard_options {
     std::function<database()> reopen = {};
 };
 
-} // namespace skein::web
+} // namespace skein::web::inline v1_0

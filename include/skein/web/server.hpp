@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-namespace skein::web {
+namespace skein::web::inline v1_0 {
 
 /// Where a `server` listens.
 struct server_options {
@@ -60,4 +60,4 @@ private:
     std::unique_ptr<running> running_;
 };
 
-} // namespace skein::web
+} // namespace skein::web::inline v1_0

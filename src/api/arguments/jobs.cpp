@@ -146,10 +146,6 @@ backend::queue_defaults checked_settings(const queue_options& options)
         settings.visibility = checked_visibility(*options.visibility);
     }
     settings.max_attempts = options.max_attempts;
-    if (options.keep_finished) {
-        settings.keep_finished = checked_seconds("keep_finished", *options.keep_finished,
-                                                 accepted_length::more_than_zero);
-    }
     return settings;
 }
 

@@ -114,7 +114,6 @@ checked_destination(const backend::transport& transport, const message_destinati
     if (const auto* const letters = std::get_if<to_dead_letters>(&destination)) {
         result->dead_letter_queue =
             transport.make_queue(owned_name("destination.queue", letters->queue));
-        result->redrives_as_job = letters->redrives_as_job;
         return result;
     }
     const auto& target = std::get<to_group>(destination);

@@ -62,6 +62,9 @@ void require_settings(const queue_settings& settings)
     require_positive("max_jobs", settings.max_jobs.value_or(1));
     require_positive("max_bytes", settings.max_bytes.value_or(1));
     require_positive("max_dead_letters", settings.max_dead_letters.value_or(1));
+    if (settings.keep_finished) {
+        checked_length("keep_finished", *settings.keep_finished, accepted_length::more_than_zero);
+    }
     if (settings.when_full != overflow_policy::wait && !settings.max_jobs && !settings.max_bytes) {
         throw error(errc::invalid_argument, "when_full: the queue has no capacity, so it can never "
                                             "be full; also set max_jobs or max_bytes");

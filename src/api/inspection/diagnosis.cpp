@@ -417,7 +417,7 @@ void sort_worst_first(std::vector<finding>& findings)
 
 } // namespace skein::api
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 std::vector<finding> diagnose(const inventory& contents, const check_options& options)
 {
@@ -425,4 +425,4 @@ std::vector<finding> diagnose(const inventory& contents, const check_options& op
     return api::diagnosis(contents, options).make();
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

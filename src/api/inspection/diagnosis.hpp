@@ -1,7 +1,7 @@
 #pragma once
 
-#include <skein/finding.hpp>
-#include <skein/inventory.hpp>
+#include <skein/inspection/finding.hpp>
+#include <skein/inspection/inventory.hpp>
 
 #include <vector>
 

@@ -445,7 +445,7 @@ asio::awaitable<job_explanation> explain(std::shared_ptr<const backend::driver> 
 
 } // namespace skein::api
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 asio::awaitable<job_explanation> database::explain_job(std::int64_t id) const
 {
@@ -453,4 +453,4 @@ asio::awaitable<job_explanation> database::explain_job(std::int64_t id) const
                                [&] { return api::explain(owner_->driver(), id); });
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

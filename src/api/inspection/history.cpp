@@ -90,7 +90,7 @@ asio::awaitable<work_history> read_work_history(std::shared_ptr<const backend::d
 
 } // namespace skein::api
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 asio::awaitable<work_history> database::history(history_options options) const
 {
@@ -99,4 +99,4 @@ asio::awaitable<work_history> database::history(history_options options) const
     });
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -98,7 +98,7 @@ asio::awaitable<inventory> take_inventory(shared_driver driver)
     co_return contents;
 }
 
-asio::awaitable<examination> run_examination(shared_driver driver, check_options options)
+asio::awaitable<std::vector<finding>> run_checks(shared_driver driver, check_options options)
 {
     backend::storage_check check = co_await driver->check();
     if (check.contents) {
@@ -116,14 +116,7 @@ asio::awaitable<examination> run_examination(shared_driver driver, check_options
         std::ranges::move(diagnose(*check.contents, options), std::back_inserter(check.findings));
     }
     sort_worst_first(check.findings);
-    examination result{std::move(check.findings), std::move(check.contents)};
-    co_return result;
-}
-
-asio::awaitable<std::vector<finding>> run_checks(shared_driver driver, check_options options)
-{
-    examination result = co_await run_examination(driver, options);
-    co_return std::move(result.findings);
+    co_return std::move(check.findings);
 }
 
 /// A restarted worker often has the name of the dead one, so the time of the claim counts too.
@@ -168,7 +161,7 @@ asio::awaitable<std::vector<worker_info>> list_workers(shared_driver driver)
 
 } // namespace skein::api
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 asio::awaitable<inventory> database::inspect() const
 {
@@ -184,18 +177,10 @@ asio::awaitable<std::vector<finding>> database::check(check_options options) con
     });
 }
 
-asio::awaitable<examination> database::examine(check_options options) const
-{
-    return runtime::await_verb(owner_->driver()->engine(), [&] {
-        api::require_thresholds(options);
-        return api::run_examination(owner_->driver(), options);
-    });
-}
-
 asio::awaitable<std::vector<worker_info>> database::workers() const
 {
     return runtime::await_verb(owner_->driver()->engine(),
                                [&] { return api::list_workers(owner_->driver()); });
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -202,7 +202,7 @@ asio::awaitable<std::size_t> prune_topic(const std::shared_ptr<const backend::to
 
 } // namespace skein::api
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 asio::awaitable<std::size_t> queue::count(job_filter filter) const
 {
@@ -233,4 +233,4 @@ asio::awaitable<std::size_t> stream::count_prunable(event_retention limits) cons
     });
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

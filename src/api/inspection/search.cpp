@@ -195,7 +195,7 @@ asio::awaitable<search_page> run_search_step(std::shared_ptr<const backend::driv
 
 } // namespace skein::api
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 asio::awaitable<search_page> database::search_jobs(job_search search, list_options options) const
 {
@@ -205,4 +205,4 @@ asio::awaitable<search_page> database::search_jobs(job_search search, list_optio
     });
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -2,8 +2,8 @@
 
 #include "command/terminal/output.hpp"
 
+#include <skein/inspection/workflow_info.hpp>
 #include <skein/job_info.hpp>
-#include <skein/workflow_info.hpp>
 
 namespace skein::command {
 

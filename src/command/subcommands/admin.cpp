@@ -46,13 +46,24 @@ asio::awaitable<void> create_by_trial(skein::database db)
     }
 }
 
+struct init_arguments {
+    std::vector<std::string> transports{"harel"};
+};
+
 /// Creates the tables of each feature with a write that leaves nothing behind. In a file, the
 /// first write creates the whole main schema.
-asio::awaitable<exit_code> init(session ctx)
+asio::awaitable<exit_code> init(session ctx, init_arguments args)
 {
     const skein::database db = ctx.open(intent::add);
+    std::vector<skein::transport> transports; // an invalid prefix fails before any change
+    transports.reserve(args.transports.size());
+    for (const std::string& prefix : args.transports) {
+        transports.push_back(db.transport({.prefix = prefix}));
+    }
     co_await db.queue("").sweep_expired();
-    co_await db.transport().repair();
+    for (const skein::transport& transport : transports) {
+        co_await transport.repair();
+    }
     if (is_server(ctx.database())) {
         const skein::stream events = db.stream("");
         co_await events.prune({.keep = std::numeric_limits<std::int64_t>::max()});
@@ -224,8 +235,18 @@ asio::awaitable<exit_code> back_up(session ctx, backup_arguments args)
 
 void add_init(const command_group& program)
 {
-    program.add("init", "Create the database and its tables, or upgrade them", init)
-        .group("Database");
+    const auto args = std::make_shared<init_arguments>();
+    CLI::App& command =
+        program.add("init", "Create the database and its tables, or upgrade them", args, init);
+    command.group("Database");
+    command
+        .add_option("--transport", args->transports,
+                    "The transport to create or upgrade; can be repeated (default: harel)")
+        ->type_name("PREFIX")
+        ->allow_extra_args(false);
+    command.footer(
+        R"text(Programs do the same at their first write, unless create_schema is off. Other
+writers wait during an upgrade.)text");
 }
 
 void add_prune(const command_group& program)

@@ -8,6 +8,7 @@
 
 #include <skein/queue_settings.hpp>
 
+#include <cmath>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -44,12 +45,13 @@ struct configure_arguments {
     setting_argument<std::int64_t> max_bytes;
     setting_argument<overflow_policy> when_full;
     setting_argument<std::int64_t> max_dead_letters;
+    setting_argument<duration> keep_finished;
 
     [[nodiscard]] bool has_changes() const
     {
         return concurrency.is_given || key_concurrency.is_given || rate.is_given || burst ||
                max_jobs.is_given || max_bytes.is_given || when_full.is_given ||
-               max_dead_letters.is_given;
+               max_dead_letters.is_given || keep_finished.is_given;
     }
 };
 
@@ -87,6 +89,12 @@ overflow_policy parse_policy(const std::string& name)
                                    "' is not a policy; give wait, refuse or drop_oldest");
     }
     return *policy;
+}
+
+/// Rounds up as the database does, so that the command prints what is stored.
+duration parse_retention(const std::string& length)
+{
+    return duration(std::ceil(parse_duration(length).count()));
 }
 
 /// Reads "100/s", "5/min" or "1/250ms".
@@ -172,6 +180,9 @@ json_object settings_object(const std::string& queue, const queue_settings& sett
         .add("concurrency", settings.concurrency)
         .add("key_concurrency", settings.key_concurrency)
         .add("rate", rate_object(settings.rate));
+    if (settings.keep_finished) {
+        object.add("keep_finished_s", settings.keep_finished->count());
+    }
     if (text::has_capacity(settings)) {
         object.add("max_jobs", settings.max_jobs)
             .add("max_bytes", settings.max_bytes)
@@ -195,6 +206,9 @@ void print_settings(const output& out, const std::string& queue, const queue_set
     out.print("concurrency:     " + setting_text(settings.concurrency));
     out.print("key concurrency: " + setting_text(settings.key_concurrency));
     out.print("rate:            " + setting_text(settings.rate));
+    if (settings.keep_finished) {
+        out.print("keep finished:   " + text::in_seconds(*settings.keep_finished) + " s");
+    }
     if (settings.max_jobs || settings.max_bytes) {
         out.print("capacity:        " + text::load_in_words(settings.max_jobs, settings.max_bytes));
         out.print("when full:       " + std::string(text::name_of(settings.when_full)));
@@ -247,7 +261,7 @@ asio::awaitable<void> configure_key(output out, skein::queue queue, configure_ar
     key_settings settings = co_await queue.settings(key);
     if (args.has_changes()) {
         apply_limit_and_rate(args, settings);
-        co_await queue.configure(key, settings);
+        co_await queue.replace_settings(key, settings);
     }
     print_keys(out, args.queue, {configured_key{key, settings}});
 }
@@ -260,7 +274,8 @@ asio::awaitable<void> configure_queue(output out, skein::queue queue, configure_
         apply_limit_and_rate(args, settings);
         args.key_concurrency.apply_to(settings.key_concurrency);
         apply_capacity(args, settings);
-        co_await queue.configure(settings);
+        args.keep_finished.apply_to(settings.keep_finished);
+        co_await queue.replace_settings(settings);
     } else {
         keys = co_await read_configured_keys(queue);
     }
@@ -304,7 +319,7 @@ void add_configure(const command_group& program)
 {
     const auto args = std::make_shared<configure_arguments>();
     CLI::App& command = program.add(
-        "configure", "Show, set or lift the limits of a queue or of a key", args, configure);
+        "configure", "Show or change the settings of a queue or of a key", args, configure);
     command.group("Jobs");
     command.add_option("QUEUE", args->queue, "The queue")->required();
     CLI::Option* const key = command.add_option_function<std::string>(
@@ -323,13 +338,17 @@ void add_configure(const command_group& program)
     command.add_option("--burst", args->burst,
                        "How many permits of the rate can be saved up (default: 1)");
     add_capacity_options(command, *args, key);
+    add_setting(command, "--keep-finished", args->keep_finished, parse_retention,
+                "How long finished jobs stay listed: 1h, 7d")
+        .type_name("DURATION")
+        ->excludes(key);
     command.footer(
-        R"text(The value `none` lifts a limit or a rate, and settings that are not given stay.
-A change applies to the next claim of every worker. Without a change, this
+        R"text(The value `none` removes a setting, and settings that are not given stay. A
+change applies to the next claim or ack of every worker. Without a change, this
 prints the settings of the queue and of its keys. With --json, each line has the
-members queue, key, concurrency, key_concurrency and rate (permits, per_s and
-burst). A queue with a capacity also has max_jobs, max_bytes, when_full,
-max_dead_letters, jobs, bytes, dropped_jobs and dropped_dead_letters.)text");
+members queue, key, concurrency, key_concurrency, rate (permits, per_s and burst)
+and keep_finished_s. A queue with a capacity also has max_jobs, max_bytes,
+when_full, max_dead_letters, jobs, bytes, dropped_jobs and dropped_dead_letters.)text");
 }
 
 } // namespace skein::command

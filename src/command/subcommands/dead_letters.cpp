@@ -1,9 +1,8 @@
-// dead: list, show, group, redrive and purge dead letters.
+// dead: list, group, redrive and purge dead letters.
 
 #include "command/failure.hpp"
 #include "command/format/jobs.hpp"
 #include "command/format/values.hpp"
-#include "command/format/workflows.hpp"
 #include "command/subcommands.hpp"
 #include "command/terminal/plain_text.hpp"
 #include "text/estimates.hpp"
@@ -74,8 +73,7 @@ asio::awaitable<exit_code> list_dead(session ctx, dead_arguments args)
     co_return code;
 }
 
-/// Returns the dead letters with these ids. Those that are missing are left out in a dry run, as
-/// the real one skips them; otherwise it throws a `failure`.
+/// Returns the dead letters with these ids. It skips missing ones, as a redrive or a purge does.
 asio::awaitable<std::vector<job_info>> find_dead_jobs(skein::dead_letters dead_jobs,
                                                       dead_arguments args)
 {
@@ -84,24 +82,9 @@ asio::awaitable<std::vector<job_info>> find_dead_jobs(skein::dead_letters dead_j
         const std::optional<job_info> dead_job = co_await dead_jobs.find(id);
         if (dead_job) {
             jobs.push_back(*dead_job);
-        } else if (!args.is_dry_run) {
-            throw failure(exit_code::nothing,
-                          "'" + args.queue + "' has no dead letter " + std::to_string(id));
         }
     }
     co_return jobs;
-}
-
-asio::awaitable<exit_code> show_dead(session ctx, dead_arguments args)
-{
-    const skein::database db = ctx.open(intent::read);
-    const skein::dead_letters dead_jobs = db.queue(args.queue).dead_letters();
-    const std::vector<job_info> jobs = co_await find_dead_jobs(dead_jobs, args);
-    for (const job_info& job : jobs) {
-        const workflow_info workflow = co_await db.find_workflow(job.id);
-        print_job(ctx.out, job, workflow);
-    }
-    co_return exit_code::done;
 }
 
 void print_error_group(const output& out, const error_group& group)
@@ -118,7 +101,7 @@ void print_error_group(const output& out, const error_group& group)
                       .add("is_partial", group.is_partial));
         return;
     }
-    constexpr std::size_t widest_error = 300; // `dead show` has all of it
+    constexpr std::size_t widest_error = 300; // `show` has all of it
     const auto in_one_line = [](const std::string& error) {
         return error.empty() ? "no reason given"
                              : without_controls(text::error_excerpt(error, widest_error));
@@ -250,10 +233,7 @@ void add_dead(const command_group& program)
     add_dead_conditions(listing, *args);
     add_count(listing, args->limit);
     listing.add_flag("--newest", args->is_newest_first, "List the newest first");
-
-    CLI::App& showing = dead.add("show", "Print the details of a dead letter", args, show_dead);
-    showing.add_option("QUEUE", args->queue, "The queue")->required();
-    showing.add_option("ID", args->ids, "The id of the dead letter")->required();
+    listing.footer("`skein show ID` prints the details of a dead letter.");
 
     CLI::App& grouping = dead.add("errors", "Group dead letters by their error", args, list_errors);
     add_dead_conditions(grouping, *args);

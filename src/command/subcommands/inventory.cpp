@@ -1,4 +1,4 @@
-// ls, show, lock ls and limit ls: views of `database::inspect`.
+// ls and show: views of `database::inspect`.
 
 #include "command/failure.hpp"
 #include "command/format/values.hpp"
@@ -9,7 +9,7 @@
 #include "text/format.hpp"
 #include "text/inventories.hpp"
 
-#include <skein/inventory.hpp>
+#include <skein/inspection/inventory.hpp>
 
 #include <chrono>
 #include <cstddef>
@@ -73,7 +73,7 @@ inventory_entry describe(const std::string& name, const queue_counts& counts,
     if (is_paused) {
         detail.add("paused");
     }
-    if (snapshot.configured_queues.contains(name)) {
+    if (text::is_limited(snapshot, name)) {
         detail.add("limited");
     }
     detail.add(counts.pending, "pending", counts.estimated.pending);
@@ -224,18 +224,14 @@ std::vector<inventory_entry> list_entries(const inventory& snapshot)
     return entries;
 }
 
-/// Prints the entries of one kind, or of all.
-///
-/// Returns: `exit_code::nothing` if there are none.
-exit_code print_entries(const output& out, const inventory& snapshot, std::string_view kind)
+/// Returns `exit_code::nothing` if there are no entries.
+exit_code print_entries(const output& out, const inventory& snapshot)
 {
     table rows({{"KIND"}, {"NAME"}, {"COUNT", true}, {"DETAIL"}});
     std::string objects;
     for (const inventory_entry& entry : list_entries(snapshot)) {
-        if (kind.empty() || entry.kind == kind) {
-            rows.add({entry.kind, entry.name, entry.count, entry.detail});
-            objects += entry.object.text() + '\n';
-        }
+        rows.add({entry.kind, entry.name, entry.count, entry.detail});
+        objects += entry.object.text() + '\n';
     }
     if (out.is_json()) {
         out.write_stored(objects);
@@ -245,22 +241,11 @@ exit_code print_entries(const output& out, const inventory& snapshot, std::strin
     return rows.empty() ? exit_code::nothing : exit_code::done;
 }
 
-struct listing_options {
-    std::string kind;
-};
-
-asio::awaitable<exit_code> list_all(session ctx, listing_options args)
+asio::awaitable<exit_code> list_all(session ctx)
 {
     const skein::database db = ctx.open(intent::read);
     const inventory snapshot = co_await db.inspect();
-    co_return print_entries(ctx.out, snapshot, args.kind);
-}
-
-/// Adds a command that lists the entries of one kind, or of all.
-CLI::App& add_listing(const command_group& parent, const std::string& description,
-                      const std::string& kind)
-{
-    return parent.add("ls", description, std::make_shared<listing_options>(kind), list_all);
+    co_return print_entries(ctx.out, snapshot);
 }
 
 struct show_arguments {
@@ -349,7 +334,7 @@ asio::awaitable<exit_code> show(session ctx, show_arguments args)
 void add_ls(const command_group& program)
 {
     CLI::App& command =
-        add_listing(program, "List what is in the database: queues, streams, locks, …", "");
+        program.add("ls", "List what is in the database: queues, streams, locks, …", list_all);
     command.group("Database");
     command.footer(
         R"text(~ marks a count that is estimated from a sample. With --json, a queue names such
@@ -366,17 +351,6 @@ With --json, each has a kind, a name, and its counts and times:
   schedules  active next_at (there is no name)
   lock       owner leased_until fence
   limit      algorithm taken; window, or permits per_s burst)text");
-}
-
-void add_lock_ls(const command_group& lock)
-{
-    add_listing(lock, "List the locks that are held, and by whom", "lock");
-}
-
-void add_limit(const command_group& program)
-{
-    add_listing(program.group("limit", "Rate limits that all processes share", "Locks"),
-                "List the rate limits that have been used", "limit");
 }
 
 void add_show(const command_group& program)

@@ -1,4 +1,4 @@
-// lock run: runs a command of the user under a named lock. `lock ls` is in inventory.cpp.
+// lock run: runs a command of the user under a named lock.
 
 #include "command/failure.hpp"
 #include "command/format/values.hpp"
@@ -71,12 +71,11 @@ void add_lock(const command_group& program)
     command.add_option("NAME", args->name, "The lock; it need not exist")->required();
     command.add_option("COMMAND", args->command, "After --: the command and its arguments")
         ->required();
-    add_lock_ls(lock);
     add_duration(command, "--wait", args->timeout,
                  "How long to wait for the lock before exiting with 75 (default: forever)");
     add_duration(command, "--ttl", args->ttl,
                  "How long others wait if this host dies (default: 30s)");
-    command.add_option("--owner", args->owner, "The name of the holder, which `lock ls` shows");
+    command.add_option("--owner", args->owner, "The name of the holder, which `skein ls` shows");
 }
 
 } // namespace skein::command

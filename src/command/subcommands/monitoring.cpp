@@ -111,17 +111,16 @@ asio::awaitable<exit_code> check(session ctx, check_arguments args)
 
 asio::awaitable<exit_code> print_metrics(session ctx, check_options thresholds)
 {
-    const skein::database db = ctx.open(intent::read);
-    const examination found = co_await db.examine(thresholds);
-    if (!found.contents) {
-        throw failure(exit_code::unusable, found.findings.front().what);
-    }
-    const std::string metrics = text::metrics_writer::format(*found.contents, found.findings);
     if (ctx.out.is_json()) {
-        ctx.out.print(json_object().add("text", metrics));
-    } else {
-        ctx.out.write_stored(metrics);
+        throw failure(
+            exit_code::misuse,
+            "--json: metrics have only the text format of Prometheus; see `skein stats --json`");
     }
+    const skein::database db = ctx.open(intent::read);
+    const std::vector<finding> findings = co_await db.check(thresholds);
+    const inventory contents = co_await db.inspect();
+    const std::string metrics = text::metrics_writer::format(contents, findings);
+    ctx.out.write_stored(metrics);
     co_return exit_code::done;
 }
 

@@ -18,6 +18,7 @@
 
 #include <array>
 #include <cstdint>
+#include <cstdlib>
 #include <iostream>
 #include <memory>
 #include <optional>
@@ -150,8 +151,17 @@ void write_audit_line(log_level /*level*/, std::string_view line)
                          std::string(line));
 }
 
+/// Tokens have no options, because other users of the host can see a command line.
+std::string token_in(const char* variable)
+{
+    const char* const token = std::getenv(variable); // NOLINT(concurrency-mt-unsafe)
+    return token == nullptr ? "" : token;
+}
+
 asio::awaitable<exit_code> serve_pages(session ctx, web_arguments args)
 {
+    args.options.token = token_in("SKEIN_WEB_TOKEN");
+    args.options.read_token = token_in("SKEIN_WEB_READ_TOKEN");
     const service_manager manager;
     const web::server_options endpoint = address_of(args.listen);
     if (!is_loopback(endpoint.address)) {
@@ -190,12 +200,6 @@ void add_web(const command_group& program)
     command.add_option("--host", args->options.hosts,
                        "A name that browsers use for this host, such as queues.example.org");
     command.add_flag("--read-only", args->options.read_only, "Refuse all changes");
-    command
-        .add_option("--token", args->options.token,
-                    "The secret for changes, of 16 characters or more (default: a random one)")
-        ->envname("SKEIN_WEB_TOKEN");
-    command.add_option("--read-token", args->options.read_token, "The secret for read-only access")
-        ->envname("SKEIN_WEB_READ_TOKEN");
     command.add_option("--user-header", args->options.user_header,
                        "Trust this header of an authenticating proxy, such as X-Forwarded-User");
     command.add_option("--editor", args->options.editors,
@@ -204,8 +208,9 @@ void add_web(const command_group& program)
                      "Show payloads, results and headers only to those who may change things");
     add_thresholds(command, args->options.thresholds);
     command.footer(
-        R"text(Pass tokens in SKEIN_WEB_TOKEN and SKEIN_WEB_READ_TOKEN, since other users can
-see a command line. Once one is set, no token is printed.
+        R"text(SKEIN_WEB_TOKEN is the secret for changes, and SKEIN_WEB_READ_TOKEN the one for
+read-only access. Each has 16 characters or more. If neither is set, random
+tokens are made and printed.
 
 A browser adds ?token=TOKEN to the address. /metrics takes a token as
 "Authorization: Bearer TOKEN"; /healthz needs none. Every change is logged on

@@ -157,7 +157,7 @@ Options options_of(const run_arguments& args)
     Options options;
     options.concurrency = args.concurrency;
     options.worker = args.worker;
-    options.registers = !args.is_unregistered;
+    options.report_status = !args.is_unregistered;
     options.visibility = args.lease;
     options.time_limit = args.time_limit;
     options.backoff.initial = args.initial_backoff;

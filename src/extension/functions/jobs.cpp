@@ -187,21 +187,40 @@ core::job_fence fence_of(const function_call& call, std::size_t attempt_index)
     return fence;
 }
 
+/// Returns the result of `ack`. Only an ack that keeps finished jobs pays for a savepoint.
+template <class Ack>
+std::int64_t keep_and_ack(function_call& call, const store::jobs_to_keep& jobs, Ack ack)
+{
+    if (jobs.empty()) {
+        return ack();
+    }
+    return call.host().atomically_anywhere([&] {
+        std::int64_t count = 0;
+        store::keep_and_ack(call.host().tables(), jobs, call.now(), [&] { count = ack(); });
+        return count;
+    });
+}
+
 void ack(function_call& call)
 {
     const core::job_fence fence = fence_of(call, 2);
-    finish(call, [&](sqlite::session& db) { return store::ack_job(db, fence, call.now()); });
+    finish(call, [&](sqlite::session& db) {
+        return keep_and_ack(call, store::find_job_to_keep(db, fence, call.now()),
+                            [&] { return store::ack_job(db, fence, call.now()) ? 1 : 0; });
+    });
 }
 
 void ack_batch(function_call& call)
 {
     const std::string_view jobs = call.text(0);
     const std::string_view worker = call.text(1);
-    host_connection& host = call.host();
-    call.result(host.with_write_lock([&]() -> std::int64_t {
-        return sqlite::sql::queue::finish::ack_json_list(
-            host.tables(), {.list = jobs, .worker = worker, .now = call.now()});
-    }));
+    finish(call, [&](sqlite::session& db) {
+        const std::int64_t now = call.now();
+        return keep_and_ack(call, store::find_listed_jobs_to_keep(db, jobs, worker, now), [&] {
+            return sqlite::sql::queue::finish::ack_json_list(
+                db, {.list = jobs, .worker = worker, .now = now});
+        });
+    });
 }
 
 /// For a job with attempts left, this also works inside a trigger. Moving a job to the dead letters

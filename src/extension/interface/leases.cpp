@@ -91,16 +91,13 @@ void ack(function_call& call)
     if (result) {
         result = checked_json("result", *result);
     }
-    const json_options options(call, 4, std::array{"result_ttl_s", "keep_finished_s"});
+    const json_options options(call, 4, std::array{"result_ttl_s"});
     const std::int64_t result_ttl = time_to_live_of(options, "result_ttl_s");
-    const auto retention = rounded_up(options.positive_seconds("keep_finished_s"));
     with_fence(call, [&](sqlite::session& db, const core::job_fence& fence) {
         const std::int64_t now = call.now();
-        if (retention && store::keep_finished_job(db, fence, *retention, now)) {
-            // Prune two for each one added, so that expired copies do not pile up.
-            sqlite::sql::queue::results::prune_finished(db, {.now = now, .limit = 2});
-        }
-        const bool is_acked = store::ack_job(db, fence, now);
+        bool is_acked = false;
+        store::keep_and_ack(db, store::find_job_to_keep(db, fence, now), now,
+                            [&] { is_acked = store::ack_job(db, fence, now); });
         if (is_acked && result) {
             store::save_job_result_and_prune(db, fence.id, *result, result_ttl, now);
         }

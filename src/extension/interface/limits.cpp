@@ -127,17 +127,19 @@ core::capacity capacity_of(const json_options& options)
     return limits;
 }
 
-constexpr std::array queue_setting_names{"concurrency", "permits",         "per_s",
-                                         "burst",       "key_concurrency", "max_jobs",
-                                         "max_bytes",   "when_full",       "max_dead_letters"};
+constexpr std::array queue_setting_names{"concurrency",    "permits",         "per_s",
+                                         "burst",          "key_concurrency", "max_jobs",
+                                         "max_bytes",      "when_full",       "max_dead_letters",
+                                         "keep_finished_s"};
 constexpr std::array key_setting_names{"concurrency", "permits", "per_s", "burst"};
 
-void configure_queue(function_call& call)
+void replace_settings(function_call& call)
 {
     const std::string_view queue = checked_name("queue", call.text(0));
     const json_options options(call, 1, queue_setting_names);
     const store::stored_settings settings = settings_of(options);
     const core::capacity limits = capacity_of(options);
+    const auto retention = rounded_up(options.positive_seconds("keep_finished_s"));
     call.result(call.host().atomically_anywhere([&] {
         constexpr std::int64_t jobs_per_slice = 10'000;
         sqlite::session& db = call.host().tables();
@@ -145,11 +147,13 @@ void configure_queue(function_call& call)
         for (bool has_more = limits.is_set(); has_more;) {
             has_more = store::count_earlier_jobs(db, queue, jobs_per_slice);
         }
-        return store::set_queue_settings(db, queue, settings, call.exact_now()) || has_new_capacity;
+        const bool has_new_retention = store::set_keep_finished(db, queue, retention);
+        return store::set_queue_settings(db, queue, settings, call.exact_now()) ||
+               has_new_capacity || has_new_retention;
     }));
 }
 
-void configure_key(function_call& call)
+void replace_key_settings(function_call& call)
 {
     const std::string_view queue = checked_name("queue", call.text(0));
     const std::string_view key = checked_name("key", call.text(1));
@@ -178,9 +182,10 @@ result_rows read_queue_settings(function_call& call)
     const auto stored = sqlite::sql::queue::capacity::find(db, {.queue = queue});
     const core::capacity limits = stored ? core::capacity_in(*stored) : core::capacity();
     std::vector<column_value> row = limit_and_rate(settings);
-    row.insert(row.end(), {nullable(settings.key_concurrency), nullable(limits.max_jobs),
-                           nullable(limits.max_bytes), std::string(core::text_of(limits.when_full)),
-                           nullable(limits.max_dead_letters)});
+    row.insert(row.end(),
+               {nullable(settings.key_concurrency), nullable(limits.max_jobs),
+                nullable(limits.max_bytes), std::string(core::text_of(limits.when_full)),
+                nullable(limits.max_dead_letters), nullable(store::find_keep_finished(db, queue))});
     return {row};
 }
 
@@ -198,8 +203,10 @@ interface_functions limit_interface()
     return {.values = {{"skein_lock_acquire", {"name", "owner", "ttl_s"}, acquire_lock},
                        {"skein_lock_renew", {"name", "owner", "ttl_s"}, renew_lock},
                        {"skein_lock_release", {"name", "owner"}, release_lock},
-                       {"skein_configure", {"queue", "options"}, configure_queue},
-                       {"skein_configure_key", {"queue", "key", "options"}, configure_key}},
+                       {"skein_replace_settings", {"queue", "options"}, replace_settings},
+                       {"skein_replace_key_settings",
+                        {"queue", "key", "options"},
+                        replace_key_settings}},
             .tables = {{.name = "skein_rate_limit_try",
                         .parameters = {"name", "permits", "per_s", "options"},
                         .optional_count = 1,

@@ -358,7 +358,7 @@ bool server_engine::settle_or_repeat(running_batch& current, const call_plan& pl
                                      const std::vector<outcome>& outcomes, int attempt,
                                      runtime::steady_time started_at) noexcept
 {
-    storage_event::batch_finished event;
+    storage_event::commit_finished event;
     event.duration = steady_now() - started_at;
     const batch sent = std::exchange(current.groups, {});
     current.is_probing = false;
@@ -512,7 +512,7 @@ void server_engine::fail(const batch& groups, const std::exception_ptr& failure,
         try {
             std::rethrow_exception(to_public_error(failure, name(), was_sent));
         } catch (const error& reason) {
-            target.on_storage({storage_event::batch_failed{count, reason}});
+            target.on_storage({storage_event::commit_failed{count, reason}});
         } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): no batch was sent
         }
     });
@@ -560,7 +560,7 @@ void server_engine::retry_later(running_batch& current, batch groups, batch_role
 void server_engine::report_single(const std::optional<runtime::steady_time>& started_at,
                                   bool has_failed) noexcept
 {
-    events().emit_storage(storage_event::batch_finished{
+    events().emit_storage(storage_event::commit_finished{
         .duration = started_at ? steady_now() - *started_at : std::chrono::nanoseconds(),
         .operations = 1,
         .failed = has_failed ? 1U : 0U,

@@ -5,7 +5,7 @@
 #include "runtime/await.hpp"
 
 #include <skein/asio.hpp>
-#include <skein/inventory.hpp>
+#include <skein/inspection/inventory.hpp>
 
 #include <memory>
 #include <string>

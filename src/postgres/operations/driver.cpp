@@ -6,7 +6,6 @@
 #include "postgres/operations/lock.hpp"
 #include "postgres/operations/maintenance.hpp"
 #include "postgres/operations/notifications.hpp"
-#include "postgres/operations/queue/control.hpp"
 #include "postgres/operations/queue/inspect.hpp"
 #include "postgres/operations/queue/queue.hpp"
 #include "postgres/operations/queue/results.hpp"
@@ -177,11 +176,6 @@ public:
         return postgres::read_job_texts(highest_id, limit);
     }
 
-    runtime::request<bool> cancel_job(std::int64_t id) const override
-    {
-        return postgres::cancel_job(*server_, id);
-    }
-
     runtime::request<std::map<std::string, queue_counts>> queues() const override
     {
         return count_queues(*server_);
@@ -259,15 +253,15 @@ backend::driver::factory server_factory(std::string connection, database_options
 
 } // namespace
 
-database open(std::string connection, database_options options)
+database v1_0::open(std::string connection, database_options options)
 {
     return backend::driver::make_database(
         runtime::io_thread::idle_mode::block,
         server_factory(std::move(connection), std::move(options)));
 }
 
-database open(const asio::any_io_executor& executor, std::string connection,
-              database_options options)
+database v1_0::open(const asio::any_io_executor& executor, std::string connection,
+                    database_options options)
 {
     return backend::driver::make_database(
         executor, server_factory(std::move(connection), std::move(options)));

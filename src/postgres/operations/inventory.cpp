@@ -127,6 +127,9 @@ asio::awaitable<void> inspect_settings(shared_engine engine, inventory* contents
         queue_settings& settings = contents->configured_queues[row.queue];
         settings.concurrency = row.concurrency;
         settings.key_concurrency = row.key_concurrency;
+        if (row.keep_finished) {
+            settings.keep_finished = std::chrono::seconds(*row.keep_finished);
+        }
         if (row.permits) {
             settings.rate = backend::public_pace({*row.permits, row.per, row.burst});
         }
@@ -272,15 +275,6 @@ asio::awaitable<backend::storage_check> check_server(std::shared_ptr<server_engi
     auto hours_call = sql::inventory::hours_of_oldest_transaction.unprepared();
     const std::optional<std::int64_t> hours =
         co_await fetch_if_allowed(engine, std::move(hours_call));
-    const bool has_unsafe_function = co_await fetch(engine, sql::inventory::has_unsafe_function);
-    if (has_unsafe_function) {
-        findings.push_back(
-            {finding_kind::unsafe_function, log_level::error,
-             "any role can run code as the owner of the schema, through the function "
-             "skein_move_in of skein 0.2",
-             "upgrade the schema: run `skein init` as its owner, or the SQL from "
-             "skein::postgres::schema_text"});
-    }
     if (const schema_choice schema = engine->connections().schema(); !schema.ambiguity.empty()) {
         findings.push_back({finding_kind::ambiguous_schema, log_level::warning, schema.ambiguity,
                             ambiguity_remedy});

@@ -4,8 +4,8 @@
 #include "postgres/engine/engine.hpp"
 
 #include <skein/asio.hpp>
-#include <skein/finding.hpp>
-#include <skein/inventory.hpp>
+#include <skein/inspection/finding.hpp>
+#include <skein/inspection/inventory.hpp>
 
 #include <memory>
 #include <vector>

@@ -27,7 +27,7 @@ public:
     runtime::request<permit_outcome> take(runtime::timeout timeout) const override;
 };
 
-/// See `database::prune_rate_limits`. `older_than` is in seconds.
+/// See `maintenance_options::rate_limits`. `older_than` is in seconds.
 [[nodiscard]] backend::bulk_operation
 prune_rate_limits(const std::shared_ptr<server_engine>& server, std::int64_t older_than);
 

@@ -228,7 +228,7 @@ shared_module find_schema_module(const std::string& name)
     return nullptr;
 }
 
-std::string schema_text(const std::vector<std::string_view>& prefixes)
+std::string v1_0::schema_text(const std::vector<std::string_view>& prefixes)
 {
     std::vector<std::string> checked;
     checked.reserve(prefixes.size());

@@ -3,7 +3,7 @@
 #include "postgres/engine/engine.hpp"
 
 #include <skein/asio.hpp>
-#include <skein/inventory.hpp>
+#include <skein/inspection/inventory.hpp>
 
 #include <memory>
 

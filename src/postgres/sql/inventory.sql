@@ -22,9 +22,11 @@ SELECT queue FROM skein_paused_queues;
 SELECT 1 WHERE to_regclass('skein_capacities') IS NOT NULL;
 
 -- name: configured_queues()
---     -> many (queue: text, concurrency: int?, key_concurrency: int?, permits: int?, per: int, burst: int)
-SELECT queue, concurrency, key_concurrency, permits, per, burst FROM skein_queue_settings
-WHERE num_nonnulls(concurrency, key_concurrency, permits) > 0;
+--     -> many (queue: text, concurrency: int?, key_concurrency: int?, permits: int?, per: int,
+--     burst: int, keep_finished: int?)
+SELECT queue, concurrency, key_concurrency, permits, per, burst, keep_finished
+FROM skein_queue_settings
+WHERE num_nonnulls(concurrency, key_concurrency, permits, keep_finished) > 0;
 
 -- name: streams() -> many (topic: text, first_offset: int, last_offset: int, consumers: int)
 -- Finds each topic with one index lookup.

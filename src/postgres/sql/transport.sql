@@ -114,20 +114,6 @@ WHERE starts_with(g.group_id, :name_prefix) AND (g.is_match OR g.is_last_checked
 -- fragment: max_checked
 (least(:max_count::bigint, 1000000000) + 1000)
 
--- name: repair() -> one (created: int, removed: int)
--- Creates the missing groups of messages, and removes groups without messages.
-WITH created AS (
-    INSERT INTO harel_transport_groups (group_id)
-    SELECT m.group_id FROM harel_transport_messages m
-    WHERE NOT EXISTS (SELECT FROM harel_transport_groups g WHERE g.group_id = m.group_id)
-    GROUP BY m.group_id ORDER BY min(m.seq)
-    ON CONFLICT DO NOTHING RETURNING skein_wake('transport harel_')
-)
-SELECT (SELECT count(*) FROM created) AS created, skein_harel_remove_empty(ARRAY(
-    SELECT g.ctid FROM harel_transport_groups g
-    WHERE NOT EXISTS (SELECT FROM harel_transport_messages m WHERE m.group_id = g.group_id)))
-    AS removed;
-
 -- name: last_message() -> one (time: int, id: int?)
 -- The upper bound of a repair in slices, as a time and an id.
 SELECT 0 AS time, max(seq) AS id FROM harel_transport_messages;

@@ -7,6 +7,7 @@
 #include "sqlite/engine/wait_queue.hpp"
 #include "sqlite/sql/event_log.hpp"
 
+#include <skein/inspection/storage_event.hpp>
 #include <skein/observer_events.hpp>
 
 #include <SQLiteCpp/Database.h>

@@ -481,7 +481,7 @@ void committer::complete_members(batch& batch) noexcept
 void committer::emit_batch_finished() noexcept
 {
     if (batch_error_) {
-        sink_.emit_storage(storage_event::batch_failed{members_.size(), *batch_error_});
+        sink_.emit_storage(storage_event::commit_failed{members_.size(), *batch_error_});
         return;
     }
     try {
@@ -489,7 +489,7 @@ void committer::emit_batch_finished() noexcept
     } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): drops the other events
     }
     const auto failed = std::ranges::count_if(members_, &member::has_failed);
-    sink_.emit_storage(storage_event::batch_finished{
+    sink_.emit_storage(storage_event::commit_finished{
         .duration = committed_ - started_,
         .operations = unreported_failures_ + members_.size(),
         .failed = unreported_failures_ + static_cast<std::size_t>(failed),

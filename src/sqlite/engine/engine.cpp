@@ -383,7 +383,7 @@ void file_engine::fail_everything(const error& failure)
     const std::size_t failed =
         file_->pending_writes.size() + file_->reads.waiting().size() + file_->waiters.size();
     if (failed != 0) {
-        events().emit_storage(storage_event::batch_failed{failed, failure});
+        events().emit_storage(storage_event::commit_failed{failed, failure});
     }
     file_->lock.end_wait();
     is_lock_taken_ = false;

@@ -9,7 +9,7 @@
 #include <memory>
 #include <string>
 
-namespace skein::testing {
+namespace skein::testing::inline v1_0 {
 
 namespace {
 
@@ -45,4 +45,4 @@ memory_database::~memory_database()
     sqlite3_close(kept_);
 }
 
-} // namespace skein::testing
+} // namespace skein::testing::inline v1_0

@@ -3,7 +3,7 @@
 #include "sqlite/c_api/connection.hpp"
 
 #include <skein/database_options.hpp>
-#include <skein/finding.hpp>
+#include <skein/inspection/finding.hpp>
 
 #include <filesystem>
 #include <memory>

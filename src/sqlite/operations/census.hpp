@@ -2,7 +2,7 @@
 
 #include "sqlite/c_api/session.hpp"
 
-#include <skein/inventory.hpp>
+#include <skein/inspection/inventory.hpp>
 
 #include <cstdint>
 #include <string>

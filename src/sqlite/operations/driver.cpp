@@ -204,11 +204,6 @@ public:
         return operations::read_job_texts(*file_, highest_id, limit);
     }
 
-    runtime::request<bool> cancel_job(std::int64_t id) const override
-    {
-        return operations::cancel_job(*file_, id);
-    }
-
     runtime::request<std::map<std::string, queue_counts>> queues() const override
     {
         return operations::count_queues(*file_);
@@ -300,7 +295,7 @@ backend::driver::factory file_factory(const std::filesystem::path& path,
 
 // The functions of `database` that only SQLite supports. The others are in api/database.cpp.
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 database::database(const std::filesystem::path& path, database_options options)
     : database(backend::driver::make_database(runtime::io_thread::idle_mode::busy_poll,
@@ -348,4 +343,4 @@ asio::awaitable<void> database::backup(const std::filesystem::path& to) const
     });
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

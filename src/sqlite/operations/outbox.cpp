@@ -169,7 +169,7 @@ void outbox_state::rethrow(const std::exception_ptr& thrown) const
 
 } // namespace skein::sqlite::operations
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 namespace {
 
@@ -329,4 +329,4 @@ std::vector<std::int64_t> outbox::publish_events(std::string_view topic, range_o
                         arguments::checked_events(topic, events, state_->length_limit()));
 }
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -7,7 +7,7 @@
 
 #include <exception>
 
-namespace skein::schema {
+namespace skein::schema::inline v1_0 {
 
 namespace {
 
@@ -52,4 +52,4 @@ std::vector<std::string> upgrade(sqlite3* connection, tables what, std::string_v
     }
 }
 
-} // namespace skein::schema
+} // namespace skein::schema::inline v1_0

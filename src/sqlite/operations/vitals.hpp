@@ -2,7 +2,7 @@
 
 #include "sqlite/store/schema/file_tables.hpp"
 
-#include <skein/inventory.hpp>
+#include <skein/inspection/inventory.hpp>
 
 namespace skein::sqlite::operations {
 

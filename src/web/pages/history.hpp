@@ -2,7 +2,7 @@
 
 #include "web/pages/page.hpp"
 
-#include <skein/worker_info.hpp>
+#include <skein/inspection/worker_info.hpp>
 
 // The parts of the history page that the overview shows too. `series` is a part of `history`.
 

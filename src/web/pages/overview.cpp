@@ -7,7 +7,7 @@
 #include "web/pages/page.hpp"
 #include "web/pages/queue_order.hpp"
 
-#include <skein/finding.hpp>
+#include <skein/inspection/finding.hpp>
 
 #include <algorithm>
 #include <iterator>

@@ -145,8 +145,8 @@ markup command_bar(const page_context& ctx)
 markup job_table(const page_context& ctx, const list_page<job_info>& jobs)
 {
     if (jobs.empty() && !jobs.next && ctx.request.query["state"] == "finished") {
-        return nothing("A finished job is listed only while `keep_finished` keeps it. The history "
-                       "also counts the others.");
+        return nothing("Finished jobs are listed only if the queue's settings keep them. The "
+                       "history also counts the others.");
     }
     if (jobs.empty()) {
         return nothing(jobs.next ? "No match so far, but the search is not complete."
@@ -310,7 +310,7 @@ reply in_queue_frame(const page_context& ctx, const markup& content, bool is_liv
     const queue_counts counts =
         text::find_named(ctx.latest().queues, name).value_or(queue_counts());
     const bool is_paused = ctx.latest().paused_queues.contains(name);
-    const bool is_limited = ctx.latest().configured_queues.contains(name);
+    const bool is_limited = text::is_limited(ctx.latest(), name);
     const std::string_view title = name.empty() ? "(no name)" : std::string_view(name);
     return in_frame(
         ctx, beginning(title, 100),

@@ -4,6 +4,7 @@
 #include "web/pages/job_actions.hpp"
 
 #include <skein/error.hpp>
+#include <skein/inspection/job_search.hpp>
 #include <skein/job_filter.hpp>
 
 #include <algorithm>

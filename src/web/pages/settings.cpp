@@ -32,6 +32,30 @@ std::string setting_text(const std::optional<paced>& rate)
     return rate ? text::rate_in_words(*rate) : "none";
 }
 
+std::string setting_text(const std::optional<duration>& length)
+{
+    return length ? text::in_seconds(*length) + " s" : "none";
+}
+
+markup seconds_field(std::string_view name, std::string_view label,
+                     const std::optional<duration>& length)
+{
+    return html(R"(<label>{} <input name="{}" value="{}" size="8" inputmode="decimal"></label>)",
+                label, name, length ? text::in_seconds(*length) : "");
+}
+
+duration seconds_in(const form& fields, const std::string& name)
+{
+    std::istringstream digits{std::string(fields[name])};
+    digits.imbue(std::locale::classic());
+    double seconds = 0;
+    if (!(digits >> seconds) || !digits.eof()) {
+        throw error(errc::invalid_argument,
+                    name + ": give a number of seconds, such as 60 or 0.25");
+    }
+    return duration(seconds);
+}
+
 markup limit_field(std::string_view name, std::string_view label,
                    const std::optional<std::int64_t>& limit)
 {
@@ -43,10 +67,9 @@ markup rate_fields(const std::optional<paced>& rate)
 {
     const paced shown = rate.value_or(paced(1, std::chrono::seconds{1}));
     return html(
-        R"({}<label>In seconds <input name="per" value="{}" size="8")"
-        R"( inputmode="decimal"></label>{})",
+        "{}{}{}",
         limit_field("permits", "Rate: jobs", rate ? std::optional(rate->permits) : std::nullopt),
-        text::in_seconds(shown.per), limit_field("burst", "Burst", shown.burst));
+        seconds_field("per", "In seconds", shown.per), limit_field("burst", "Burst", shown.burst));
 }
 
 /// Reads the fields of `rate_fields`.
@@ -56,13 +79,7 @@ std::optional<paced> rate_in(const form& fields)
     if (!permits) {
         return std::nullopt;
     }
-    std::istringstream digits{std::string(fields["per"])};
-    digits.imbue(std::locale::classic());
-    double seconds = 0;
-    if (!(digits >> seconds) || !digits.eof()) {
-        throw error(errc::invalid_argument, "per: give a number of seconds, such as 60 or 0.25");
-    }
-    return paced(*permits, duration(seconds), fields.number("burst").value_or(1));
+    return paced(*permits, seconds_in(fields, "per"), fields.number("burst").value_or(1));
 }
 
 markup settings_form(const page_context& ctx, const markup& fields, const markup& save)
@@ -109,6 +126,9 @@ queue_settings queue_settings_in(const form& fields)
                             .max_jobs = fields.number("max_jobs"),
                             .max_bytes = fields.number("max_bytes"),
                             .max_dead_letters = fields.number("max_dead_letters")};
+    if (!fields["keep_finished"].empty()) {
+        settings.keep_finished = seconds_in(fields, "keep_finished");
+    }
     if (settings.max_jobs || settings.max_bytes) {
         const std::optional<overflow_policy> policy =
             text::parse_overflow_policy(fields["when_full"]);
@@ -123,17 +143,19 @@ queue_settings queue_settings_in(const form& fields)
 markup queue_section(const page_context& ctx, const queue_settings& settings,
                      const queue_usage& usage)
 {
-    markup section =
-        html(R"(<dl class="facts"><div><dt>Concurrency</dt><dd>{}</dd></div>)"
-             R"(<div><dt>Concurrency of each key</dt><dd>{}</dd></div>)"
-             R"(<div><dt>Rate</dt><dd>{}</dd></div>{}</dl>)",
-             setting_text(settings.concurrency), setting_text(settings.key_concurrency),
-             setting_text(settings.rate), capacity_facts(settings, usage));
+    markup section = html(R"(<dl class="facts"><div><dt>Concurrency</dt><dd>{}</dd></div>)"
+                          R"(<div><dt>Concurrency of each key</dt><dd>{}</dd></div>)"
+                          R"(<div><dt>Rate</dt><dd>{}</dd></div>{})"
+                          R"(<div><dt>Keep finished jobs</dt><dd>{}</dd></div></dl>)",
+                          setting_text(settings.concurrency),
+                          setting_text(settings.key_concurrency), setting_text(settings.rate),
+                          capacity_facts(settings, usage), setting_text(settings.keep_finished));
     if (ctx.may_change()) {
         markup fields = limit_field("concurrency", "Concurrency", settings.concurrency);
         fields += limit_field("key_concurrency", "Concurrency per key", settings.key_concurrency);
         fields += rate_fields(settings.rate);
         fields += capacity_fields(settings);
+        fields += seconds_field("keep_finished", "Keep finished: seconds", settings.keep_finished);
         section += settings_form(ctx, fields, button("do", "configure", "Save"));
     }
     return section;
@@ -217,7 +239,7 @@ asio::awaitable<reply> change_settings(context_ptr ctx)
     bool has_changed = false;
     if (action == "configure") {
         const queue_settings settings = queue_settings_in(fields);
-        has_changed = co_await queue.configure(settings);
+        has_changed = co_await queue.replace_settings(settings);
         target += "key_concurrency=" + setting_text(settings.key_concurrency) + ' ' +
                   audit_text(settings);
         if (text::has_capacity(settings)) {
@@ -226,10 +248,13 @@ asio::awaitable<reply> change_settings(context_ptr ctx)
                       " when_full=" + std::string(text::name_of(settings.when_full)) +
                       " max_dead_letters=" + setting_text(settings.max_dead_letters);
         }
+        if (settings.keep_finished) {
+            target += " keep_finished=" + setting_text(settings.keep_finished);
+        }
     } else if (action == "configure key") {
         const key_settings settings{.concurrency = fields.number("concurrency"),
                                     .rate = rate_in(fields)};
-        has_changed = co_await queue.configure(fields["key"], settings);
+        has_changed = co_await queue.replace_settings(fields["key"], settings);
         target += "key " + std::string(fields["key"]) + ": " + audit_text(settings);
     } else {
         co_return message_page(*ctx, 400, "Unknown action", "This page has no such button.");

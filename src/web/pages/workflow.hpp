@@ -3,7 +3,7 @@
 #include "web/html/markup.hpp"
 #include "web/pages/page.hpp"
 
-#include <skein/workflow_info.hpp>
+#include <skein/inspection/workflow_info.hpp>
 
 namespace skein::web {
 

@@ -28,8 +28,8 @@ static_assert(has_seq<message_event::claimed> && !has_seq<message_event::publish
 
 template <class Event>
 concept has_duration = requires(Event event) { event.duration; };
-static_assert(has_duration<storage_event::batch_finished>);
-static_assert(!has_duration<storage_event::batch_failed>);
+static_assert(has_duration<storage_event::commit_finished>);
+static_assert(!has_duration<storage_event::commit_failed>);
 
 template <class Event, class Details>
 concept can_be = requires(Event event, Details details) { event.what = details; };

@@ -30,7 +30,7 @@ public:
     }
     void on_storage(const storage_event& event) override
     {
-        if (std::holds_alternative<storage_event::batch_finished>(event.what)) {
+        if (std::holds_alternative<storage_event::commit_finished>(event.what)) {
             ++calls;
             throw 5;
         }
@@ -81,7 +81,7 @@ public:
     void on_job(const job_event& /*event*/) override { note(); }
     void on_storage(const storage_event& event) override
     {
-        if (std::holds_alternative<storage_event::batch_finished>(event.what)) {
+        if (std::holds_alternative<storage_event::commit_finished>(event.what)) {
             note();
         }
     }

@@ -174,7 +174,7 @@ TEST_F(ObservedJobs, AreReportedWhenTheyAreCancelled)
     static_cast<void>(take());
     EXPECT_TRUE(db_.run(queue_.cancel(1)));
     EXPECT_FALSE(db_.run(queue_.cancel(1)));
-    EXPECT_TRUE(db_.run(db_.database().cancel_job(2)));
+    EXPECT_TRUE(db_.run(queue_.cancel(2)));
     transact([&](transaction& tx) { EXPECT_TRUE(queue_.cancel(tx, 3)); });
     EXPECT_THAT(take_deeds(), ElementsAre("cancelled q#1", "cancelled q#2", "cancelled q#3"));
 }

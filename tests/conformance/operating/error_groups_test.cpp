@@ -1,4 +1,5 @@
 #include "conformance/worker/handler_fixtures.hpp"
+#include "support/run_together.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -22,8 +23,8 @@ protected:
     {
         const std::vector<std::string> payloads(count, "1");
         db_.run(queue_.enqueue_many(payloads));
-        const std::vector<job> jobs = db_.run(queue_.claim_many(count));
-        db_.run(queue_.fail_many(jobs, error));
+        std::vector<job> jobs = db_.run(queue_.claim_many(count));
+        support::run_together(db_, jobs, [&](job& one) { return one.fail(error); });
         db_.advance(1s);
     }
 

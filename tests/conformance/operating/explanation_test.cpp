@@ -126,8 +126,8 @@ TEST_F(ExplainJob, NamesTheRateLimit)
 
 TEST_F(ExplainJob, NamesTheStoredSettingsThatDelayIt)
 {
-    db_.run(queue_.configure({.concurrency = 1, .key_concurrency = 2}));
-    db_.run(queue_.configure("slow", {.rate = paced(1, 1h)}));
+    db_.run(queue_.replace_settings({.concurrency = 1, .key_concurrency = 2}));
+    db_.run(queue_.replace_settings("slow", {.rate = paced(1, 1h)}));
     for (const char* const key : {"slow", "slow", "other", "other", "other"}) {
         enqueue("1", {.concurrency = {.key = key}});
     }
@@ -138,7 +138,7 @@ TEST_F(ExplainJob, NamesTheStoredSettingsThatDelayIt)
     EXPECT_EQ(reasons(2).at(0).what, "its concurrency key \"slow\" has a rate of 1 in 3600 s");
     db_.run(first.ack());
     EXPECT_EQ(kinds(3), "no_worker queued");
-    db_.run(queue_.configure({.rate = paced(1, 1h)}));
+    db_.run(queue_.replace_settings({.rate = paced(1, 1h)}));
     db_.run(claim().ack());
     EXPECT_EQ(kinds(4), "no_worker rate_limited queued");
 }

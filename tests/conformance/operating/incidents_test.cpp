@@ -166,7 +166,8 @@ TEST_F(Incidents, SuccessiveWorkerDeathsAreDistinguishedFromSimultaneousOnes)
 
 TEST_F(Incidents, PayloadBytesCoverEveryStateAndAreNotSkewedByAnOutlier)
 {
-    const skein::queue kept = db_.database().queue("mails", {.keep_finished = 1h});
+    const skein::queue kept = db_.database().queue("mails");
+    db_.run(kept.replace_settings({.keep_finished = 1h}));
     db_.run(kept.enqueue("1"));
     db_.run(db_.run(kept.claim()).ack());
     db_.run(kept.enqueue("22"));
@@ -187,7 +188,7 @@ TEST_F(Incidents, TheErrorOfABulkOperationCountsWhatWasDone)
         db_.run(mails_.enqueue("1"));
         db_.run(db_.run(mails_.claim()).fail("no"));
     }
-    db_.run(mails_.configure({.max_jobs = 2}));
+    db_.run(mails_.replace_settings({.max_jobs = 2}));
     try {
         db_.run(mails_.dead_letters().redrive_many({.all = true}));
         ADD_FAILURE() << "the third job does not fit";

@@ -195,7 +195,7 @@ TEST_F(WorkerRegistry, MeasuresHowLongJobsWaitAndRun)
 TEST_F(WorkerRegistry, CanBeSwitchedOff)
 {
     gate_.open();
-    auto run = start_waiting(1, {.registers = false});
+    auto run = start_waiting(1, {.report_status = false});
     EXPECT_THAT(workers(), IsEmpty());
     stop(run);
     enqueue("0");
@@ -251,7 +251,7 @@ TEST_F(Thresholds, DistinguishABacklogFromAQueueWithoutWorkers)
 
 TEST_F(Thresholds, LowerTheSeverityOfABacklogCausedByASetting)
 {
-    db_.run(queue_.configure({.concurrency = 1}));
+    db_.run(queue_.replace_settings({.concurrency = 1}));
     enqueue();
     enqueue();
     const auto handler = [this](job&) { return gate_.pass(); };
@@ -260,7 +260,7 @@ TEST_F(Thresholds, LowerTheSeverityOfABacklogCausedByASetting)
     EXPECT_THAT(check({.max_job_age = 5s}),
                 ElementsAre("info: the queue \"q\" has a backlog of 1 job behind its limit of 1: a "
                             "job has waited for 10 s"));
-    db_.run(queue_.configure({.rate = paced(1, 1h)}));
+    db_.run(queue_.replace_settings({.rate = paced(1, 1h)}));
     enqueue();
     db_.pass(11s, 1s);
     EXPECT_THAT(check({.max_job_age = 1s}),

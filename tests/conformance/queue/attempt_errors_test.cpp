@@ -1,4 +1,5 @@
 #include "conformance/queue/dead_letter_fixture.hpp"
+#include "support/run_together.hpp"
 
 #include <chrono>
 #include <stdexcept>
@@ -79,8 +80,8 @@ TEST_F(AttemptErrors, AreKeptSeparatelyForEachJob)
 {
     const std::int64_t first = enqueue("1");
     const std::int64_t second = enqueue("2");
-    const std::vector<job> both = db_.run(queue_.claim_many_within(0s, 2));
-    db_.run(queue_.retry_many(both, {}, "both"));
+    std::vector<job> both = db_.run(queue_.claim_many_within(0s, 2));
+    support::run_together(db_, both, [](job& one) { return one.retry({}, "both"); });
     EXPECT_THAT(errors(first), ElementsAre("1 at 100: both"));
     EXPECT_THAT(errors(second), ElementsAre("1 at 100: both"));
 }

@@ -55,7 +55,7 @@ TEST_F(JobAttempts, ExcludeReleasesAndSnoozesInLiveJobsErrorsAndDeadLetters)
 
 TEST_F(JobAttempts, AreKeptWithAFinishedJob)
 {
-    queue_ = db_.database().queue("q", {.keep_finished = 1h});
+    db_.run(queue_.replace_settings({.keep_finished = 1h}));
     const std::int64_t id = enqueue();
     give_back_twice();
     let_lease_lapse();

@@ -16,7 +16,7 @@ class BackPressure : public conformance::capacity_fixture {
 protected:
     BackPressure()
     {
-        configure({.max_jobs = 2, .max_bytes = 10});
+        replace_settings({.max_jobs = 2, .max_bytes = 10});
         enqueue("1");
         enqueue("2");
     }
@@ -53,10 +53,10 @@ TEST_F(BackPressure, EndsWithEveryChangeThatMakesRoom)
     EXPECT_FALSE(after_death.is_done());
     db_.run(doomed.fail("broken"));
     EXPECT_TRUE(after_death.result().is_created());
-    configure({.max_jobs = 3});
+    replace_settings({.max_jobs = 3});
     EXPECT_TRUE(after_raise.result().is_created());
     EXPECT_FALSE(after_lift.is_done());
-    configure({});
+    replace_settings({});
     EXPECT_TRUE(after_lift.result().is_created());
 }
 
@@ -83,11 +83,11 @@ TEST_F(BackPressure, NeedsRoomForOnlyOneJobOfAUniqueKey)
 TEST_F(BackPressure, FollowsANewPolicy)
 {
     auto refused = start_waiting("3");
-    configure({.max_jobs = 2, .when_full = refuse});
+    replace_settings({.max_jobs = 2, .when_full = refuse});
     EXPECT_EQ(refused.error(), errc::queue_full);
-    configure({.max_jobs = 2});
+    replace_settings({.max_jobs = 2});
     auto admitted = start_waiting("4");
-    configure({.max_jobs = 2, .when_full = drop_oldest});
+    replace_settings({.max_jobs = 2, .when_full = drop_oldest});
     EXPECT_THAT(serve(), ElementsAre("2", "4"));
 }
 

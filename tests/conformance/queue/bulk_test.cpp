@@ -2,6 +2,7 @@
 
 #include "conformance/queue_fixture.hpp"
 #include "support/asio.hpp"
+#include "support/run_together.hpp"
 
 #include <skein/parameters.hpp>
 #include <skein/worker.hpp>
@@ -39,7 +40,7 @@ protected:
     {
         std::vector<job> jobs = db_.run(queue_.claim_many_within(0s, 500));
         for (; !jobs.empty(); jobs = db_.run(queue_.claim_many_within(0s, 500))) {
-            db_.run(queue_.fail_many(jobs, "again"));
+            support::run_together(db_, jobs, [](job& one) { return one.fail("again"); });
         }
     }
 

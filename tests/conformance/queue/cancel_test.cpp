@@ -62,24 +62,13 @@ TEST_F(QueueCancel, RemovesAJobWhoseLeaseHasLapsed)
     EXPECT_TRUE(cancel(running.id()));
 }
 
-TEST_F(QueueCancel, DatabaseCancelFindsTheJobInAnyQueue)
-{
-    const std::int64_t own_id = enqueue();
-    const std::int64_t other_id = db_.run(another_.enqueue("1")).id;
-    EXPECT_TRUE(db_.run(db_.database().cancel_job(own_id)));
-    EXPECT_TRUE(db_.run(db_.database().cancel_job(other_id)));
-    EXPECT_FALSE(db_.run(db_.database().cancel_job(other_id)));
-    EXPECT_EQ(state_of(own_id), "gone");
-    EXPECT_EQ(state_of(other_id), "gone");
-}
-
 TEST_F(QueueCancel, HappensIfAndWhenTheTransactionCommits)
 {
     const std::int64_t first = enqueue();
     const std::int64_t second = enqueue();
     auto undone = [&](transaction& tx) {
         EXPECT_TRUE(queue_.cancel(tx, first));
-        EXPECT_TRUE(db_.database().cancel_job(tx, second));
+        EXPECT_TRUE(queue_.cancel(tx, second));
         EXPECT_FALSE(queue_.cancel(tx, first));
         throw std::runtime_error("no");
     };
@@ -89,7 +78,7 @@ TEST_F(QueueCancel, HappensIfAndWhenTheTransactionCommits)
 
     auto done = [&](transaction& tx) {
         EXPECT_TRUE(queue_.cancel(tx, first));
-        EXPECT_TRUE(db_.database().cancel_job(tx, second));
+        EXPECT_TRUE(queue_.cancel(tx, second));
         EXPECT_FALSE(another_.cancel(tx, second));
     };
     db_.run(db_.database().transaction(done));
@@ -103,8 +92,6 @@ TEST_F(QueueCancel, RefusesATransactionOfAnotherDatabase)
     support::manual_database foreign;
     auto work = [&](transaction& tx) {
         EXPECT_THROW(static_cast<void>(queue_.cancel(tx, id)), error);
-        EXPECT_THROW(static_cast<void>(queue_.sweep_expired(tx)), error);
-        EXPECT_THROW(static_cast<void>(db_.database().cancel_job(tx, id)), error);
         expect_refused("", [&] { return queue_.dead_letters().redrive(tx, id); });
     };
     foreign.run(foreign.database().transaction(work));
@@ -120,7 +107,7 @@ TEST_F(QueueCancel, CanBeCancelledItself)
     EXPECT_EQ(started.error(), support::operation_aborted);
     EXPECT_EQ(state_of(id), "pending");
     db_.run(db_.database().close());
-    auto late = db_.launch(db_.database().cancel_job(id));
+    auto late = db_.launch(queue_.cancel(id));
     EXPECT_EQ(late.error(), errc::closed);
 }
 

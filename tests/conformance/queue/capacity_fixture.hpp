@@ -14,7 +14,10 @@ class capacity_fixture : public result_waiting_fixture {
 protected:
     using enum overflow_policy;
 
-    bool configure(const queue_settings& settings) { return db_.run(queue_.configure(settings)); }
+    bool replace_settings(const queue_settings& settings)
+    {
+        return db_.run(queue_.replace_settings(settings));
+    }
     queue_usage usage() { return db_.run(queue_.usage()); }
     std::string end_of(std::int64_t id) { return wait_within({}, id); }
 

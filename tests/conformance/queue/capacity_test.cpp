@@ -21,8 +21,8 @@ TEST_F(Capacity, IsStoredChangedAndLiftedWithTheOtherSettings)
                                  .when_full = refuse,
                                  .max_dead_letters = 3};
     EXPECT_EQ(usage(), queue_usage());
-    EXPECT_TRUE(configure(bounded));
-    EXPECT_FALSE(configure(bounded));
+    EXPECT_TRUE(replace_settings(bounded));
+    EXPECT_FALSE(replace_settings(bounded));
     enqueue();
     EXPECT_EQ(db_.run(queue_.settings()), bounded);
     const inventory contents = db_.run(db_.database().inspect());
@@ -30,24 +30,24 @@ TEST_F(Capacity, IsStoredChangedAndLiftedWithTheOtherSettings)
     EXPECT_EQ(contents.bounded_queues.at("q"), (queue_usage{1, 4}));
     EXPECT_THAT(diagnose(contents).at(0).what, HasSubstr("is full, with 1 job and 4 bytes"));
 
-    EXPECT_TRUE(configure({}));
+    EXPECT_TRUE(replace_settings({}));
     enqueue();
     EXPECT_EQ(usage(), queue_usage());
-    configure(bounded);
+    replace_settings(bounded);
     EXPECT_EQ(usage(), (queue_usage{2, 8}));
 }
 
 TEST_F(Capacity, RefusesInvalidSettings)
 {
-    support::expect_refused("max_jobs", [&] { configure({.max_jobs = 0}); });
-    support::expect_refused("max_bytes", [&] { configure({.max_bytes = -1}); });
-    support::expect_refused("max_dead_letters", [&] { configure({.max_dead_letters = 0}); });
-    support::expect_refused("when_full", [&] { configure({.when_full = drop_oldest}); });
+    support::expect_refused("max_jobs", [&] { replace_settings({.max_jobs = 0}); });
+    support::expect_refused("max_bytes", [&] { replace_settings({.max_bytes = -1}); });
+    support::expect_refused("max_dead_letters", [&] { replace_settings({.max_dead_letters = 0}); });
+    support::expect_refused("when_full", [&] { replace_settings({.when_full = drop_oldest}); });
 }
 
 TEST_F(Capacity, CountsLiveJobsInEveryStateAndNeverRefusesARetry)
 {
-    configure({.max_jobs = 4, .when_full = refuse});
+    replace_settings({.max_jobs = 4, .when_full = refuse, .keep_finished = 1h});
     make_dead_letter();
     enqueue("1", {.concurrency = {.key = "k"}});
     enqueue("2", {.concurrency = {.key = "k"}});
@@ -62,7 +62,7 @@ TEST_F(Capacity, CountsLiveJobsInEveryStateAndNeverRefusesARetry)
     db_.run(queue_.cancel(delayed));
     db_.advance(2s);
     db_.run(queue_.sweep_expired());
-    job kept = db_.run(db_.database().queue("q", {.keep_finished = 1h}).claim());
+    job kept = db_.run(queue_.claim());
     db_.run(kept.ack());
     EXPECT_EQ(usage(), (queue_usage{1, 1}));
 }
@@ -71,14 +71,14 @@ TEST_F(Capacity, CountsTheBacklogThatTheQueueAlreadyHas)
 {
     enqueue_many(1200);
     db_.run(db_.database().queue("other").enqueue("5"));
-    configure({.max_jobs = 1000, .when_full = refuse});
+    replace_settings({.max_jobs = 1000, .when_full = refuse});
     EXPECT_EQ(usage(), (queue_usage{1200, 4800}));
     expect_no_room();
 }
 
 TEST_F(Capacity, WritesNothingOfARefusedEnqueue)
 {
-    configure({.max_jobs = 20, .max_bytes = 100, .when_full = refuse});
+    replace_settings({.max_jobs = 20, .max_bytes = 100, .when_full = refuse});
     enqueue("\"ä\"");
     expect_no_room(of_size(97), {.unique = {.key = "u"}, .concurrency = {.key = "k"}});
     support::expect_refused(errc::queue_full, "no room", [&] { enqueue_many(20); });
@@ -89,7 +89,7 @@ TEST_F(Capacity, WritesNothingOfARefusedEnqueue)
 
 TEST_F(Capacity, RefusesOnlyTheExcessOfEnqueuesThatArriveTogether)
 {
-    configure({.max_jobs = 1, .when_full = refuse});
+    replace_settings({.max_jobs = 1, .when_full = refuse});
     auto first = db_.start(queue_.enqueue("1"));
     auto second = db_.start(queue_.enqueue("2"));
     auto elsewhere = db_.launch(db_.database().queue("other").enqueue("3"));
@@ -100,7 +100,7 @@ TEST_F(Capacity, RefusesOnlyTheExcessOfEnqueuesThatArriveTogether)
 
 TEST_F(Capacity, NeedsRoomForALargerPayloadButNotForADuplicate)
 {
-    configure({.max_jobs = 1, .max_bytes = 10, .when_full = refuse});
+    replace_settings({.max_jobs = 1, .max_bytes = 10, .when_full = refuse});
     const enqueue_options latest{.unique = {.key = "u", .replaces_payload = true}};
     const std::int64_t id = enqueue("1", latest);
     EXPECT_EQ(enqueue(of_size(10), latest), id);
@@ -118,7 +118,7 @@ TEST_F(Capacity, RedrivesOnlyWhatFitsAndKeepsTheOtherDeadLetters)
         dead.push_back(make_dead_letter());
     }
     const dead_letters letters = queue_.dead_letters();
-    configure({.max_jobs = 2, .when_full = drop_oldest});
+    replace_settings({.max_jobs = 2, .when_full = drop_oldest});
     EXPECT_EQ(db_.launch(letters.redrive_many({.all = true})).error(), errc::queue_full);
     EXPECT_EQ(db_.launch(letters.redrive(dead[5])).error(), errc::queue_full);
     EXPECT_EQ(serve().size(), 2U);
@@ -129,7 +129,7 @@ TEST_F(Capacity, RedrivesOnlyWhatFitsAndKeepsTheOtherDeadLetters)
 
 TEST_F(Capacity, SkipsAndCountsAnOccurrenceWhileOtherSchedulesFire)
 {
-    configure({.max_jobs = 1});
+    replace_settings({.max_jobs = 1});
     const scheduler schedules = db_.database().scheduler();
     db_.run(schedules.add("a", "q", "@every 10s", "1", {.concurrency = {.key = "k"}}));
     db_.run(schedules.add("b", "other", "@every 10s", "2"));
@@ -145,7 +145,7 @@ TEST_F(Capacity, SkipsAndCountsAnOccurrenceWhileOtherSchedulesFire)
 
 TEST_F(Capacity, DropsTheOldestWaitingJobOfTheLowestPriority)
 {
-    configure({.max_jobs = 4, .when_full = drop_oldest});
+    replace_settings({.max_jobs = 4, .when_full = drop_oldest});
     enqueue("1");
     job running = claim();
     const std::int64_t urgent = enqueue("2", {.priority = 1});
@@ -166,7 +166,7 @@ TEST_F(Capacity, DropsTheOldestWaitingJobOfTheLowestPriority)
 
 TEST_F(Capacity, LogsDropsOnceAMinute)
 {
-    configure({.max_jobs = 1, .when_full = drop_oldest});
+    replace_settings({.max_jobs = 1, .when_full = drop_oldest});
     enqueue_many(3);
     enqueue();
     EXPECT_THAT(db_.warnings(), ElementsAre(HasSubstr("the queue 'q' is full, and has dropped")));
@@ -177,7 +177,7 @@ TEST_F(Capacity, LogsDropsOnceAMinute)
 
 TEST_F(Capacity, DropsOnlyAsManyJobsAsTheByteLimitRequires)
 {
-    configure({.max_bytes = 10, .when_full = drop_oldest});
+    replace_settings({.max_bytes = 10, .when_full = drop_oldest});
     enqueue("1111", {.priority = 1});
     for (const char* const payload : {"22", "33", "44", "555"}) {
         enqueue(payload);
@@ -189,7 +189,7 @@ TEST_F(Capacity, DropsOnlyAsManyJobsAsTheByteLimitRequires)
 
 TEST_F(Capacity, KeepsTheNewestJobsOfABatchThatIsTooLarge)
 {
-    configure({.max_jobs = 2, .when_full = drop_oldest});
+    replace_settings({.max_jobs = 2, .when_full = drop_oldest});
     const std::vector<std::int64_t> added = enqueue_many(700);
     EXPECT_THAT(conformance::ids_of(db_.run(queue_.list())), ElementsAre(added[698], added[699]));
     EXPECT_EQ(usage().dropped_jobs, 698);
@@ -197,7 +197,7 @@ TEST_F(Capacity, KeepsTheNewestJobsOfABatchThatIsTooLarge)
 
 TEST_F(Capacity, DropsAnOlderJobBeforeOneOfTheNewBatch)
 {
-    configure({.max_bytes = 6, .when_full = drop_oldest});
+    replace_settings({.max_bytes = 6, .when_full = drop_oldest});
     enqueue("1");
     db_.run(queue_.enqueue_many(std::vector<new_job>{{"22222"}, {"33333"}}));
     EXPECT_THAT(serve(), ElementsAre("33333"));
@@ -205,7 +205,7 @@ TEST_F(Capacity, DropsAnOlderJobBeforeOneOfTheNewBatch)
 
 TEST_F(Capacity, RemembersHowJobsHaveEndedAfterManyDrops)
 {
-    configure({.max_jobs = 1, .when_full = drop_oldest});
+    replace_settings({.max_jobs = 1, .when_full = drop_oldest});
     const std::int64_t finished = enqueue();
     finish_one();
     const std::vector<std::int64_t> added = enqueue_many(11'500);
@@ -217,7 +217,7 @@ TEST_F(Capacity, RemembersHowJobsHaveEndedAfterManyDrops)
 TEST_F(Capacity, ReachesALoweredLimitInSlices)
 {
     enqueue_many(700);
-    configure({.max_jobs = 2, .when_full = drop_oldest});
+    replace_settings({.max_jobs = 2, .when_full = drop_oldest});
     EXPECT_EQ(live_jobs(), 700U);
     enqueue("1");
     EXPECT_EQ(live_jobs(), 201U);
@@ -227,7 +227,7 @@ TEST_F(Capacity, ReachesALoweredLimitInSlices)
 
 TEST_F(Capacity, FreesTheKeysOfADroppedJob)
 {
-    configure({.max_jobs = 2, .when_full = drop_oldest});
+    replace_settings({.max_jobs = 2, .when_full = drop_oldest});
     for (const char* const payload : {"1", "2", "3", "1"}) {
         enqueue(payload, {.unique = {.key = payload}, .concurrency = {.key = "k"}});
     }
@@ -238,7 +238,7 @@ TEST_F(Capacity, FreesTheKeysOfADroppedJob)
 TEST_F(Capacity, DropsJobsOfAPausedQueue)
 {
     db_.run(queue_.pause());
-    configure({.max_jobs = 1, .when_full = drop_oldest});
+    replace_settings({.max_jobs = 1, .when_full = drop_oldest});
     enqueue("1");
     enqueue("2");
     enqueue("3", {.priority = -1});
@@ -249,7 +249,7 @@ TEST_F(Capacity, DropsJobsOfAPausedQueue)
 
 TEST_F(Capacity, NotifiesTheDependentsOfADroppedJob)
 {
-    configure({.max_jobs = 1, .when_full = drop_oldest});
+    replace_settings({.max_jobs = 1, .when_full = drop_oldest});
     const queue others = db_.database().queue("other");
     const std::vector<std::int64_t> first{enqueue()};
     const std::int64_t dependent = db_.run(others.enqueue("1", {.after = first})).id;
@@ -264,7 +264,7 @@ TEST_F(Capacity, NotifiesTheDependentsOfADroppedJob)
 TEST_F(Capacity, KeepsOnlyTheNewestDeadLetters)
 {
     const std::int64_t oldest = make_dead_letter();
-    configure({.max_dead_letters = 2});
+    replace_settings({.max_dead_letters = 2});
     const std::vector<std::int64_t> newest{make_dead_letter(), make_dead_letter()};
     EXPECT_EQ(conformance::ids_of(db_.run(queue_.dead_letters().list())), newest);
     EXPECT_EQ(end_of(oldest), "dead: NULL");
@@ -281,7 +281,7 @@ TEST_F(Capacity, KeepsOnlyTheNewestDeadLetters)
 
 TEST_F(Capacity, LetsAFailedMessageBecomeADeadLetterOfAFullQueue)
 {
-    configure({.max_jobs = 1, .when_full = drop_oldest, .max_dead_letters = 1});
+    replace_settings({.max_jobs = 1, .when_full = drop_oldest, .max_dead_letters = 1});
     make_dead_letter();
     enqueue("1");
     const transport groups = db_.database().transport();

@@ -271,7 +271,7 @@ TEST_F(HighConcurrencyLimit, CountsOlderJobsThatFallDue)
 TEST_F(HighConcurrencyLimit, YieldsToALowerStoredLimit)
 {
     add_in_tens(250);
-    db_.run(queue_.configure("k", {.concurrency = 300}));
+    db_.run(queue_.replace_settings("k", {.concurrency = 300}));
     add_in_tens(200);
     EXPECT_EQ(claim_all().size(), 300U);
 }

@@ -2,6 +2,7 @@
 #include "conformance/queue_fixture.hpp"
 #include "support/asio.hpp"
 #include "support/refusal.hpp"
+#include "support/run_together.hpp"
 
 #include <skein/dead_letters.hpp>
 
@@ -38,7 +39,7 @@ protected:
         std::vector<job> held = db_.run(queue_.claim_many(count));
         for (std::span<job> rest = held; !rest.empty(); db_.advance(1s)) {
             const std::size_t together = std::min<std::size_t>(rest.size(), 7);
-            db_.run(queue_.fail_many(rest.last(together), "e"));
+            support::run_together(db_, rest.last(together), [](job& one) { return one.fail("e"); });
             rest = rest.first(rest.size() - together);
         }
     }

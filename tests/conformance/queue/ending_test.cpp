@@ -1,5 +1,6 @@
 #include "conformance/queue_fixture.hpp"
 #include "support/refusal.hpp"
+#include "support/run_together.hpp"
 
 #include <skein/error.hpp>
 
@@ -95,7 +96,6 @@ TEST_F(JobEnding, EmptyBatchDoesNothing)
 {
     EXPECT_TRUE(db_.run(queue_.enqueue_many({})).empty());
     EXPECT_TRUE(db_.run(queue_.ack_many({})).empty());
-    EXPECT_TRUE(db_.run(queue_.retry_many({})).empty());
 }
 
 TEST_F(JobEnding, ExpiredJobDiesWhenItsLeaseLapses)
@@ -223,20 +223,26 @@ TEST_F(JobEnding, EveryVerbWorksOnAnAttachedJob)
     EXPECT_TRUE(db_.run(attached().ack()));
 }
 
-TEST_F(JobEnding, EveryVerbWorksOnABatch)
+TEST_F(JobEnding, EveryVerbWorksInAGroupCommit)
 {
     std::vector<job> jobs = claim_many(2, {.max_attempts = 2});
-    EXPECT_THAT(db_.run(queue_.extend_many(jobs, 1h)), Each(true));
+    EXPECT_THAT(support::run_together(db_, jobs, [](job& one) { return one.extend(1h); }),
+                Each(true));
     EXPECT_EQ(jobs[1].leased_until(), db_.now() + 1h);
-    EXPECT_THAT(db_.run(queue_.retry_many(jobs)), Each(retry_outcome::waiting));
+    EXPECT_THAT(support::run_together(db_, jobs, [](job& one) { return one.retry(); }),
+                Each(retry_outcome::waiting));
     jobs = db_.run(queue_.claim_many(2));
-    EXPECT_THAT(db_.run(queue_.release_many(jobs)), Each(true));
+    EXPECT_THAT(support::run_together(db_, jobs, [](job& one) { return one.release(); }),
+                Each(true));
     jobs = db_.run(queue_.claim_many(2));
-    EXPECT_THAT(db_.run(queue_.snooze_many(jobs, 0s)), Each(true));
+    EXPECT_THAT(support::run_together(db_, jobs, [](job& one) { return one.snooze(0s); }),
+                Each(true));
     jobs = db_.run(queue_.claim_many(1));
-    EXPECT_THAT(db_.run(queue_.retry_many(jobs, 0s, "why")), Each(retry_outcome::dead));
+    EXPECT_THAT(support::run_together(db_, jobs, [](job& one) { return one.retry(0s, "why"); }),
+                Each(retry_outcome::dead));
     jobs = db_.run(queue_.claim_many(1));
-    EXPECT_THAT(db_.run(queue_.fail_many(jobs, "that is why")), Each(true));
+    EXPECT_THAT(support::run_together(db_, jobs, [](job& one) { return one.fail("that is why"); }),
+                Each(true));
     EXPECT_THAT(last_errors(), ElementsAre("why", "that is why"));
 }
 
@@ -258,8 +264,7 @@ TEST_F(JobEnding, BatchAcceptsOnlyJobsOfThisDatabase)
     const auto strange = other.database().queue("q");
     other.run(strange.enqueue("1"));
     jobs[0] = other.run(strange.claim());
-    expect_refused("element 0 belongs to another database",
-                   [&] { return queue_.fail_many(jobs, "x"); });
+    expect_refused("element 0 belongs to another database", [&] { return queue_.ack_many(jobs); });
 }
 
 TEST_F(JobEnding, CommitsOrRollsBackWithItsTransaction)
@@ -314,17 +319,14 @@ TEST_F(JobEnding, CancellationWithdrawsAnExtensionButNoDecision)
 TEST_F(JobEnding, CallThroughAnotherQueueWakesWaitersOfTheJobsQueue)
 {
     const skein::queue other = db_.database().queue("other");
-    std::vector<job> held = claim_many(1);
-    auto first = db_.launch(queue_.claim());
-    EXPECT_THAT(db_.run(other.release_many(held)), ElementsAre(true));
-    ASSERT_TRUE(first.is_done());
-    held.front() = first.result();
-    auto second = db_.launch(queue_choice{other, queue_}.claim());
-    EXPECT_THAT(db_.run(other.retry_many(held, 10s)), ElementsAre(retry_outcome::waiting));
-    db_.advance(10s);
-    ASSERT_TRUE(second.is_done());
-    held.front() = second.result();
+    enqueue("1", {.concurrency = {.key = "k"}});
+    const std::int64_t next = enqueue("2", {.concurrency = {.key = "k"}});
+    const std::vector<job> held = db_.run(queue_.claim_many(1));
+    auto waiting = db_.launch(queue_.claim());
+    ASSERT_FALSE(waiting.is_done());
     EXPECT_THAT(db_.run(other.ack_many(held)), ElementsAre(true));
+    ASSERT_TRUE(waiting.is_done());
+    EXPECT_EQ(waiting.result().id(), next);
 }
 
 } // namespace

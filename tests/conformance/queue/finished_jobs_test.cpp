@@ -33,7 +33,7 @@ TEST_F(FinishedJobs, AreFoundByIdWithTheirFieldsIntact)
     const std::int64_t id = enqueue("[1]", {.priority = 7, .max_attempts = 5});
     EXPECT_EQ(db_.run(claim().retry()), retry_outcome::waiting);
     db_.advance(2s);
-    job held = claim_kept();
+    job held = claim();
     db_.advance(3s);
     EXPECT_TRUE(db_.run(held.ack()));
     for (const auto& found : {db_.run(queue_.find(id)), db_.run(db_.database().find_job(id))}) {
@@ -60,7 +60,7 @@ TEST_F(FinishedJobs, KeepTheirHeadersAndErrors)
     const headers about{{"trace", "7"}};
     const std::int64_t id = enqueue("1", {.headers = &about});
     EXPECT_EQ(db_.run(claim().retry({}, "not yet")), retry_outcome::waiting);
-    EXPECT_TRUE(db_.run(claim_kept().ack()));
+    EXPECT_TRUE(db_.run(claim().ack()));
     const auto found = db_.run(queue_.find(id));
     ASSERT_TRUE(found);
     EXPECT_EQ(found->headers, about);
@@ -108,20 +108,62 @@ TEST_F(FinishedJobs, AreCountedAlsoWhereTheQueueHasNothingElse)
     EXPECT_EQ(pending, 2U);
 }
 
-TEST_F(FinishedJobs, AreKeptOnlyIfTheQueueHandleSetsKeepFinished)
+TEST_F(FinishedJobs, SettingIsStoredInWholeSecondsAndOutlastsTheLimits)
 {
-    enqueue();
-    EXPECT_TRUE(db_.run(claim().ack()));
-    EXPECT_EQ(count(), 0U);
-    EXPECT_THAT(list(), IsEmpty());
+    const queue_settings kept{.keep_finished = 60s};
+    EXPECT_FALSE(db_.run(queue_.replace_settings({.keep_finished = 59'001ms})));
+    EXPECT_TRUE(db_.run(queue_.replace_settings({.key_concurrency = 1, .keep_finished = 60s})));
+    EXPECT_TRUE(db_.run(queue_.replace_settings(kept)));
+    EXPECT_EQ(db_.run(queue_.settings()), kept);
+    EXPECT_EQ(db_.run(db_.database().inspect()).configured_queues.at("q"), kept);
+    EXPECT_TRUE(db_.run(queue_.replace_settings({})));
+    EXPECT_EQ(db_.run(queue_.settings()), queue_settings());
+}
 
+TEST_F(FinishedJobs, FollowTheSettingAtTheTimeOfTheAck)
+{
+    const std::int64_t earlier = finish();
+    enqueue();
+    job removed = claim();
+    db_.run(queue_.replace_settings({}));
+    EXPECT_TRUE(db_.run(removed.ack()));
+
+    const std::int64_t later = enqueue();
+    job kept = claim();
+    db_.run(queue_.replace_settings({.keep_finished = 1h}));
+    EXPECT_TRUE(db_.run(kept.ack()));
+    EXPECT_THAT(list(), ElementsAre(earlier, later));
+}
+
+TEST_F(FinishedJobs, FollowTheirOwnQueuesWhenAcksShareACommit)
+{
+    const queue plain = db_.database().queue("plain");
+    const queue longer = db_.database().queue("longer");
+    db_.run(longer.replace_settings({.keep_finished = 1h}));
+    std::vector<job> held;
+    for (const queue& source : {plain, longer, queue_}) {
+        db_.run(source.enqueue("1"));
+        held.push_back(db_.run(source.claim("w")));
+    }
+    EXPECT_THAT(db_.run(plain.ack_many(held)), ElementsAre(true, true, true));
+    EXPECT_EQ(db_.run(plain.counts()).finished, 0U);
+    EXPECT_EQ(count(), 1U);
+    db_.advance(60s);
+    db_.run(db_.database().maintain());
+    EXPECT_EQ(count(), 0U);
+    EXPECT_EQ(db_.run(longer.counts()).finished, 1U);
+}
+
+TEST_F(FinishedJobs, AreKeptWhoeverAcks)
+{
+    const queue other_handle = db_.database().queue("q");
     const std::int64_t attached = enqueue();
-    EXPECT_TRUE(db_.run(db_.run(keeping_.attach(claim().detach())).value().ack()));
+    EXPECT_TRUE(db_.run(db_.run(other_handle.attach(claim().detach())).value().ack()));
     const std::int64_t together = enqueue();
-    std::vector<job> held = db_.run(keeping_.claim_many(1));
+    std::vector<job> held = db_.run(other_handle.claim_many(1));
     EXPECT_THAT(db_.run(queue_.ack_many(held)), ElementsAre(true));
     const std::int64_t in_transaction = enqueue();
-    job last = claim_kept();
+    job last = claim();
     const auto ack = [&](transaction& tx) { EXPECT_TRUE(last.ack(tx)); };
     db_.run(db_.database().transaction(ack));
     EXPECT_THAT(list(), ElementsAre(attached, together, in_transaction));
@@ -130,7 +172,7 @@ TEST_F(FinishedJobs, AreKeptOnlyIfTheQueueHandleSetsKeepFinished)
 TEST_F(FinishedJobs, ExcludeRolledBackAndStaleAcks)
 {
     const std::int64_t id = enqueue();
-    job held = claim_kept();
+    job held = claim();
     const auto ack = [&](transaction& tx) {
         EXPECT_TRUE(held.ack(tx));
         throw std::runtime_error("undone");
@@ -163,9 +205,8 @@ TEST_F(FinishedJobs, AreRemovedByLaterAcksAfterTheirRetention)
 
 TEST_F(FinishedJobs, MayBeKeptForTheLongestTime)
 {
-    const auto forever = db_.database().queue("q", {.keep_finished = std::chrono::seconds::max()});
-    const std::int64_t id = enqueue();
-    EXPECT_TRUE(db_.run(db_.run(forever.claim()).ack()));
+    db_.run(queue_.replace_settings({.keep_finished = std::chrono::seconds::max()}));
+    const std::int64_t id = finish();
     db_.advance(std::chrono::years{100});
     const std::int64_t later = finish();
     EXPECT_THAT(list(), ElementsAre(id, later));
@@ -176,7 +217,7 @@ TEST_F(FinishedJobs, RetentionMustBePositive)
     for (const duration length :
          {duration(0), duration(-1), duration(std::numeric_limits<double>::quiet_NaN())}) {
         expect_refused("keep_finished",
-                       [&] { return db_.database().queue("q", {.keep_finished = length}); });
+                       [&] { return db_.run(queue_.replace_settings({.keep_finished = length})); });
     }
 }
 

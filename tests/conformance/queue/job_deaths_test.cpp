@@ -76,11 +76,12 @@ TEST_F(JobDeaths, PrunedCancellationIsReportedAsGoneAndNotAsFinished)
 
 TEST_F(JobDeaths, PruningOutcomesSparesKeptJobsAndJobsWithResults)
 {
-    const queue kept = db_.database().queue("kept", {.keep_finished = 1h});
+    const queue kept = db_.database().queue("kept");
+    db_.run(kept.replace_settings({.keep_finished = 1h}));
     const results ends = db_.database().results();
     const std::vector<std::int64_t> ids{db_.run(kept.enqueue("1")).id,
                                         db_.run(queue_.enqueue("2")).id};
-    auto wait = db_.launch(ends.wait_all(ids));
+    auto wait = db_.launch(ends.wait_many(ids));
     const queue other = db_.database().queue("other");
     db_.run(other.enqueue_many(std::vector<new_job>(11'500, new_job{"1"})));
     db_.run(other.cancel_many({.all = true}));

@@ -204,24 +204,20 @@ protected:
 /// A queue that keeps acknowledged jobs for a minute.
 class finished_jobs_fixture : public queue_fixture {
 protected:
+    finished_jobs_fixture()
+    {
+        db_.run(queue_.replace_settings({.keep_finished = std::chrono::seconds{60}}));
+    }
+
     /// Enqueues a job and acknowledges it.
     std::int64_t finish(std::string_view payload = "null")
     {
         const std::int64_t id = enqueue(payload);
-        EXPECT_TRUE(db_.run(claim_kept().ack()));
+        EXPECT_TRUE(db_.run(claim().ack()));
         return id;
     }
 
-    job claim_kept()
-    {
-        std::optional<job> claimed = db_.run(keeping_.try_claim());
-        EXPECT_TRUE(claimed);
-        return claimed ? *std::move(claimed) : job();
-    }
-
     std::size_t count() { return db_.run(queue_.counts()).finished; }
-
-    skein::queue keeping_ = db_.database().queue("q", {.keep_finished = std::chrono::seconds{60}});
 };
 
 class cancel_fixture : public queue_fixture {

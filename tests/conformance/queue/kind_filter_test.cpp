@@ -48,8 +48,7 @@ protected:
         const transport messages = db_.database().transport();
         db_.run(messages.publish("g", payload));
         message claimed = db_.run(messages.claim());
-        EXPECT_TRUE(
-            db_.run(claimed.fail("no", to_dead_letters{.queue = "q", .redrives_as_job = true})));
+        EXPECT_TRUE(db_.run(claimed.fail("no", to_dead_letters{.queue = "q"})));
     }
 
     /// Reads all pages, each of at most two jobs.
@@ -72,7 +71,7 @@ protected:
 
 TEST_F(JobKind, IsKnownOfLiveFinishedAndDeadJobs)
 {
-    queue_ = db_.database().queue("q", {.keep_finished = 1h});
+    db_.run(queue_.replace_settings({.keep_finished = 1h}));
     const std::int64_t finished = enqueue(of_kind("mail", "1"));
     const std::int64_t dead = enqueue(of_kind("bill", "2"));
     EXPECT_EQ(info_of(enqueue("3")).kind, "");
@@ -115,9 +114,8 @@ TEST_F(JobKind, SelectsDeadLettersAmongPayloadsThatAreNotJson)
     EXPECT_EQ(db_.run(letters_.purge_many(filter)), 3U);
 
     EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})), 3U);
-    EXPECT_THAT(read_all(queue_, job_filter{.kind = "a/é"}), SizeIs(1));
-    EXPECT_EQ(db_.run(queue_.cancel_many({.kind = "a/é"})), 1U);
-    EXPECT_EQ(live_jobs(), 3U);
+    EXPECT_THAT(db_.run(db_.database().transport().claim()).payload(),
+                ::testing::HasSubstr("more"));
 }
 
 TEST_F(JobKind, MayHaveCharactersThatJsonEscapes)
@@ -185,7 +183,7 @@ TEST_F(ObservedKind, IsInEveryCancellation)
     }
     static_cast<void>(take());
     EXPECT_TRUE(db_.run(queue_.cancel(1)));
-    EXPECT_TRUE(db_.run(db_.database().cancel_job(2)));
+    EXPECT_TRUE(db_.run(queue_.cancel(2)));
     transact([&](transaction& tx) {
         EXPECT_TRUE(queue_.cancel(tx, 3));
         EXPECT_TRUE(queue_.cancel(tx, queue_.enqueue(tx, mail_).id));

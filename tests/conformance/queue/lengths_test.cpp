@@ -103,7 +103,6 @@ TEST_F(QueueLengths, ANegativeLeaseIsRefused)
 {
     enqueue();
     job claimed = claim();
-    const std::vector<job> none;
     for (const std::chrono::seconds length :
          {-1s, std::chrono::seconds(-std::chrono::years{200}), std::chrono::seconds::min()}) {
         expect_refused("visibility",
@@ -111,7 +110,6 @@ TEST_F(QueueLengths, ANegativeLeaseIsRefused)
         expect_refused("visibility", [&] { return queue_.claim({.visibility = length}); });
         expect_refused("visibility", [&] { return queue_.claim_many(3, {.visibility = length}); });
         expect_refused("visibility", [&] { return claimed.extend(length); });
-        expect_refused("visibility", [&] { return queue_.extend_many(none, length); });
     }
     EXPECT_EQ(claimed.leased_until(), db_.now() + 5min) << "the lease is as it was";
 }

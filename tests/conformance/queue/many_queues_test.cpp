@@ -69,7 +69,7 @@ TEST_F(ClaimsOfManyQueues, ObeyTheRulesOfEachQueue)
     const std::vector queues{filled("paused"), filled("limited"), filled("plain"),
                              filled("delayed"), db_.database().queue("new")};
     db_.run(queues[0].pause());
-    db_.run(queues[1].configure({.concurrency = 1}));
+    db_.run(queues[1].replace_settings({.concurrency = 1}));
     db_.run(queues[3].enqueue("9", {.due = 100ms, .priority = 1}));
     db_.advance(100ms);
     EXPECT_THAT(claim_from_each(queues), ElementsAre("", "1", "12", "91", ""));

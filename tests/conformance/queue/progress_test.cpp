@@ -1,6 +1,7 @@
 #include "conformance/queue/job_fixtures.hpp"
 #include "support/asio.hpp"
 #include "support/refusal.hpp"
+#include "support/run_together.hpp"
 
 #include <skein/error.hpp>
 
@@ -34,7 +35,7 @@ TEST_F(Progress, IsWrittenForManyJobsTogether)
     std::vector<job> both = db_.run(queue_.claim_many_within(0s, 2));
     both.at(0).set_progress(0.1);
     both.at(1).set_progress(0.2);
-    db_.run(queue_.extend_many(both, 30s));
+    support::run_together(db_, both, [](job& one) { return one.extend(30s); });
     EXPECT_EQ(found(1), job_progress(0.1));
     EXPECT_EQ(found(2), job_progress(0.2));
 }

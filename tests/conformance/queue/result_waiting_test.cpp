@@ -61,16 +61,13 @@ TEST_F(ResultWaiting, EndsWithoutAResultWhenTheJobIsAcknowledgedWithoutOne)
 
 TEST_F(ResultWaiting, EndsWhenTheJobIsCancelled)
 {
-    const auto ids = enqueue_many(3);
+    const auto ids = enqueue_many(2);
     auto of_queue = start_wait(ids[0]);
-    auto of_database = start_wait(ids[1]);
-    auto in_a_transaction = start_wait(ids[2]);
+    auto in_a_transaction = start_wait(ids[1]);
     EXPECT_TRUE(db_.run(queue_.cancel(ids[0])));
-    EXPECT_TRUE(db_.run(db_.database().cancel_job(ids[1])));
-    const auto cancel = [&](transaction& tx) { EXPECT_TRUE(queue_.cancel(tx, ids[2])); };
+    const auto cancel = [&](transaction& tx) { EXPECT_TRUE(queue_.cancel(tx, ids[1])); };
     db_.run(db_.database().transaction(cancel));
     EXPECT_EQ(outcome(of_queue), "cancelled");
-    EXPECT_EQ(outcome(of_database), "cancelled");
     EXPECT_EQ(outcome(in_a_transaction), "cancelled");
 }
 

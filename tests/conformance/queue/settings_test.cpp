@@ -1,4 +1,4 @@
-// What `queue::configure` stores, and how claims obey it.
+// What `queue::replace_settings` stores, and how claims obey it.
 
 #include "conformance/queue/tenant_fixture.hpp"
 #include "support/refusal.hpp"
@@ -20,11 +20,14 @@ using ::testing::Pair;
 
 class settings_fixture : public conformance::tenant_fixture {
 protected:
-    bool configure(const queue_settings& settings) { return db_.run(queue_.configure(settings)); }
-
-    bool configure(std::string_view key, const key_settings& settings)
+    bool replace_settings(const queue_settings& settings)
     {
-        return db_.run(queue_.configure(key, settings));
+        return db_.run(queue_.replace_settings(settings));
+    }
+
+    bool replace_settings(std::string_view key, const key_settings& settings)
+    {
+        return db_.run(queue_.replace_settings(key, settings));
     }
 
     /// Claims until nothing is left, since one claim releases only a slice of held jobs. Returns
@@ -51,10 +54,10 @@ TEST_F(StoredSettings, AreSetReadAndLiftedForAllProcesses)
 {
     const queue_settings all{.concurrency = 8, .key_concurrency = 2, .rate = paced(3, 250ms, 5)};
     const key_settings own{.rate = paced(1, 1h)};
-    EXPECT_TRUE(configure(all));
-    EXPECT_FALSE(configure(all));
-    EXPECT_TRUE(configure("a", own));
-    EXPECT_FALSE(configure("a", own));
+    EXPECT_TRUE(replace_settings(all));
+    EXPECT_FALSE(replace_settings(all));
+    EXPECT_TRUE(replace_settings("a", own));
+    EXPECT_FALSE(replace_settings("a", own));
 
     support::manual_database other = db_.beside();
     const queue same = other.database().queue("q");
@@ -65,11 +68,11 @@ TEST_F(StoredSettings, AreSetReadAndLiftedForAllProcesses)
     EXPECT_THAT(other.run(other.database().inspect()).configured_queues,
                 ElementsAre(Pair("q", all)));
 
-    EXPECT_TRUE(configure({}));
-    EXPECT_FALSE(configure({}));
+    EXPECT_TRUE(replace_settings({}));
+    EXPECT_FALSE(replace_settings({}));
     EXPECT_THAT(other.run(other.database().inspect()).configured_queues, IsEmpty());
     EXPECT_EQ(other.run(same.settings("a")), own);
-    EXPECT_TRUE(configure("a", {}));
+    EXPECT_TRUE(replace_settings("a", {}));
     EXPECT_THAT(other.run(same.configured_keys()), IsEmpty());
 }
 
@@ -77,7 +80,7 @@ TEST_F(StoredSettings, KeySettingsAreListedByNameInPages)
 {
     const key_settings two{.concurrency = 2};
     for (const char* const key : {"b", "", "a"}) {
-        configure(key, two);
+        replace_settings(key, two);
     }
     add("only a producer's", 1, 3);
     const auto first = db_.run(queue_.configured_keys({.limit = 2}));
@@ -90,13 +93,13 @@ TEST_F(StoredSettings, KeySettingsAreListedByNameInPages)
 TEST_F(StoredSettings, MustBePositive)
 {
     const std::string long_key(1001, 'k');
-    expect_refused("concurrency", [&] { configure({.concurrency = 0}); });
-    expect_refused("key_concurrency", [&] { configure({.key_concurrency = -1}); });
-    expect_refused("permits", [&] { configure({.rate = paced(0, 1s)}); });
-    expect_refused("concurrency", [&] { configure("a", {.concurrency = 0}); });
-    expect_refused("per", [&] { configure("a", {.rate = paced(1, 0s)}); });
-    expect_refused("burst", [&] { configure("a", {.rate = paced(1, 1s, 0)}); });
-    expect_refused("key", [&] { configure(long_key, {.concurrency = 1}); });
+    expect_refused("concurrency", [&] { replace_settings({.concurrency = 0}); });
+    expect_refused("key_concurrency", [&] { replace_settings({.key_concurrency = -1}); });
+    expect_refused("permits", [&] { replace_settings({.rate = paced(0, 1s)}); });
+    expect_refused("concurrency", [&] { replace_settings("a", {.concurrency = 0}); });
+    expect_refused("per", [&] { replace_settings("a", {.rate = paced(1, 0s)}); });
+    expect_refused("burst", [&] { replace_settings("a", {.rate = paced(1, 1s, 0)}); });
+    expect_refused("key", [&] { replace_settings(long_key, {.concurrency = 1}); });
     expect_refused("limit", [&] { return queue_.configured_keys({.limit = 0}); });
 }
 
@@ -106,7 +109,7 @@ TEST_F(QueueLimit, CountsTheJobsOfAllProcessesWithAndWithoutKeys)
 {
     add("a", 3, 2);
     add_plain(3);
-    configure({.concurrency = 4});
+    replace_settings({.concurrency = 4});
     support::manual_database other = db_.beside();
     job elsewhere = other.run(other.database().queue("q").claim());
 
@@ -114,14 +117,14 @@ TEST_F(QueueLimit, CountsTheJobsOfAllProcessesWithAndWithoutKeys)
     EXPECT_EQ(take(), "");
     EXPECT_TRUE(other.run(elsewhere.ack()));
     EXPECT_EQ(take(), "p3");
-    configure({});
+    replace_settings({});
     EXPECT_EQ(take(), "a3");
 }
 
 TEST_F(QueueLimit, IsSharedByClaimsThatArriveTogether)
 {
     add_plain(4);
-    configure({.concurrency = 3});
+    replace_settings({.concurrency = 3});
     auto first = db_.start(queue_.claim_many_within(0s, 2));
     auto second = db_.start(queue_.claim_many_within(0s, 2));
     db_.settle();
@@ -134,7 +137,7 @@ TEST_F(QueueLimit, LoweringItLetsRunningJobsContinue)
 {
     add_plain(4);
     EXPECT_EQ(take(3), "p1 p2 p3");
-    configure({.concurrency = 2});
+    replace_settings({.concurrency = 2});
     finish("p1");
     EXPECT_EQ(take(), "");
     EXPECT_TRUE(db_.run(queue_.cancel(ids_["p2"])));
@@ -143,7 +146,7 @@ TEST_F(QueueLimit, LoweringItLetsRunningJobsContinue)
 
 TEST_F(QueueLimit, OnlyLapsedJobsCanBeClaimedAtTheLimit)
 {
-    configure({.concurrency = 1});
+    replace_settings({.concurrency = 1});
     add_plain(1, {.max_attempts = 2});
     EXPECT_EQ(take(), "p1");
     add_plain(1);
@@ -157,7 +160,7 @@ TEST_F(QueueLimit, LoweredLimitAppliesToJobsWithLapsedLeases)
 {
     add_plain(3);
     EXPECT_EQ(take(), "p1 p2 p3");
-    configure({.concurrency = 1});
+    replace_settings({.concurrency = 1});
     db_.advance(31s);
     EXPECT_EQ(take(), "p1");
     EXPECT_EQ(take(), "");
@@ -165,7 +168,7 @@ TEST_F(QueueLimit, LoweredLimitAppliesToJobsWithLapsedLeases)
 
 TEST_F(QueueLimit, WakesAWaitingClaimWhenAnotherProcessFreesAPlaceOrRaisesIt)
 {
-    configure({.concurrency = 1});
+    replace_settings({.concurrency = 1});
     add_plain(3);
     support::manual_database other = db_.beside();
     const queue same = other.database().queue("q");
@@ -178,14 +181,14 @@ TEST_F(QueueLimit, WakesAWaitingClaimWhenAnotherProcessFreesAPlaceOrRaisesIt)
     db_.await_foreign_commit(first);
     EXPECT_FALSE(second.is_done());
 
-    other.run(same.configure({.concurrency = 2}));
+    other.run(same.replace_settings({.concurrency = 2}));
     db_.await_foreign_commit(second);
     EXPECT_EQ(counts().processing, 2U);
 }
 
 TEST_F(QueueLimit, WakesAWaitingClaimAtEveryEndOfAnAttempt)
 {
-    configure({.concurrency = 1});
+    replace_settings({.concurrency = 1});
     add_plain(5);
     job running = claim();
     const auto expect_successor = [&](auto end_attempt) {
@@ -205,21 +208,21 @@ class KeyLimit : public settings_fixture {};
 TEST_F(KeyLimit, KeySettingOverridesQueueSettingWhichOverridesProducer)
 {
     add("a", 9, 2);
-    configure({.key_concurrency = 3});
-    configure("a", {.concurrency = 1});
+    replace_settings({.key_concurrency = 3});
+    replace_settings("a", {.concurrency = 1});
     EXPECT_EQ(take(), "a1");
-    configure("a", {});
+    replace_settings("a", {});
     EXPECT_EQ(take(), "a2 a3");
     add("a", 1, 5);
     EXPECT_EQ(take(), "");
-    configure({});
+    replace_settings({});
     EXPECT_EQ(take(), "a4 a5");
 }
 
 TEST_F(KeyLimit, AppliesToJobsThatComeLaterOrAreRedriven)
 {
-    configure({.key_concurrency = 2});
-    configure("a", {.concurrency = 3});
+    replace_settings({.key_concurrency = 2});
+    replace_settings("a", {.concurrency = 3});
     add("a", 1);
     EXPECT_EQ(take(), "a1");
     EXPECT_TRUE(db_.run(taken_["a1"].fail("no")));
@@ -234,12 +237,12 @@ TEST_F(KeyLimit, RaisingItWakesAWaitingClaimUnlessTheQueueIsPaused)
     add("a", 3);
     EXPECT_EQ(take(), "a1");
     auto first = db_.launch(queue_.claim());
-    configure({.key_concurrency = 2});
+    replace_settings({.key_concurrency = 2});
     EXPECT_TRUE(first.is_done());
 
     auto second = db_.launch(queue_.claim());
     db_.run(queue_.pause());
-    configure("a", {.concurrency = 3});
+    replace_settings("a", {.concurrency = 3});
     EXPECT_FALSE(second.is_done());
     db_.run(queue_.resume());
     EXPECT_TRUE(second.is_done());
@@ -249,7 +252,7 @@ TEST_F(KeyLimit, LoweredLimitAppliesToJobsWithLapsedLeases)
 {
     add("a", 3, 3);
     EXPECT_EQ(take(), "a1 a2 a3");
-    configure("a", {.concurrency = 1});
+    replace_settings("a", {.concurrency = 1});
     db_.advance(31s);
     EXPECT_EQ(take(), "a1");
     EXPECT_EQ(take(), "");
@@ -258,7 +261,7 @@ TEST_F(KeyLimit, LoweredLimitAppliesToJobsWithLapsedLeases)
 TEST_F(KeyLimit, CanBeRaisedByMoreThanASlice)
 {
     add("a", 700);
-    configure("a", {.concurrency = 600});
+    replace_settings("a", {.concurrency = 600});
     EXPECT_EQ(take_all(), 600U);
 }
 
@@ -271,9 +274,9 @@ TEST_F(KeyLimit, QueueSettingReachesMoreKeysThanOneSlice)
         jobs.push_back({payload, {.concurrency = {.key = key, .limit = 3}}});
     }
     db_.run(queue_.enqueue_many(jobs));
-    configure({.key_concurrency = 1});
+    replace_settings({.key_concurrency = 1});
     EXPECT_EQ(take_all(), 520U);
-    configure({.key_concurrency = 2});
+    replace_settings({.key_concurrency = 2});
     EXPECT_EQ(take_all(), 2 * 520U);
 }
 
@@ -282,8 +285,8 @@ TEST_F(KeyLimit, HoldsForAProgramThatClaimsWithItsOwnStatement)
     if (db_.storage().is_on_server()) {
         GTEST_SKIP() << "only the tables of a file are a shared format";
     }
-    configure({.concurrency = 4, .key_concurrency = 2});
-    configure("b", {.concurrency = 1});
+    replace_settings({.concurrency = 4, .key_concurrency = 2});
+    replace_settings("b", {.concurrency = 1});
     add("a", 4, 9);
     add("b", 4, 9);
     add_plain(1);
@@ -297,7 +300,7 @@ TEST_F(KeyLimit, HoldsForAProgramThatClaimsWithItsOwnStatement)
     EXPECT_EQ(changed_by(claim_keyed_jobs), 3);
     EXPECT_EQ(changed_by("DELETE FROM _honker_live WHERE id = 5"), 1);
     EXPECT_EQ(changed_by(claim_keyed_jobs), 1);
-    configure({.concurrency = 3, .key_concurrency = 2});
+    replace_settings({.concurrency = 3, .key_concurrency = 2});
     EXPECT_EQ(take(), "") << "its jobs count towards the limit of the queue";
 }
 
@@ -305,7 +308,7 @@ class QueueRate : public settings_fixture {};
 
 TEST_F(QueueRate, IsSharedByAllProcessesAndChargesEveryClaim)
 {
-    configure({.rate = paced(1, 10s, 3)});
+    replace_settings({.rate = paced(1, 10s, 3)});
     add_plain(6);
     support::manual_database other = db_.beside();
     job elsewhere = other.run(other.database().queue("q").claim());
@@ -320,7 +323,7 @@ TEST_F(QueueRate, IsSharedByAllProcessesAndChargesEveryClaim)
 
 TEST_F(QueueRate, WakesAWaitingClaimWithTheNextPermit)
 {
-    configure({.rate = paced(1, 250ms)});
+    replace_settings({.rate = paced(1, 250ms)});
     add_plain(2);
     EXPECT_EQ(take(), "p1");
     auto waiting = db_.launch(queue_.claim());
@@ -332,17 +335,17 @@ TEST_F(QueueRate, WakesAWaitingClaimWithTheNextPermit)
 
 TEST_F(QueueRate, KeepsItsBucketUnlessItChanges)
 {
-    configure({.rate = paced(1, 1h, 2)});
+    replace_settings({.rate = paced(1, 1h, 2)});
     add_plain(6);
     EXPECT_EQ(take(), "p1 p2");
-    configure({.concurrency = 9, .rate = paced(1, 1h, 2)});
+    replace_settings({.concurrency = 9, .rate = paced(1, 1h, 2)});
     EXPECT_EQ(take(), "");
-    configure({.rate = paced(1, 2h, 3)});
+    replace_settings({.rate = paced(1, 2h, 3)});
     EXPECT_EQ(take(), "p3 p4 p5");
 
     auto waiting = db_.launch(queue_.claim());
     EXPECT_FALSE(waiting.is_done());
-    configure({});
+    replace_settings({});
     EXPECT_TRUE(waiting.is_done());
 }
 
@@ -350,7 +353,7 @@ class KeyRate : public settings_fixture {};
 
 TEST_F(KeyRate, HoldsOnlyTheJobsOfItsKey)
 {
-    configure("a", {.concurrency = 9, .rate = paced(1, 10s, 2)});
+    replace_settings("a", {.concurrency = 9, .rate = paced(1, 10s, 2)});
     add("a", 5);
     add("b", 1);
     add_plain(1);
@@ -364,7 +367,7 @@ TEST_F(KeyRate, HoldsOnlyTheJobsOfItsKey)
 
 TEST_F(KeyRate, WakesAWaitingClaimWithTheNextPermit)
 {
-    configure("a", {.rate = paced(1, 250ms)});
+    replace_settings("a", {.rate = paced(1, 250ms)});
     add("a", 2);
     EXPECT_EQ(served(), "a1");
     auto waiting = db_.launch(queue_.claim());
@@ -378,7 +381,7 @@ TEST_F(KeyRate, GoesOnAfterTheClockIsSetBack)
 {
     const clock::wall_time true_time = db_.now();
     db_.clock().set_wall(true_time + std::chrono::years{1});
-    configure("a", {.rate = paced(1, 10s)});
+    replace_settings("a", {.rate = paced(1, 10s)});
     add("a", 3);
     EXPECT_EQ(served(), "a1");
     db_.clock().set_wall(true_time);
@@ -389,7 +392,7 @@ TEST_F(KeyRate, GoesOnAfterTheClockIsSetBack)
 
 TEST_F(KeyRate, BooksNoPermitsForABacklogThatIsCancelled)
 {
-    configure("a", {.rate = paced(1, 10s)});
+    replace_settings("a", {.rate = paced(1, 10s)});
     add("a", 100);
     EXPECT_EQ(served(), "a1");
     EXPECT_EQ(db_.run(queue_.cancel_many({.concurrency_key = "a"})), 99U);
@@ -402,13 +405,13 @@ TEST_F(KeyRate, BooksNoPermitsForABacklogThatIsCancelled)
 TEST_F(KeyRate, KeepsItsBucketUnlessItChanges)
 {
     add("a", 5, 9);
-    configure("a", {.rate = paced(1, 1h)});
+    replace_settings("a", {.rate = paced(1, 1h)});
     EXPECT_EQ(served(), "a1");
-    configure("a", {.concurrency = 5, .rate = paced(1, 1h)});
+    replace_settings("a", {.concurrency = 5, .rate = paced(1, 1h)});
     EXPECT_EQ(served(), "");
-    configure("a", {.rate = paced(1, 1h, 2)});
+    replace_settings("a", {.rate = paced(1, 1h, 2)});
     EXPECT_EQ(served(), "a2 a3");
-    configure("a", {});
+    replace_settings("a", {});
     EXPECT_EQ(served(), "a4 a5");
 }
 

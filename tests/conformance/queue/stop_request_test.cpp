@@ -1,4 +1,5 @@
 #include "conformance/queue_fixture.hpp"
+#include "support/run_together.hpp"
 
 #include <skein/error.hpp>
 
@@ -19,7 +20,8 @@ TEST_F(StopRequests, AreReportedByABatchHeartbeat)
     const std::int64_t id = enqueue("2");
     std::vector<job> running = db_.run(queue_.claim_many_within(0s, 2));
     EXPECT_TRUE(db_.run(queue_.request_stop(id)));
-    EXPECT_THAT(db_.run(queue_.extend_many(running, 30s)), ::testing::ElementsAre(true, true));
+    EXPECT_THAT(support::run_together(db_, running, [](job& one) { return one.extend(30s); }),
+                ::testing::ElementsAre(true, true));
 
     EXPECT_FALSE(running[0].stop_requested());
     EXPECT_TRUE(running[1].stop_requested());

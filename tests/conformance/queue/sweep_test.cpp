@@ -41,20 +41,6 @@ TEST_F(QueueSweep, LeavesAJobToItsWorkerWhileTheLeaseHolds)
     EXPECT_EQ(state_of(id), "dead: expired");
 }
 
-TEST_F(QueueSweep, HappensIfAndWhenTheTransactionCommits)
-{
-    const std::int64_t id = enqueue("null", {.expires_in = 0s});
-    auto undone = [&](transaction& tx) {
-        EXPECT_EQ(queue_.sweep_expired(tx), 1U);
-        throw std::runtime_error("no");
-    };
-    EXPECT_THROW(db_.run(db_.database().transaction(undone)), std::runtime_error);
-    EXPECT_EQ(state_of(id), "pending");
-    auto done = [&](transaction& tx) { EXPECT_EQ(queue_.sweep_expired(tx), 1U); };
-    db_.run(db_.database().transaction(done));
-    EXPECT_EQ(state_of(id), "dead: expired");
-}
-
 TEST_F(QueueSweep, ClaimFindsAJobBehindThousandsThatFallDueAndAreHeld)
 {
     const concurrency_options one_at_a_time{.key = "busy tenant", .limit = 1};

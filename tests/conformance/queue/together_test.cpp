@@ -1,4 +1,5 @@
 #include "conformance/queue/job_fixtures.hpp"
+#include "support/run_together.hpp"
 
 #include <string>
 #include <vector>
@@ -43,7 +44,8 @@ class SetsOfJobs : public conformance::queue_fixture {};
 
 TEST_F(SetsOfJobs, OnlyTheFirstOfTwoBatchAcksSucceeds)
 {
-    const queue keeping = db_.database().queue("q", {.keep_finished = 1h});
+    const queue keeping = db_.database().queue("kept");
+    db_.run(keeping.replace_settings({.keep_finished = 1h}));
     const std::vector<new_job> jobs(3, {"null"});
     for (const queue& target_queue : {queue_, keeping}) {
         db_.run(target_queue.enqueue_many(jobs));
@@ -53,7 +55,8 @@ TEST_F(SetsOfJobs, OnlyTheFirstOfTwoBatchAcksSucceeds)
         EXPECT_THAT(first.result(), ::testing::Each(true));
         EXPECT_THAT(second.result(), ::testing::Each(false));
     }
-    EXPECT_EQ(counts().finished, 3U);
+    EXPECT_EQ(counts().finished, 0U);
+    EXPECT_EQ(db_.run(keeping.counts()).finished, 3U);
 }
 
 TEST_F(SetsOfJobs, CarryTheHeadersOfEachJob)
@@ -90,12 +93,14 @@ TEST_F(SetsOfJobs, BatchExtendRetryAndFailReportAnOutcomePerJob)
     enqueue("1");
     enqueue("2", {.max_attempts = 1});
     enqueue("3");
-    const std::vector<job> claimed = db_.run(queue_.claim_many(3));
+    std::vector<job> claimed = db_.run(queue_.claim_many(3));
     db_.run(queue_.cancel(claimed[2].id()));
-    EXPECT_THAT(db_.run(queue_.extend_many(claimed, 1h)), ElementsAre(true, true, false));
-    EXPECT_THAT(db_.run(queue_.retry_many(claimed)),
+    EXPECT_THAT(support::run_together(db_, claimed, [](job& one) { return one.extend(1h); }),
+                ElementsAre(true, true, false));
+    EXPECT_THAT(support::run_together(db_, claimed, [](job& one) { return one.retry(); }),
                 ElementsAre(retry_outcome::waiting, retry_outcome::dead, retry_outcome::stale));
-    EXPECT_THAT(db_.run(queue_.fail_many(claimed, "late")), ::testing::Each(false));
+    EXPECT_THAT(support::run_together(db_, claimed, [](job& one) { return one.fail("late"); }),
+                ::testing::Each(false));
 }
 
 } // namespace

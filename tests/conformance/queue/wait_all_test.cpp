@@ -35,7 +35,7 @@ protected:
     std::size_t count_statements(std::size_t children, bool is_reversed)
     {
         std::vector<std::int64_t> ids = enqueue_many(children);
-        auto wait = db_.launch(results_.wait_all(ids));
+        auto wait = db_.launch(results_.wait_many(ids));
         if (is_reversed) {
             std::ranges::reverse(ids);
         }
@@ -56,7 +56,7 @@ TEST_F(WaitAll, EndsWithTheLastJobHoweverEachOneEnds)
     const std::vector<std::int64_t> others = enqueue_many(4);
     const std::vector<std::int64_t> ids{others[3], others[2], expiring, others[1],
                                         others[0], others[3], 1000};
-    auto wait = db_.launch(results_.wait_all(ids));
+    auto wait = db_.launch(results_.wait_many(ids));
     EXPECT_TRUE(db_.run(claim().ack()));
     EXPECT_TRUE(db_.run(claim().fail("broken")));
     EXPECT_TRUE(db_.run(queue_.cancel(others[2])));
@@ -70,15 +70,15 @@ TEST_F(WaitAll, EndsWithTheLastJobHoweverEachOneEnds)
 
 TEST_F(WaitAll, ReturnsAtOnceForAnEmptyList)
 {
-    EXPECT_THAT(db_.run(results_.wait_all({})), IsEmpty());
-    EXPECT_THAT(db_.run(results_.wait_all_within(1h, {})), IsEmpty());
+    EXPECT_THAT(db_.run(results_.wait_many({})), IsEmpty());
+    EXPECT_THAT(db_.run(results_.wait_many_within(1h, {})), IsEmpty());
 }
 
 TEST_F(WaitAll, CopiesTheIds)
 {
     std::vector<std::int64_t> ids = enqueue_many(1);
     save(ids[0], "1");
-    auto wait = results_.wait_all(ids);
+    auto wait = results_.wait_many(ids);
     ids[0] = 1000;
     EXPECT_THAT(describe(db_.run(std::move(wait))), ElementsAre("1"));
 }
@@ -91,13 +91,13 @@ TEST_F(WaitAll, ZeroTimeoutReportsTheCurrentStateOfEveryJob)
         expected[index] = std::to_string(index);
         save(ids[index], expected[index]);
     }
-    EXPECT_EQ(describe(db_.run(results_.wait_all_within(0s, ids))), expected);
+    EXPECT_EQ(describe(db_.run(results_.wait_many_within(0s, ids))), expected);
 }
 
 TEST_F(WaitAll, HasOneTimeoutForAllJobsAndThenReportsTheStateOfEach)
 {
     const std::vector<std::int64_t> ids = enqueue_many(4);
-    auto wait = db_.launch(results_.wait_all_within(10s, ids));
+    auto wait = db_.launch(results_.wait_many_within(10s, ids));
     db_.advance(6s);
     save(ids[0], "1");
     save(ids[2], "3");
@@ -110,7 +110,7 @@ TEST_F(WaitAll, HasOneTimeoutForAllJobsAndThenReportsTheStateOfEach)
 TEST_F(WaitAll, SeesTheEndsThatAnotherProcessCommits)
 {
     const std::vector<std::int64_t> ids = enqueue_many(200);
-    auto wait = db_.launch(results_.wait_all(ids));
+    auto wait = db_.launch(results_.wait_many(ids));
     support::manual_database other = db_.beside();
     const queue theirs = other.database().queue("q");
     const std::vector<job> claimed = other.run(theirs.claim_many(ids.size()));
@@ -122,8 +122,8 @@ TEST_F(WaitAll, SeesTheEndsThatAnotherProcessCommits)
 TEST_F(WaitAll, EndsWhenItIsCancelledOrTheDatabaseIsClosed)
 {
     const std::vector<std::int64_t> ids = enqueue_many(3);
-    auto cancelled = db_.launch(results_.wait_all(ids));
-    const auto closed = db_.launch(results_.wait_all(ids));
+    auto cancelled = db_.launch(results_.wait_many(ids));
+    const auto closed = db_.launch(results_.wait_many(ids));
     cancelled.cancel();
     db_.settle();
     EXPECT_EQ(cancelled.error(), support::operation_aborted);

@@ -25,7 +25,7 @@ class RateLimits : public conformance::rate_limit_fixture {
 protected:
     std::size_t prune(std::chrono::seconds older_than)
     {
-        return db_.run(db_.database().prune_rate_limits(older_than));
+        return db_.run(db_.database().maintain_once({.rate_limits = older_than})).rate_limits;
     }
 };
 
@@ -202,7 +202,7 @@ TEST_F(RateLimits, PruningCanRemoveTheCurrentWindow)
 TEST_F(RateLimits, AreNotPrunedByANegativeAge)
 {
     for (const auto age : {-1s, std::chrono::seconds::min()}) {
-        expect_refused("", [&] { return db_.database().prune_rate_limits(age); });
+        expect_refused("", [&] { return db_.database().maintain_once({.rate_limits = age}); });
     }
 }
 

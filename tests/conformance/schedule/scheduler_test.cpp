@@ -259,7 +259,7 @@ TEST_F(Scheduler, ManualRunObeysTheOverlapPolicy)
     const auto running = serve();
     db_.advance(10s);
     EXPECT_EQ(jobs(), 1U) << "the moment is left out, too";
-    EXPECT_TRUE(db_.run(db_.database().cancel_job(first->id)));
+    EXPECT_TRUE(db_.run(db_.database().queue("q").cancel(first->id)));
     EXPECT_TRUE(run_now()->is_created());
 }
 

@@ -85,7 +85,7 @@ TEST_F(Relay, TriesAgainAfterPausesThatGrow)
 {
     publish_many(2);
     failures_ = 5;
-    const auto relay = start_relay("r", {.initial_pause = 100ms, .max_pause = 400ms});
+    const auto relay = start_relay("r", {.backoff = {.initial = 100ms, .max = 400ms}});
     pass(2s);
     EXPECT_THAT(calls_, ElementsAre("orders:1", "orders:1", "orders:1", "orders:1", "orders:1",
                                     "orders:1", "orders:2"));
@@ -102,7 +102,7 @@ TEST_F(Relay, StartsWithTheFirstPauseAfterASuccess)
 {
     publish();
     failures_ = 3;
-    const auto relay = start_relay("r", {.initial_pause = 100ms});
+    const auto relay = start_relay("r", {.backoff = {.initial = 100ms}});
     pass(1s);
     failures_ = 1;
     publish();
@@ -309,12 +309,12 @@ TEST_F(Relay, RefusesAnInvalidBackoff)
     const auto refused = [&](relay_options options) {
         return code_of([&] { return stream_.relay("r", take, options); });
     };
-    EXPECT_EQ(refused({.initial_pause = 0s}), errc::invalid_argument);
-    EXPECT_EQ(refused({.initial_pause = -1s}), errc::invalid_argument);
-    EXPECT_EQ(refused({.initial_pause = duration(std::nan(""))}), errc::invalid_argument);
-    EXPECT_EQ(refused({.initial_pause = 2s, .max_pause = 1s}), errc::invalid_argument);
+    EXPECT_EQ(refused({.backoff = {.initial = 0s}}), errc::invalid_argument);
+    EXPECT_EQ(refused({.backoff = {.initial = -1s}}), errc::invalid_argument);
+    EXPECT_EQ(refused({.backoff = {.initial = duration(std::nan(""))}}), errc::invalid_argument);
+    EXPECT_EQ(refused({.backoff = {.initial = 2s, .max = 1s}}), errc::invalid_argument);
     EXPECT_EQ(refused({.lock_ttl = 0s}), errc::invalid_argument);
-    EXPECT_EQ(refused({.initial_pause = duration::max(), .max_pause = duration::max()}),
+    EXPECT_EQ(refused({.backoff = {.initial = duration::max(), .max = duration::max()}}),
               std::error_code());
 }
 
@@ -338,7 +338,7 @@ TEST_F(Relay, GoesOnAfterAnOffsetThatAnOperatorHasSaved)
 {
     publish_many(3);
     failures_ = 1;
-    const auto relay = start_relay("r", {.initial_pause = 1s, .max_pause = 1s});
+    const auto relay = start_relay("r", {.backoff = {.initial = 1s, .max = 1s}});
     consumer by_hand = consume("r");
     db_.run(by_hand.save(1));
     db_.advance(1s);
@@ -354,7 +354,7 @@ TEST_F(Relay, CancelsASinkAtItsTimeLimitAndTriesAgain)
         return broker.pass();
     };
     const auto relay = db_.launch(
-        stream_.relay("r", take, {.initial_pause = 1s, .max_pause = 1s, .time_limit = 2s}));
+        stream_.relay("r", take, {.backoff = {.initial = 1s, .max = 1s}, .time_limit = 2s}));
     db_.advance(2s);
     EXPECT_THAT(db_.warnings(), Contains(HasSubstr("the time limit has passed")));
     broker.open();

@@ -18,7 +18,7 @@ using ::testing::ElementsAre;
 
 class StreamSaving : public support::topic_fixture {
 protected:
-    consumer consume_automatically() { return consume("c", {.saves_itself = true}); }
+    consumer consume_automatically() { return consume("c", {.auto_save = true}); }
 };
 
 TEST_F(StreamSaving, SavesTheLastDeliveredOffset)

@@ -81,7 +81,6 @@ TEST_F(TransportBadInput, InvalidVisibilityIsRefused)
         expect_refused("visibility", [&] { return transport_.claim({.visibility = visibility}); });
         expect_refused("visibility",
                        [&] { return transport_.try_claim({.visibility = visibility}); });
-        expect_refused("visibility", [&] { return transport_.extend_many({}, visibility); });
     }
     expect_untouched();
     message claimed = claim();

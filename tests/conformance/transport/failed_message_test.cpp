@@ -27,18 +27,12 @@ using ::testing::UnorderedElementsAre;
 
 class FailedMessage : public conformance::message_fixture {
 protected:
-    /// Moves a message with this payload to the dead letters and redrives it. Returns the payload
-    /// of the job.
-    std::string redriven(std::string_view payload)
+    /// Fails a message with this payload, and returns the payload of its dead letter.
+    std::string letter_payload(std::string_view payload)
     {
         publish("g", payload);
-        EXPECT_TRUE(
-            db_.run(claim().fail("no", to_dead_letters{.queue = "q", .redrives_as_job = true})));
-        EXPECT_FALSE(db_.run(queue_.dead_letters().list()).at(0).origin);
-        EXPECT_EQ(db_.run(queue_.dead_letters().redrive_many({.all = true})), 1U);
-        job claimed_job = db_.run(queue_.claim());
-        EXPECT_TRUE(db_.run(claimed_job.ack()));
-        return std::string(claimed_job.payload());
+        EXPECT_TRUE(db_.run(claim().fail("no", to_dead_letters{"q"})));
+        return db_.run(queue_.dead_letters().list()).back().payload;
     }
 
     skein::queue queue_ = db_.database().queue("q");
@@ -106,14 +100,14 @@ TEST_F(FailedMessage, RecreatesItsGroupIfAndWhenItsRedriveCommits)
     EXPECT_EQ(group.routing_key, "eu");
 }
 
-TEST_F(FailedMessage, CanBeRedrivenAsAJobWhateverItsPayloadIs)
+TEST_F(FailedMessage, BecomesAJsonDeadLetterWhateverItsPayloadIs)
 {
-    EXPECT_EQ(redriven(R"({"n": 1})"), R"({"n": 1})");
-    EXPECT_EQ(redriven("no \"JSON\""), R"("no \"JSON\"")");
-    EXPECT_EQ(redriven(""), R"("")");
-    EXPECT_EQ(redriven("\xff"), R"("/w==")");
-    EXPECT_EQ(redriven("\xff\xfe"), R"("//4=")");
-    EXPECT_EQ(redriven(std::string("\xff\0a", 3)), R"("/wBh")");
+    EXPECT_EQ(letter_payload(R"({"n": 1})"), R"({"n": 1})");
+    EXPECT_EQ(letter_payload("no \"JSON\""), R"("no \"JSON\"")");
+    EXPECT_EQ(letter_payload(""), R"("")");
+    EXPECT_EQ(letter_payload("\xff"), R"("/w==")");
+    EXPECT_EQ(letter_payload("\xff\xfe"), R"("//4=")");
+    EXPECT_EQ(letter_payload(std::string("\xff\0a", 3)), R"("/wBh")");
 }
 
 TEST_F(FailedMessage, MovesBehindTheMessagesOfAnotherGroup)
@@ -225,17 +219,14 @@ TEST_F(FailedMessage, NeedsADestinationThatIsNotItsGroup)
     EXPECT_TRUE(db_.run(held.ack()));
 }
 
-TEST_F(FailedMessage, NonJsonPayloadReportsItsEncodingAfterARedrive)
+TEST_F(FailedMessage, NonJsonPayloadReportsItsEncodingInItsDeadLetter)
 {
     publish("a", "no json");
-    EXPECT_TRUE(
-        db_.run(claim().fail("why", to_dead_letters{.queue = "mail", .redrives_as_job = true})));
+    EXPECT_TRUE(db_.run(claim().fail("why", to_dead_letters{.queue = "mail"})));
     const queue mail = db_.database().queue("mail");
-    EXPECT_EQ(db_.run(mail.dead_letters().redrive_many({.all = true})), 1U);
-    const std::optional<job> redriven = db_.run(mail.try_claim());
-    ASSERT_TRUE(redriven);
-    EXPECT_EQ(redriven->payload(), R"("no json")");
-    EXPECT_THAT(redriven->headers(), Contains(Pair("skein-encoding", "text")));
+    const job_info letter = db_.run(mail.dead_letters().list()).at(0);
+    EXPECT_EQ(letter.payload, R"("no json")");
+    EXPECT_THAT(letter.headers, Contains(Pair("skein-encoding", "text")));
 }
 
 class MessageAttempts : public conformance::message_attempts_fixture {};

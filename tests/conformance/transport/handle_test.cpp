@@ -1,5 +1,6 @@
 #include "conformance/transport_fixture.hpp"
 #include "support/refusal.hpp"
+#include "support/run_together.hpp"
 
 #include <skein/dead_letters.hpp>
 #include <skein/error.hpp>
@@ -34,10 +35,12 @@ TEST_F(MessageLease, EndsWhenTheHandleIsDropped)
 TEST_F(MessageLease, SeveralAreReleasedAndExtendedTogether)
 {
     publish("b", "2");
-    const std::vector<message> held = db_.run(transport_.claim_many(2));
-    EXPECT_THAT(db_.run(transport_.extend_many(held, 1h)), ElementsAre(true, true));
+    std::vector<message> held = db_.run(transport_.claim_many(2));
+    EXPECT_THAT(support::run_together(db_, held, [](message& one) { return one.extend(1h); }),
+                ElementsAre(true, true));
     EXPECT_EQ(held[1].leased_until(), db_.now() + 1h);
-    EXPECT_THAT(db_.run(transport_.nack_many(held, 1s)), ElementsAre(true, true));
+    EXPECT_THAT(support::run_together(db_, held, [](message& one) { return one.nack(1s); }),
+                ElementsAre(true, true));
     EXPECT_EQ(db_.run(transport_.counts()).parked, 2U);
     const std::vector<message> empty(1);
     EXPECT_THROW(support::throw_if_refused(transport_.ack_many(empty)), error);

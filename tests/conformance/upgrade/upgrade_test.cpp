@@ -99,14 +99,15 @@ void use_every_feature(support::manual_database& db)
 {
     const skein::headers headers{{"a", "b"}};
     const database& handles = db.database();
-    const queue jobs = handles.queue("new", {.keep_finished = 1h});
+    const queue jobs = handles.queue("new");
+    db.run(jobs.replace_settings({.keep_finished = 1h}));
     db.run(jobs.enqueue(
         "1", {.unique = {.key = "u"}, .concurrency = {.key = "c"}, .headers = &headers}));
     job claimed = db.run(jobs.claim());
     db.run(jobs.request_stop(claimed.id()));
     db.run(handles.results().save(claimed.id(), "1"));
     EXPECT_TRUE(db.run(claimed.ack()));
-    db.run(jobs.configure({.max_jobs = 9}));
+    db.run(jobs.replace_settings({.max_jobs = 9}));
     db.run(jobs.enqueue("2", {.due = 1h + 250ms}));
     db.run(handles.queue("new orders").enqueue(R"("children")"));
     EXPECT_EQ(drain_stored_orders(db, "new orders"), 0U);
@@ -252,12 +253,12 @@ TEST_P(StoredDatabase, HoldsJobsUntilTheirKeyHasRoom)
 TEST_P(StoredDatabase, AppliesNewSettingsToTheJobsThatItHolds)
 {
     const queue limited = database_.queue("limited");
-    db_.run(limited.configure({.key_concurrency = 1}));
+    db_.run(limited.replace_settings({.key_concurrency = 1}));
     EXPECT_THAT(serve("limited"), IsEmpty());
-    db_.run(limited.configure({}));
+    db_.run(limited.replace_settings({}));
     const job second = claim("limited");
     EXPECT_THAT(serve("limited"), IsEmpty()) << "the producer's limit applies again";
-    db_.run(limited.configure("c", {.concurrency = 3}));
+    db_.run(limited.replace_settings("c", {.concurrency = 3}));
     EXPECT_THAT(serve("limited"), ElementsAre("3", "4"));
 }
 

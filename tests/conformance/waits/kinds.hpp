@@ -203,7 +203,7 @@ struct a_permit : kind {
     auto serve()
     {
         db_->clock().set_wall(db_->now() + per);
-        return db_->database().prune_rate_limits(std::chrono::seconds{0});
+        return db_->database().maintain_once({.rate_limits = std::chrono::seconds{0}});
     }
 
     void make_due_at_110(support::manual_database& /*db*/) {}

@@ -33,7 +33,7 @@ TEST_F(JobInABatch, KeepsItsMarkedOutcomeWhenTheHandlerThrows)
         jobs[1].mark_done(42);
         jobs[2].mark_dead("never");
         jobs[3].mark_snoozed(1h);
-        jobs[4].mark_failed("its own");
+        jobs[4].mark_retried("its own");
         throw std::runtime_error("of all");
     };
     const auto report =
@@ -156,7 +156,7 @@ TEST_F(JobInABatch, LosesNoAttemptForAFailedMarkIfAnotherJobIsCancelled)
 {
     add_jobs(2, {.max_attempts = 2});
     waits_at_gate_ = true;
-    action_ = [](batch<int>& jobs) { jobs[0].mark_failed("its own"); };
+    action_ = [](batch<int>& jobs) { jobs[0].mark_retried("its own"); };
     auto run = start_batches({});
     EXPECT_TRUE(db_.run(queue_.cancel(2)));
     db_.pass(2s, 1s);
@@ -170,7 +170,7 @@ TEST_F(JobInABatch, LosesNoAttemptForAFailedMarkIfTheWorkerShutsDown)
 {
     add_jobs(2);
     waits_at_gate_ = true;
-    action_ = [](batch<int>& jobs) { jobs[0].mark_failed("its own"); };
+    action_ = [](batch<int>& jobs) { jobs[0].mark_retried("its own"); };
     auto run = start_batches({}, {.soft_deadline = 1s});
     run.cancel();
     db_.settle();

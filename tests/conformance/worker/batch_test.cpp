@@ -131,7 +131,7 @@ TEST_F(BatchWorker, RunsABatchThatAKeyKeepsFromFilling)
 
 TEST_F(BatchWorker, RunsABatchThatACapacityKeepsFromFilling)
 {
-    db_.run(queue_.configure({.max_jobs = 2}));
+    db_.run(queue_.replace_settings({.max_jobs = 2}));
     add_jobs(2);
     auto run = start_batches({.max_size = 3, .max_wait = 1s});
     auto third = db_.launch(queue_.enqueue("3"));
@@ -143,7 +143,7 @@ TEST_F(BatchWorker, RunsABatchThatACapacityKeepsFromFilling)
 
 TEST_F(BatchWorker, UsesOnePermitOfAStoredRateForEachJob)
 {
-    db_.run(queue_.configure({.rate = paced(1, 1min, 3)}));
+    db_.run(queue_.replace_settings({.rate = paced(1, 1min, 3)}));
     add_jobs(5);
     drain_batches();
     EXPECT_THAT(batches_, ElementsAre("1 2 3"));

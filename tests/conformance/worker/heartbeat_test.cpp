@@ -62,7 +62,7 @@ TEST_F(Heartbeat, CancelsTheHandlerOfACancelledJobWithinASecond)
     const std::int64_t id = enqueue();
     start_worker(queue_);
     auto other = db_.beside();
-    ASSERT_TRUE(other.run(other.database().cancel_job(id)));
+    ASSERT_TRUE(other.run(other.database().queue("q").cancel(id)));
     ASSERT_EQ(gate_.waiting(), 1);
     db_.advance(1s);
     EXPECT_EQ(gate_.waiting(), 0);
@@ -196,9 +196,6 @@ TEST_F(Heartbeat, KeepsAJobInItsLastAttemptAliveAfterAJump)
     start_worker(queue_, {.concurrency = 1});
     jump();
     EXPECT_EQ(db_.run(queue_.sweep_expired()), 0U);
-    jump();
-    const auto sweep = [this](transaction& tx) { return queue_.sweep_expired(tx); };
-    EXPECT_EQ(db_.run(db_.database().transaction(sweep)), 0U);
     jump();
     EXPECT_FALSE(db_.launch(db_.database().results().wait(id)).is_done());
     EXPECT_EQ(state_of(id), "processing");

@@ -236,7 +236,7 @@ TEST_F(Steps, AreRemovedWithACancelledJobAndWithOneThatIsKeptAsFinished)
     EXPECT_TRUE(db_.run(queue_.cancel(cancelled)));
     EXPECT_THAT(steps_of(cancelled), IsEmpty());
 
-    queue_ = db_.database().queue("q", {.keep_finished = 1h});
+    db_.run(queue_.replace_settings({.keep_finished = 1h}));
     const std::int64_t kept = enqueue();
     held = claim();
     count_in(held, "charge");

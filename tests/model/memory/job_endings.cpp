@@ -56,7 +56,7 @@ kept_job* kept_jobs::find_held(const core::job_fence& fence)
 }
 
 retry_outcome kept_jobs::finish(kept_job& held, const backend::job_action& action,
-                                std::optional<std::int64_t> keep_finished, clock::wall_time time)
+                                clock::wall_time time)
 {
     const std::int64_t now = runtime::to_seconds(time);
     using verb = backend::job_action::kind;
@@ -65,7 +65,7 @@ retry_outcome kept_jobs::finish(kept_job& held, const backend::job_action& actio
     }
     switch (action.what) {
     case verb::ack:
-        if (keep_finished) {
+        if (const std::optional<std::int64_t> keep_finished = keep_finished_[held.queue]) {
             std::erase_if(finished_,
                           [&](const auto& entry) { return entry.second.kept_until <= now; });
             kept_job& kept = finished_[held.id] = held;

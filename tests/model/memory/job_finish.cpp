@@ -25,8 +25,7 @@ tried job_finish::attempt(plain_engine& engine)
             result.push_back(retry_outcome::stale);
         } else {
             write_progress(*job, lease);
-            result.push_back(queue.jobs().finish(*job, ended.action, queue.settings().keep_finished,
-                                                 engine.wall_now()));
+            result.push_back(queue.jobs().finish(*job, ended.action, engine.wall_now()));
         }
         if (job != nullptr && ended.action.what == backend::job_action::kind::extend) {
             leased_until = job->leased_until;

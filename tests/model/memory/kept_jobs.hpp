@@ -53,9 +53,7 @@ public:
 
     /// The job, if the fence still holds; else null.
     [[nodiscard]] kept_job* find_held(const core::job_fence& fence);
-    /// `keep_finished`: how many seconds an acknowledged job is kept.
-    retry_outcome finish(kept_job& held, const backend::job_action& action,
-                         std::optional<std::int64_t> keep_finished, clock::wall_time time);
+    retry_outcome finish(kept_job& held, const backend::job_action& action, clock::wall_time time);
 
     // Control.
 
@@ -66,6 +64,10 @@ public:
     bool pause(const std::string& queue) { return paused_.insert(queue).second; }
     bool resume(const std::string& queue) { return paused_.erase(queue) == 1; }
     [[nodiscard]] bool is_paused(const std::string& queue) const { return paused_.contains(queue); }
+    bool store_keep_finished(const std::string& queue, std::optional<std::int64_t> seconds)
+    {
+        return std::exchange(keep_finished_[queue], seconds) != seconds;
+    }
     /// Stores or lifts the limit of a key, or without a name the default of the queue's keys.
     bool store_limit(const std::string& queue, const std::optional<std::string>& name,
                      std::optional<std::int64_t> slots);
@@ -162,6 +164,7 @@ private:
     jobs dead_;
     std::int64_t last_id_ = 0;
     std::set<std::string> paused_;
+    std::map<std::string, std::optional<std::int64_t>> keep_finished_; ///< seconds, by queue
     std::map<std::pair<std::string, std::optional<std::string>>, std::int64_t> stored_limits_;
     std::map<key, key_holder> keys_;
     std::set<std::int64_t> cancelled_;

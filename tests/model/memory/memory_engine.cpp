@@ -82,7 +82,6 @@ public:
     {
         refuse();
     }
-    runtime::request<bool> cancel_job(std::int64_t /*id*/) const override { refuse(); }
     runtime::request<std::map<std::string, queue_counts>> queues() const override { refuse(); }
     runtime::request<std::int64_t> changed(std::int64_t /*seen*/) const override { refuse(); }
     runtime::request<void> ping() const override

@@ -4,6 +4,7 @@
 #include "model/memory/job_claim.hpp"
 #include "model/memory/job_finish.hpp"
 #include "runtime/await.hpp"
+#include "runtime/time.hpp"
 
 #include <utility>
 
@@ -176,17 +177,21 @@ backend::bulk_operation plain_queue::set_paused(bool is_paused) const
     });
 }
 
-runtime::request<bool> plain_queue::configure(queue_settings stored) const
+runtime::request<bool> plain_queue::replace_settings(queue_settings stored) const
 {
     if (stored.concurrency || stored.rate || backend::capacity_of(stored).is_set()) {
         refuse_settings();
     }
-    return make_step([of = self(), slots = stored.key_concurrency] {
-        return of->jobs().store_limit(of->name(), std::nullopt, slots);
+    const auto seconds = stored.keep_finished
+                             ? std::optional(runtime::whole_seconds(*stored.keep_finished))
+                             : std::nullopt;
+    return make_step([of = self(), slots = stored.key_concurrency, seconds] {
+        const bool has_new_retention = of->jobs().store_keep_finished(of->name(), seconds);
+        return of->jobs().store_limit(of->name(), std::nullopt, slots) || has_new_retention;
     });
 }
 
-runtime::request<bool> plain_queue::configure_key(std::string key, key_settings stored) const
+runtime::request<bool> plain_queue::replace_key_settings(std::string key, key_settings stored) const
 {
     if (stored.rate) {
         refuse_settings();
@@ -199,11 +204,6 @@ runtime::request<bool> plain_queue::configure_key(std::string key, key_settings 
 backend::bulk_operation plain_queue::sweep() const
 {
     return all_at_once([of = self()] { return of->jobs().bury_all(of->name(), of->now()); });
-}
-
-runtime::request<std::size_t> plain_queue::sweep_at_once() const
-{
-    return make_step([of = self()] { return of->jobs().bury_all(of->name(), of->now()); });
 }
 
 runtime::request<std::optional<job_info>> plain_queue::find_dead_letter(std::int64_t id) const

@@ -80,8 +80,9 @@ public:
                                         core::job_change changes) const override;
     runtime::request<bool> request_stop(std::int64_t id) const override;
     backend::bulk_operation set_paused(bool is_paused) const override;
-    runtime::request<bool> configure(queue_settings stored) const override;
-    runtime::request<bool> configure_key(std::string key, key_settings stored) const override;
+    runtime::request<bool> replace_settings(queue_settings stored) const override;
+    runtime::request<bool> replace_key_settings(std::string key,
+                                                key_settings stored) const override;
     runtime::request<queue_settings> find_settings() const override { refuse_settings(); }
     backend::bulk_operation count_earlier_jobs() const override { refuse_settings(); }
     runtime::request<queue_usage> usage() const override { refuse_settings(); }
@@ -101,7 +102,6 @@ public:
         refuse_settings();
     }
     backend::bulk_operation sweep() const override;
-    runtime::request<std::size_t> sweep_at_once() const override;
     runtime::request<std::optional<job_info>> find_dead_letter(std::int64_t id) const override;
     runtime::request<list_page<job_info>>
     list_dead_letters(core::dead_letter_filter filter,
@@ -116,7 +116,7 @@ public:
 private:
     [[noreturn]] static void refuse_settings()
     {
-        throw std::logic_error("of the stored settings, the model only applies the limits of keys");
+        throw std::logic_error("the model only applies keep_finished and the limits of keys");
     }
 
     [[nodiscard]] std::shared_ptr<const plain_queue> self() const

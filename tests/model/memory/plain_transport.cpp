@@ -205,18 +205,6 @@ backend::bulk_operation plain_transport::repair() const
     return {};
 }
 
-/// There is nothing to repair: no other program writes here.
-runtime::request<std::size_t> plain_transport::repair_at_once() const
-{
-    return make_step([] { return std::size_t{0}; });
-}
-
-/// There are no tables.
-runtime::request<bool> plain_transport::adopt_unprefixed_tables() const
-{
-    return make_step([] { return false; });
-}
-
 std::shared_ptr<const backend::queue> plain_transport::make_queue(std::string_view name) const
 {
     return std::make_shared<plain_queue>(std::static_pointer_cast<plain_engine>(engine()), name,

@@ -37,8 +37,6 @@ public:
     runtime::request<list_page<transport_group>> groups(backend::group_query wish) const override;
     runtime::request<bool> unpark(std::string group) const override;
     backend::bulk_operation repair() const override;
-    runtime::request<std::size_t> repair_at_once() const override;
-    runtime::request<bool> adopt_unprefixed_tables() const override;
     std::shared_ptr<const backend::queue> make_queue(std::string_view name) const override;
     std::shared_ptr<const backend::worker_registry> make_registry() const override
     {

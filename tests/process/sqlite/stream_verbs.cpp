@@ -56,7 +56,7 @@ asio::awaitable<void> work_on_events(arguments args)
 {
     const database db = co_await open(args.at(0));
     const stream orders = db.stream("orders");
-    const consumer_options options{.saves_itself = true};
+    const consumer_options options{.auto_save = true};
     consumer worker = co_await orders.consumer("worker", options);
     while (true) {
         const std::vector<stream_event> events = co_await worker.next_many(5);

@@ -155,7 +155,7 @@ TEST_F(Fork, IsReportedByTheAwaitOfEveryRun)
                                        is_refused(skein::testing::drain(jobs, on_job)),
                                        is_refused(topic.relay("r", sink)),
                                        is_refused(schedules.run()),
-                                       is_refused(results.wait_all(ids)),
+                                       is_refused(results.wait_many(ids)),
                                        is_refused(database_->maintain()),
                                        is_refused(database_->maintain_once()),
                                        is_refused(database_->inspect()),

@@ -47,7 +47,7 @@ struct checkpoint_observer : skein::observer {
         using skein::storage_event;
         checkpoints +=
             std::holds_alternative<storage_event::checkpoint_finished>(event.what) ? 1 : 0;
-        if (std::holds_alternative<storage_event::batch_finished>(event.what) &&
+        if (std::holds_alternative<storage_event::commit_finished>(event.what) &&
             after_next_commit) {
             std::exchange(after_next_commit, nullptr)();
         }

@@ -138,11 +138,6 @@ TEST_F(OutboxVerbs, PublishEventAppendsToAStream)
     EXPECT_EQ(events[3].created_at.time_since_epoch(), 100s);
 }
 
-TEST_F(OutboxVerbs, NotifyRefusesAKey)
-{
-    outbox box = make();
-}
-
 TEST_F(OutboxVerbs, TakeValues)
 {
     outbox box = make();

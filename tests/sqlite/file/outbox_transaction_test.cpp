@@ -176,8 +176,8 @@ TEST_F(OutboxTransaction, CreatesNoSchemaIfCreateSchemaIsOff)
     outbox box = make({.create_schema = false});
     expect_refusal(errc::storage_failure, "_honker_live", [&] { box.enqueue("q", "1"); });
     expect_refusal(errc::storage_failure, "harel_transport", [&] { box.publish("g", "1"); });
-    expect_refusal(errc::storage_failure, "FILE upgrade", [&] { box.notify("c", "1"); });
-    expect_refusal(errc::storage_failure, "FILE upgrade", [&] { box.publish_event("t", "1"); });
+    expect_refusal(errc::storage_failure, "FILE init", [&] { box.notify("c", "1"); });
+    expect_refusal(errc::storage_failure, "FILE init", [&] { box.publish_event("t", "1"); });
     EXPECT_EQ(tables(), "0");
     for (const std::string& statement_text : schema::create(schema::tables::main)) {
         own_.exec(statement_text);

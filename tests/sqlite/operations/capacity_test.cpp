@@ -26,7 +26,7 @@ protected:
 
 TEST_F(CapacityInFile, RefusesAPlainInsertAndAnOutbox)
 {
-    configure({.max_jobs = 1});
+    replace_settings({.max_jobs = 1});
     insert("1");
     EXPECT_THROW(insert("2"), std::runtime_error);
     SQLite::Database own(db_.path().string(), SQLite::OPEN_READWRITE);
@@ -41,7 +41,7 @@ TEST_F(CapacityInFile, RefusesAPlainInsertAndAnOutbox)
 
 TEST_F(CapacityInFile, AppliesToTheFunctionsOfTheExtension)
 {
-    configure({.max_jobs = 1});
+    replace_settings({.max_jobs = 1});
     const std::int64_t first = enqueue();
     SQLite::Database host(db_.path().string(), SQLite::OPEN_READWRITE);
     host.loadExtension(support::paths::extension, nullptr);
@@ -50,14 +50,14 @@ TEST_F(CapacityInFile, AppliesToTheFunctionsOfTheExtension)
     };
     EXPECT_THAT(enqueue_in_sql, ::testing::ThrowsMessage<SQLite::Exception>(
                                     ::testing::HasSubstr("'q' has no room")));
-    configure({.max_jobs = 1, .when_full = drop_oldest});
+    replace_settings({.max_jobs = 1, .when_full = drop_oldest});
     enqueue_in_sql();
     EXPECT_EQ(end_of(first), "dropped");
 }
 
 TEST_F(CapacityInFile, DropsForAPlainInsertWithAnySettingOfRecursiveTriggers)
 {
-    configure({.max_jobs = 2, .when_full = drop_oldest});
+    replace_settings({.max_jobs = 2, .when_full = drop_oldest});
     auto wait_for_end = start_wait(enqueue("0", {.concurrency = {.key = "k"}}));
     for (const std::string setting : {"0", "1"}) {
         other_.sql("PRAGMA trusted_schema = 0; PRAGMA recursive_triggers = " + setting);
@@ -72,7 +72,7 @@ TEST_F(CapacityInFile, DropsForAPlainInsertWithAnySettingOfRecursiveTriggers)
 
 TEST_F(CapacityInFile, ForgetsOldDroppedJobsWithoutReportingThemAsFinished)
 {
-    configure({.max_jobs = 1, .when_full = drop_oldest});
+    replace_settings({.max_jobs = 1, .when_full = drop_oldest});
     for (int round = 0; round != 6; ++round) {
         enqueue();
         other_.sql("UPDATE sqlite_sequence SET seq = seq + 2000000 WHERE name = '_honker_live'");
@@ -83,7 +83,7 @@ TEST_F(CapacityInFile, ForgetsOldDroppedJobsWithoutReportingThemAsFinished)
 
 TEST_F(CapacityInFile, WaitsWithoutAQueryUntilAnotherProgramDeletesAJob)
 {
-    configure({.max_jobs = 1});
+    replace_settings({.max_jobs = 1});
     enqueue();
     auto waiting = db_.launch(queue_.enqueue("2"));
     db_.advance(10s);
@@ -100,7 +100,8 @@ TEST_F(CapacityInFile, WaitsWithoutAQueryUntilAnotherProgramDeletesAJob)
 TEST_F(CapacityInFile, DropsAtTheSameCostBesideAnyBacklog)
 {
     const auto cost_with = [&](std::size_t backlog) {
-        configure({.max_jobs = static_cast<std::int64_t>(backlog), .when_full = drop_oldest});
+        replace_settings(
+            {.max_jobs = static_cast<std::int64_t>(backlog), .when_full = drop_oldest});
         enqueue_many(backlog + 1);
         return support::steps_of(db_.handle(), [&] { enqueue(); });
     };
@@ -110,7 +111,7 @@ TEST_F(CapacityInFile, DropsAtTheSameCostBesideAnyBacklog)
 
 TEST_F(CapacityInFile, CostsAPlainJobNothingWhileNoQueueIsBounded)
 {
-    configure({.concurrency = 5});
+    replace_settings({.concurrency = 5});
     const support::statement_counter counter(db_.handle());
     enqueue();
     finish_one();

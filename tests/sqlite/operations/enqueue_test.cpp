@@ -1,6 +1,7 @@
 #include "conformance/queue/job_fixtures.hpp"
 #include "sqlite/operations/fixtures.hpp"
 #include "support/refusal.hpp"
+#include "support/run_together.hpp"
 #include "support/statement_counter.hpp"
 
 #include <skein/json.hpp>
@@ -187,11 +188,14 @@ TEST_F(FewStatements, ExtendRetryAndFailManyJobs)
     db_.run(queue_.enqueue_many(std::vector<new_job>(128, {"null"})));
     std::vector<job> claimed = db_.run(queue_.claim_many(128));
     const support::statement_counter counter(db_.handle());
-    EXPECT_THAT(db_.run(queue_.extend_many(claimed, 1h)), ::testing::Each(true));
-    EXPECT_THAT(db_.run(queue_.retry_many(claimed)), ::testing::Each(retry_outcome::waiting));
+    EXPECT_THAT(support::run_together(db_, claimed, [](job& one) { return one.extend(1h); }),
+                ::testing::Each(true));
+    EXPECT_THAT(support::run_together(db_, claimed, [](job& one) { return one.retry(); }),
+                ::testing::Each(retry_outcome::waiting));
     EXPECT_EQ(counter.count("UPDATE _honker_live"), 2U);
     claimed = db_.run(queue_.claim_many(128));
-    EXPECT_THAT(db_.run(queue_.fail_many(claimed, "why")), ::testing::Each(true));
+    EXPECT_THAT(support::run_together(db_, claimed, [](job& one) { return one.fail("why"); }),
+                ::testing::Each(true));
     EXPECT_EQ(counter.count("INSERT INTO _honker_dead"), 1U);
     EXPECT_EQ(value("SELECT count(*) FROM _honker_dead WHERE last_error = 'why'"), "128");
 }

@@ -201,7 +201,6 @@ TEST_F(QueueTables, AreCreatedByWrites)
 {
     EXPECT_FALSE(db_.run(queue_.cancel(1)));
     EXPECT_EQ(db_.run(queue_.sweep_expired()), 0U);
-    EXPECT_FALSE(db_.run(db_.database().cancel_job(1)));
     EXPECT_FALSE(db_.run(queue_.dead_letters().redrive(1)));
     EXPECT_EQ(db_.run(queue_.dead_letters().redrive_many({.all = true})), 0U);
     EXPECT_EQ(db_.run(queue_.dead_letters().purge_many({.all = true})), 0U);
@@ -248,7 +247,7 @@ TEST_F(QueueTables, SharedTablesAloneAreReadWithoutAnUpgrade)
         EXPECT_EQ(db->run(db->database().queues()).size(), 2U);
         EXPECT_TRUE(db->run(db->database().find_job(71)));
     }
-    EXPECT_EQ(failure(theirs_, theirs_.database().cancel_job(1)), errc::storage_failure);
+    EXPECT_EQ(failure(theirs_, theirs_.database().queue("q").cancel(1)), errc::storage_failure);
     EXPECT_EQ(objects(), before);
     EXPECT_EQ(db_.run(db_.database().queue("r").dead_letters().purge_many({.all = true})), 1U);
     EXPECT_NE(objects(), before);
@@ -263,7 +262,6 @@ TEST_F(QueueTables, SchemaOfANewerSkeinIsRefused)
     EXPECT_EQ(failure(db_, queue_.find(1)), errc::schema_too_new);
     EXPECT_EQ(failure(db_, queue_.cancel(1)), errc::schema_too_new);
     EXPECT_EQ(failure(db_, db_.database().queues()), errc::schema_too_new);
-    EXPECT_EQ(failure(db_, db_.database().cancel_job(1)), errc::schema_too_new);
 }
 
 /// Tables of an older shape, in which delayed jobs are pending, with one job that is due and one

@@ -167,7 +167,7 @@ TEST_F(FinishedJobs, AreReportedAsFinishedByAResultWait)
 {
     const std::int64_t id = enqueue();
     auto wait = db_.start(db_.database().results().wait(id));
-    job held = claim_kept();
+    job held = claim();
     EXPECT_TRUE(db_.run(held.ack()));
     EXPECT_EQ(wait.result().outcome, job_outcome::finished);
     other_.sql("DELETE FROM _skein_removed_jobs"); // nothing else is known
@@ -178,7 +178,7 @@ TEST_F(FinishedJobs, ExcludeJobsThatAUsersTriggerKeepsLive)
 {
     const std::int64_t id = enqueue();
     other_.sql("CREATE TRIGGER no BEFORE DELETE ON _honker_live BEGIN SELECT RAISE(IGNORE); END");
-    EXPECT_FALSE(db_.run(claim_kept().ack()));
+    EXPECT_FALSE(db_.run(claim().ack()));
     EXPECT_EQ(db_.run(queue_.find(id))->state, job_state::processing);
     EXPECT_EQ(count(), 0U);
 }
@@ -187,7 +187,7 @@ TEST_F(FinishedJobs, CostTheSameHoweverManyThereAre)
 {
     const auto steps_of_ack = [&] {
         enqueue();
-        job held = claim_kept();
+        job held = claim();
         return support::steps_of(db_.handle(), [&] { EXPECT_TRUE(db_.run(held.ack())); });
     };
     finish();
@@ -208,7 +208,7 @@ TEST_F(FinishedJobs, DoNotWakeWaitersForOtherJobs)
     auto wait = db_.start(db_.database().results().wait(other));
     finish();
     enqueue();
-    job held = claim_kept();
+    job held = claim();
     const support::statement_counter statements(db_.handle());
     EXPECT_TRUE(db_.run(held.ack()));
     EXPECT_EQ(statements.count("FROM _honker_results"), 0U);

@@ -100,8 +100,8 @@ TEST_F(Maintenance, IsRefusedForAnOutdatedSchemaWithoutCreateSchema)
 TEST_F(Maintenance, RunsInOneProcessAtATimeAndAnotherTakesOver)
 {
     manual_database second(db_.path(), manual_database::quick(), db_.clock_to_share());
-    auto first_run = db_.launch(db_.database().maintain_every(60s));
-    auto second_run = second.start(second.database().maintain_every(60s));
+    auto first_run = db_.launch(db_.database().maintain({.interval = 60s}));
+    auto second_run = second.start(second.database().maintain({.interval = 60s}));
     second.settle();
     {
         const statement_counter statements(second.handle());
@@ -137,7 +137,7 @@ TEST_F(Maintenance, TakesThePlaceOfAProcessThatHasDied)
 TEST_F(Maintenance, TakesItsLockForOneIntervalWithinLimits)
 {
     const auto lock_seconds = [&](duration interval) {
-        auto run = db_.launch(db_.database().maintain_every(interval));
+        auto run = db_.launch(db_.database().maintain({.interval = interval}));
         const int expiry = std::stoi(value("SELECT expires_at FROM _honker_locks"));
         run.cancel();
         db_.settle();

@@ -169,7 +169,7 @@ TEST_P(RateLimitOptions, MissingTablesRefuseWritesWithoutCreateSchema)
     const rate_limit limit = user_managed.database().rate_limit("r", good());
     auto take = user_managed.start(limit.take());
     auto attempt = user_managed.start(limit.try_take());
-    auto pruning = user_managed.start(user_managed.database().prune_rate_limits(1s));
+    auto pruning = user_managed.start(user_managed.database().maintain_once({.rate_limits = 1s}));
     user_managed.settle();
     EXPECT_EQ(take.error(), errc::storage_failure);
     EXPECT_EQ(attempt.error(), errc::storage_failure);
@@ -221,7 +221,7 @@ class RateLimitPruning : public on_file::rate_limit_fixture {
 protected:
     std::size_t prune(std::chrono::seconds older_than)
     {
-        return db_.run(db_.database().prune_rate_limits(older_than));
+        return db_.run(db_.database().maintain_once({.rate_limits = older_than})).rate_limits;
     }
 
     /// Windows of other programs that began at 1 s, 2 s, and so on.
@@ -247,7 +247,10 @@ TEST_F(RateLimitPruning, WorksInSlices)
     leave_paced(1001);
     const statement_counter statements(db_.handle());
     EXPECT_EQ(prune(50s), 2201U);
-    EXPECT_EQ(statements.count("COMMIT"), 6U) << "three for each table";
+    const std::size_t commits = statements.count("COMMIT");
+    EXPECT_EQ(prune(50s), 0U);
+    const std::size_t idle_commits = statements.count("COMMIT") - commits;
+    EXPECT_EQ(commits, idle_commits + 4) << "three for each table instead of one";
     EXPECT_THAT(window_rows(), ElementsAre("r|100|1"));
     EXPECT_THAT(paced_rows(), IsEmpty());
 }
@@ -256,7 +259,7 @@ TEST_F(RateLimitPruning, CanBeCancelledBetweenSlices)
 {
     EXPECT_TRUE(try_take(windows(1, 10s)));
     leave_windows(1200);
-    auto pruning = db_.start(db_.database().prune_rate_limits(50s));
+    auto pruning = db_.start(db_.database().maintain_once({.rate_limits = 50s}));
     pruning.cancel();
     db_.settle();
     EXPECT_EQ(pruning.error(), support::operation_aborted);
@@ -483,7 +486,7 @@ TEST_P(OvertakenCall, GetsTheLastPermitOfABurst)
 TEST_P(OvertakenCall, GetsTheLastJobThatTheRateOfItsQueueAllows)
 {
     const queue limited = fast_.database().queue("q");
-    fast_.run(limited.configure({.rate = rate}));
+    fast_.run(limited.replace_settings({.rate = rate}));
     fast_.run(limited.enqueue("1"));
     fast_.run(limited.enqueue("2"));
     expect_both_to_succeed([](database db) -> asio::awaitable<bool> {

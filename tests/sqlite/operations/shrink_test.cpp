@@ -208,7 +208,7 @@ TEST_F(Shrinking, IsFinishedByTheNextPassIfAReaderWasInTheWay)
     db_->reopen(); // the backlog is in the file now, and the log stays short
     const skein::support::plain_connection reader(path_);
     reader.sql("BEGIN; SELECT count(*) FROM _honker_live");
-    const auto maintaining = db_->launch(db_->database().maintain_every(5s));
+    const auto maintaining = db_->launch(db_->database().maintain({.interval = 5s}));
     EXPECT_EQ(pragma("freelist_count"), "0");
     EXPECT_GT(size_with_log(), 4'000'000U);
     reader.sql("COMMIT");

@@ -249,7 +249,7 @@ TEST_F(StreamConsumer, OnlyReadsWhenItResumes)
 
 class StreamSaving : public support::topic_fixture {
 protected:
-    static constexpr consumer_options automatic{.saves_itself = true};
+    static constexpr consumer_options automatic{.auto_save = true};
 
     consumer consume_automatically() { return consume("c", automatic); }
 };
@@ -302,7 +302,7 @@ TEST_F(StreamSaving, AutomaticSaveKeepsAHigherSavedOffset)
 {
     publish_many(5);
     db_.run(consume().save(3));
-    consumer who = consume("c", {.start = after_offset{0}, .saves_itself = true});
+    consumer who = consume("c", {.start = after_offset{0}, .auto_save = true});
     const support::statement_counter statements(db_.handle());
     EXPECT_THAT(offsets_of(db_.run(who.next_many(2))), ElementsAre(1, 2));
     drain(who);

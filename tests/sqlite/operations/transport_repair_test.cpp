@@ -172,22 +172,6 @@ TEST_P(TransportRepair, ChangesAtMost500GroupsInOneCommit)
     EXPECT_THAT(harness_.serve(3), ElementsAre("g1", "1", "2")) << "in their order";
 }
 
-TEST_P(TransportRepair, HappensWithItsTransactionOrNotAtAll)
-{
-    harness_.publish("g", "g1");
-    orphan("o", "o1");
-    const auto taken_back = [this](transaction& tx) {
-        EXPECT_EQ(harness_.transport().repair(tx), 1U);
-        throw std::runtime_error("taken back");
-    };
-    EXPECT_THROW(db_.run(db_.database().transaction(taken_back)), std::runtime_error);
-    EXPECT_THAT(sql("SELECT group_id FROM harel_transport_groups"), ElementsAre("g"));
-
-    const auto work = [this](transaction& tx) { return harness_.transport().repair(tx); };
-    EXPECT_EQ(db_.run(db_.database().transaction(work)), 1U);
-    EXPECT_THAT(harness_.serve(2), ElementsAre("g1", "o1"));
-}
-
 INSTANTIATE_TEST_SUITE_P(Used, TransportRepair, ::testing::ValuesIn(support::usages()),
                          support::usage_name);
 

@@ -42,7 +42,7 @@ TEST_F(WorkerLease, IsExtendedWithTheOthersByOneStatement)
 
 TEST_F(WorkerLease, CostsNothingWhenNothingIsHeld)
 {
-    auto run = start_waiting(1, {.visibility = 30s, .registers = false});
+    auto run = start_waiting(1, {.visibility = 30s, .report_status = false});
     gate_.open();
     db_.advance(10s);
     const std::size_t alarms = db_.clock().alarms();
@@ -365,7 +365,7 @@ TEST_F(WorkerOnALockedFile, ReturnsByItsHardDeadlineWithMessagesToo)
 TEST_F(WorkerOnALockedFile, ReturnsAtOnceWhenItHoldsNoJobs)
 {
     const auto handler = [](std::string_view) -> asio::awaitable<void> { co_return; };
-    auto run = start(handler, {.registers = false});
+    auto run = start(handler, {.report_status = false});
     holder_.lock();
     stop(run);
 }

@@ -114,7 +114,7 @@ TEST_F(WrittenPages, AreFewerThanFiveOnAverageForAReportOfWork)
 
 TEST_F(WrittenPages, AreNoneForAnIdleWorkerThatDoesNotRegister)
 {
-    EXPECT_EQ(count_in_ten_minutes_of(skein::run(queue_, finish, {.registers = false})), 0);
+    EXPECT_EQ(count_in_ten_minutes_of(skein::run(queue_, finish, {.report_status = false})), 0);
 }
 
 TEST_F(WrittenPages, AreOnlyTheRenewalsOfItsLockForIdleMaintenance)

@@ -276,14 +276,14 @@ bool keyed_jobs_program::cancel(std::string_view queue, std::int64_t id)
     return write([&] { return cancel_job(db_, queue, id); });
 }
 
-bool keyed_jobs_program::configure(std::string_view queue, const stored_settings& settings,
-                                   std::int64_t now)
+bool keyed_jobs_program::replace_settings(std::string_view queue, const stored_settings& settings,
+                                          std::int64_t now)
 {
     return write([&] { return set_queue_settings(db_, queue, settings, now); });
 }
 
-bool keyed_jobs_program::configure(std::string_view queue, std::string_view key,
-                                   const stored_settings& settings, std::int64_t now)
+bool keyed_jobs_program::replace_settings(std::string_view queue, std::string_view key,
+                                          const stored_settings& settings, std::int64_t now)
 {
     return write([&] { return set_key_settings(db_, queue, key, settings, now); });
 }

@@ -127,11 +127,11 @@ const keyed_crowd keyed_crowds[] = {
     {"AwaitingTheirTurns", pass_a_job_of_each_key},
     {"HeldByTheRatesOfTheirKeys",
      [](keyed_jobs_program& program, int count) {
-         program.configure(
+         program.replace_settings(
              "q", {.concurrency = 50'000, .key_concurrency = 1, .rate = pace{1, 1, 50'000}}, now);
          for (int index = 0; index < count; ++index) {
-             program.configure("q", "crowd " + std::to_string(index),
-                               {.rate = pace{1, 3'600'000'000, 1}}, now);
+             program.replace_settings("q", "crowd " + std::to_string(index),
+                                      {.rate = pace{1, 3'600'000'000, 1}}, now);
          }
          pass_a_job_of_each_key(program, count);
      }},

@@ -1,7 +1,6 @@
 // What operators do with live jobs: cancel, change and stop them, and pause their queue.
 
-#include "postgres/operations/queue/control.hpp"
-
+#include "postgres/sql/queue/control.hpp"
 #include "backend/events.hpp"
 #include "postgres/engine/query.hpp"
 #include "postgres/operations/bulk.hpp"
@@ -9,7 +8,6 @@
 #include "postgres/operations/queue/inspect.hpp"
 #include "postgres/operations/queue/queue.hpp"
 #include "postgres/operations/schema.hpp"
-#include "postgres/sql/queue/control.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -19,48 +17,6 @@
 namespace skein::postgres {
 
 namespace {
-
-/// Cancels a job whose queue is known only from the result.
-class job_cancel final : public command {
-public:
-    job_cancel(std::int64_t id, std::optional<double> clock, bool is_observed)
-        : command(queue_schema()), id_(id), clock_(clock), is_observed_(is_observed)
-    {
-    }
-
-    const void* kind() const noexcept override { return nullptr; }
-    std::size_t size() const noexcept override { return 1; }
-
-    call encode(std::span<const std::shared_ptr<command>> /*commands*/) const override
-    {
-        return sql::queue::control::cancel_in_any_queue(
-            {.id = id_, .clock = clock_, .is_observed = is_observed_});
-    }
-
-    void decode(rows answer) override
-    {
-        const auto row = sql::queue::control::cancel_in_any_queue.read(std::move(answer));
-        result = row.has_value();
-        if (row) {
-            job_.emplace(row->queue, id_, row->payload.value_or(""));
-        }
-    }
-
-    void report(runtime::event_sink& sink) const override
-    {
-        if (result) {
-            backend::emit_cancelled(sink, *job_);
-        }
-    }
-
-    bool result = false;
-
-private:
-    const std::int64_t id_;
-    const std::optional<double> clock_;
-    const bool is_observed_;
-    std::optional<backend::reported_job> job_;
-};
 
 /// Sets the arguments that `change` and `change_slice` have in common.
 template <class Parameters>
@@ -170,12 +126,6 @@ runtime::request<bool> server_queue::cancel(std::int64_t id) const
         }
     };
     return {cancellation, cancellation->result.is_cancelled};
-}
-
-runtime::request<bool> cancel_job(runtime::engine& engine, std::int64_t id)
-{
-    return std::make_shared<job_cancel>(
-        id, static_cast<const server_engine&>(engine).clock_argument(), engine.has_observer());
 }
 
 backend::bulk_operation server_queue::cancel_many(core::job_filter filter) const

@@ -16,7 +16,6 @@
 #include "postgres/sql/wrong_clock.hpp"
 
 #include <iterator>
-#include <limits>
 #include <span>
 #include <utility>
 
@@ -25,12 +24,11 @@ namespace skein::postgres {
 namespace {
 
 /// Makes dead letters of the jobs that have expired, whose last attempt has lapsed, or that
-/// require a job that has failed.
+/// require a job that has failed: one slice of each kind.
 class job_sweep final : public command {
 public:
-    /// `max_jobs` applies to each of the three kinds.
-    job_sweep(std::shared_ptr<const server_queue> queue, std::int64_t max_jobs)
-        : command(queue_schema()), queue_(std::move(queue)), max_jobs_(max_jobs)
+    explicit job_sweep(std::shared_ptr<const server_queue> queue)
+        : command(queue_schema()), queue_(std::move(queue))
     {
     }
 
@@ -41,7 +39,7 @@ public:
     {
         return sql::queue::dead_letters::sweep({.queue = queue_->name(),
                                                 .clock = queue_->clock_argument(),
-                                                .max_jobs = max_jobs_,
+                                                .max_jobs = backend::slice_size,
                                                 .is_observed = queue_->engine()->has_observer()});
     }
 
@@ -55,7 +53,7 @@ public:
             swept_.add({queue_->name(), row.id, optional_view(row.payload).value_or("")},
                        row.lapsed_attempt, error);
         }
-        result.has_more = std::cmp_greater_equal(result.count, max_jobs_);
+        result.has_more = std::cmp_greater_equal(result.count, backend::slice_size);
     }
 
     void committed() noexcept override { swept_.log(*queue_->engine()); }
@@ -65,7 +63,6 @@ public:
 
 private:
     const std::shared_ptr<const server_queue> queue_;
-    const std::int64_t max_jobs_;
     swept_jobs swept_;
 };
 
@@ -161,15 +158,8 @@ void swept_jobs::report(runtime::event_sink& sink) const
 backend::bulk_operation server_queue::sweep() const
 {
     return {{.run_slice = [queue = self()](const backend::slice_range& /*range*/) {
-        return std::make_shared<job_sweep>(queue, backend::slice_size);
+        return std::make_shared<job_sweep>(queue);
     }}};
-}
-
-runtime::request<std::size_t> server_queue::sweep_at_once() const
-{
-    const auto full_sweep =
-        std::make_shared<job_sweep>(self(), std::numeric_limits<std::int64_t>::max());
-    return {full_sweep, full_sweep->result.count};
 }
 
 runtime::request<bool> server_queue::redrive(std::int64_t id) const

@@ -68,8 +68,7 @@ void add_update(Parameters& arguments, const backend::job_update& update,
                             (action.backoff ? backoff.policy.initial : action.delay).count());
     arguments.max_delays.add_if(action.backoff.has_value(), backoff.policy.max.count());
     arguments.randoms.add_if(action.backoff.has_value(), backoff.random);
-    arguments.retentions.add_optional(is_ack ? update.lease->queue->settings().keep_finished
-                                             : std::nullopt);
+    arguments.acked_queues.add_if(is_ack, update.lease->queue->name());
     arguments.results.add_optional(optional_view(action.result));
     arguments.result_ttls.add_if(action.result.has_value(), action.result_ttl);
     arguments.progresses.add_optional(progress ? std::optional(progress->fraction) : std::nullopt);
@@ -90,7 +89,7 @@ public:
           extensions_(updates_.size())
     {
         for (const auto& [lease, action] : updates_) {
-            progress_.push_back(lease->progress_for(action));
+            progress_.push_back(lease->progress.get());
             has_waits_ = has_waits_ || action.permit_wait != nullptr || action.wait != nullptr;
         }
     }

@@ -89,8 +89,9 @@ public:
     backend::bulk_operation set_paused(bool is_paused) const override;
 
     // settings.cpp
-    runtime::request<bool> configure(queue_settings settings) const override;
-    runtime::request<bool> configure_key(std::string key, key_settings settings) const override;
+    runtime::request<bool> replace_settings(queue_settings settings) const override;
+    runtime::request<bool> replace_key_settings(std::string key,
+                                                key_settings settings) const override;
     runtime::request<queue_settings> find_settings() const override;
     runtime::request<key_settings> find_key_settings(std::string key) const override;
     runtime::request<list_page<configured_key>> configured_keys(std::optional<std::string> after,
@@ -105,7 +106,6 @@ public:
 
     // dead_letters.cpp
     backend::bulk_operation sweep() const override;
-    runtime::request<std::size_t> sweep_at_once() const override;
     runtime::request<bool> redrive(std::int64_t id) const override;
     backend::bulk_operation redrive_many(core::dead_letter_filter filter) const override;
     runtime::request<bool> remove_dead_letter(std::int64_t id) const override;

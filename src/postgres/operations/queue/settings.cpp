@@ -7,6 +7,7 @@
 #include "postgres/engine/query.hpp"
 #include "postgres/operations/queue/queue.hpp"
 #include "postgres/operations/schema.hpp"
+#include "runtime/time.hpp"
 
 #include <utility>
 
@@ -16,9 +17,9 @@ namespace {
 
 namespace settings_sql = sql::queue::settings;
 
-/// Sets the arguments that `configure_queue` and `configure_key` have in common.
+/// Sets the arguments that `set_for_queue` and `set_for_key` have in common.
 template <class Parameters, class Settings>
-Parameters configure_arguments(const server_queue& queue, const Settings& settings)
+Parameters common_arguments(const server_queue& queue, const Settings& settings)
 {
     Parameters arguments{};
     arguments.clock = queue.clock_argument();
@@ -57,22 +58,26 @@ auto make_settings_read(typed_call<Result> request, Convert convert)
 
 } // namespace
 
-runtime::request<bool> server_queue::configure(queue_settings settings) const
+runtime::request<bool> server_queue::replace_settings(queue_settings settings) const
 {
-    auto arguments = configure_arguments<settings_sql::configure_queue_parameters>(*this, settings);
+    auto arguments = common_arguments<settings_sql::set_for_queue_parameters>(*this, settings);
     arguments.key_concurrency = settings.key_concurrency;
     arguments.max_jobs = settings.max_jobs;
     arguments.max_bytes = settings.max_bytes;
     arguments.when_full = core::text_of(settings.when_full);
     arguments.max_dead_letters = settings.max_dead_letters;
-    return make_query(queue_schema(), settings_sql::configure_queue(arguments));
+    if (settings.keep_finished) {
+        arguments.keep_finished = runtime::whole_seconds(*settings.keep_finished);
+    }
+    return make_query(queue_schema(), settings_sql::set_for_queue(arguments));
 }
 
-runtime::request<bool> server_queue::configure_key(std::string key, key_settings settings) const
+runtime::request<bool> server_queue::replace_key_settings(std::string key,
+                                                          key_settings settings) const
 {
-    auto arguments = configure_arguments<settings_sql::configure_key_parameters>(*this, settings);
+    auto arguments = common_arguments<settings_sql::set_for_key_parameters>(*this, settings);
     arguments.key = key;
-    return make_query(queue_schema(), settings_sql::configure_key(arguments));
+    return make_query(queue_schema(), settings_sql::set_for_key(arguments));
 }
 
 runtime::request<queue_settings> server_queue::find_settings() const
@@ -82,6 +87,9 @@ runtime::request<queue_settings> server_queue::find_settings() const
         if (row) {
             settings = {row->concurrency, row->key_concurrency, rate_in(*row)};
             backend::set_capacity(settings, core::capacity_in(*row));
+            if (row->keep_finished) {
+                settings.keep_finished = std::chrono::seconds(*row->keep_finished);
+            }
         }
         return settings;
     };

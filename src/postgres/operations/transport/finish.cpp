@@ -35,10 +35,7 @@ std::string_view verb_of(const message_action& action) noexcept
     case action_kind::fail:
         break;
     }
-    if (action.destination->dead_letter_queue == nullptr) {
-        return "move";
-    }
-    return action.destination->redrives_as_job ? "bury" : "shelve";
+    return action.destination->dead_letter_queue == nullptr ? "move" : "shelve";
 }
 
 /// Whether the attempt that the claim has counted is taken back.

@@ -22,12 +22,6 @@ static_assert(static_cast<int>(group_state::free) == sql::constants::group_free 
               static_cast<int>(group_state::in_flight) == sql::constants::group_in_flight &&
               static_cast<int>(group_state::parked) == sql::constants::group_parked);
 
-std::size_t count_repaired(const std::optional<sql::transport::repair_row>& found)
-{
-    const sql::transport::repair_row& row = found.value();
-    return static_cast<std::size_t>(row.created + row.removed);
-}
-
 backend::slice_result
 to_orphans_slice(const std::optional<sql::transport::repair_orphans_row>& found)
 {
@@ -101,8 +95,7 @@ transport_statements::transport_statements(std::string table_prefix)
       attach(prefixed(sql::transport::attach, prefix)),
       unpark(prefixed(sql::transport::unpark, prefix)),
       counts(prefixed(sql::transport::counts, prefix)),
-      groups(prefixed(sql::transport::groups, prefix)),
-      repair(prefixed(sql::transport::repair, prefix))
+      groups(prefixed(sql::transport::groups, prefix))
 {
 }
 
@@ -221,18 +214,6 @@ runtime::request<bool> server_transport::unpark(std::string group) const
 backend::bulk_operation server_transport::repair() const
 {
     return {repair_orphans_step(statements), repair_ghosts_step(statements)};
-}
-
-runtime::request<std::size_t> server_transport::repair_at_once() const
-{
-    return make_query(statements->schema, sql::transport::repair.with(statements->repair, {}),
-                      count_repaired);
-}
-
-runtime::request<bool> server_transport::adopt_unprefixed_tables() const
-{
-    throw error(errc::invalid_argument,
-                "adopt_unprefixed_tables: only SQLite files of the first format have such tables");
 }
 
 std::shared_ptr<const backend::worker_registry> server_transport::make_registry() const

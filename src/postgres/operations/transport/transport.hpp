@@ -49,7 +49,6 @@ struct transport_statements {
     const std::shared_ptr<const statement> unpark;
     const std::shared_ptr<const statement> counts;
     const std::shared_ptr<const statement> groups;
-    const std::shared_ptr<const statement> repair;
 };
 
 /// Converts the result of `sql::transport::counts`.
@@ -86,8 +85,6 @@ public:
     runtime::request<std::optional<core::claimed_message>> peek(std::string group) const override;
     runtime::request<bool> unpark(std::string group) const override;
     backend::bulk_operation repair() const override;
-    runtime::request<std::size_t> repair_at_once() const override;
-    runtime::request<bool> adopt_unprefixed_tables() const override;
     std::shared_ptr<const backend::queue> make_queue(std::string_view name) const override;
     std::shared_ptr<const backend::worker_registry> make_registry() const override;
 

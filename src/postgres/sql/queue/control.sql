@@ -10,11 +10,6 @@ CASE WHEN :is_observed::bool THEN (SELECT old.payload FROM skein_jobs old WHERE 
 -- name: cancel(queue: text, id: int, clock: real?, is_observed: bool) -> one (payload: text?)
 SELECT {{cancelled_payload}} FROM skein_cancel(:queue, ARRAY[:id::bigint], skein_instant(:clock)) AS c (id);
 
--- name: cancel_in_any_queue(id: int, clock: real?, is_observed: bool)
---     -> one (queue: text, payload: text?)
-SELECT j.queue, CASE WHEN :is_observed::bool THEN j.payload END AS payload
-FROM skein_jobs j, skein_cancel(j.queue, ARRAY[j.id], skein_instant(:clock)) WHERE j.id = :id;
-
 -- name: change(queue: text, id: int, clock: real?, payload: text?, priority: int?, run_at: int?,
 --     delay: real?) -> one bool
 -- Always returns a row, which says whether the job could be changed. `:run_at` is in microseconds.

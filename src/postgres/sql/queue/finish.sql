@@ -4,22 +4,22 @@
 
 -- name: finish(clock: real?, ids: int[], workers: text[], attempts: int[], actions: text[],
 --     seconds: int[], reasons: text[], delays: real[], max_delays: real[], randoms: real[],
---     retentions: int[], results: text[], result_ttls: int[], progresses: real[],
+--     acked_queues: text[], results: text[], result_ttls: int[], progresses: real[],
 --     progress_texts: text[])
 --     -> many (number: index, is_dead: bool, lease_end: int, is_stopping: bool)
 -- `functions/queues/finish.sql` describes the actions.
 SELECT * FROM skein_finish(:clock, :ids, :workers, :attempts, :actions, :seconds, :reasons, :delays,
-    :max_delays, :randoms, :retentions, :results, :result_ttls, :progresses, :progress_texts);
+    :max_delays, :randoms, :acked_queues, :results, :result_ttls, :progresses, :progress_texts);
 
 -- name: finish_with_waits(clock: real?, ids: int[], workers: text[], attempts: int[],
 --     actions: text[], seconds: int[], reasons: text[], delays: real[], max_delays: real[],
---     randoms: real[], retentions: int[], results: text[], result_ttls: int[], progresses: real[],
+--     randoms: real[], acked_queues: text[], results: text[], result_ttls: int[], progresses: real[],
 --     progress_texts: text[], queues: text[], lists: text[], limit_names: text[], spacings: int[],
 --     batches: int[], slacks: int[], until_permits: int[], step_numbers: int[])
 --     -> many (number: index, is_dead: bool, lease_end: int, is_stopping: bool)
 -- For calls that put jobs in waiting lists, or suspend them in the steps `:step_numbers`.
 SELECT * FROM skein_finish_with_lists(:clock, :ids, :workers, :attempts, :actions, :seconds, :reasons,
-    :delays, :max_delays, :randoms, :retentions, :results, :result_ttls, :progresses, :progress_texts,
+    :delays, :max_delays, :randoms, :acked_queues, :results, :result_ttls, :progresses, :progress_texts,
     :queues, :lists, :limit_names, :spacings, :batches, :slacks, :until_permits) AS f
 WHERE CASE WHEN (:step_numbers::bigint[])[f.number] IS NULL THEN true
     ELSE skein_suspend(:clock, (:ids::bigint[])[f.number], (:attempts::bigint[])[f.number],

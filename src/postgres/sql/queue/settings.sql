@@ -1,23 +1,24 @@
 -- Writes and reads the stored settings of queues and keys. `:clock` is the user's time in epoch
--- seconds, or NULL for the server's. `per` is in microseconds.
+-- seconds, or NULL for the server's. `per` is in microseconds, and `keep_finished` in seconds.
 
--- name: configure_queue(clock: real?, queue: text, concurrency: int?, key_concurrency: int?,
+-- name: set_for_queue(clock: real?, queue: text, concurrency: int?, key_concurrency: int?,
 --     permits: int?, per: int?, burst: int?, max_jobs: int?, max_bytes: int?, when_full: text,
---     max_dead_letters: int?) -> exists
+--     max_dead_letters: int?, keep_finished: int?) -> exists
 -- Returns a row if the settings have changed. Unlike OR, `greatest` calls both functions.
 SELECT 1 WHERE greatest(
-    skein_configure_queue(:clock, :queue, :concurrency, :key_concurrency, :permits, :per, :burst),
+    skein_set_queue_settings(:clock, :queue, :concurrency, :key_concurrency, :permits, :per,
+        :burst, :keep_finished),
     skein_set_capacity(:queue, :max_jobs, :max_bytes, :when_full, :max_dead_letters));
 
--- name: configure_key(clock: real?, queue: text, key: text, concurrency: int?, permits: int?,
+-- name: set_for_key(clock: real?, queue: text, key: text, concurrency: int?, permits: int?,
 --     per: int?, burst: int?) -> exists
-SELECT 1 WHERE skein_configure_key(:clock, :queue, :key, :concurrency, :permits, :per, :burst);
+SELECT 1 WHERE skein_set_key_settings(:clock, :queue, :key, :concurrency, :permits, :per, :burst);
 
 -- name: find_for_queue(queue: text)
 --     -> one (concurrency: int?, key_concurrency: int?, permits: int?, per: int, burst: int,
---     max_jobs: int?, max_bytes: int?, when_full: text, max_dead_letters: int?)
+--     max_jobs: int?, max_bytes: int?, when_full: text, max_dead_letters: int?, keep_finished: int?)
 SELECT s.concurrency, s.key_concurrency, s.permits, s.per, s.burst, c.max_jobs, c.max_bytes,
-    coalesce(c.when_full, 'wait') AS when_full, c.max_dead_letters
+    coalesce(c.when_full, 'wait') AS when_full, c.max_dead_letters, s.keep_finished
 FROM (SELECT) AS one_row
 LEFT JOIN skein_queue_settings s ON s.queue = :queue LEFT JOIN skein_capacities c ON c.queue = :queue;
 

@@ -60,18 +60,6 @@ bool cancel_in(const file_queue& queue, engine::batch& batch, std::int64_t id)
     return is_cancelled;
 }
 
-bool cancel_in_any_queue(engine::batch& batch, std::int64_t id)
-{
-    const auto job = find_reported_job(batch, id);
-    const bool is_cancelled = store::cancel_job(batch.tables(), id);
-    if (is_cancelled) {
-        job_end_source::notify_end(batch, id);
-        batch.notify_all_waiters(); // as in `cancel_in`, but the queue is unknown
-        emit_cancelled(batch, job);
-    }
-    return is_cancelled;
-}
-
 bool change_in(const file_queue& queue, engine::batch& batch, std::int64_t id,
                const core::job_change& changes)
 {
@@ -86,7 +74,7 @@ bool change_in(const file_queue& queue, engine::batch& batch, std::int64_t id,
     return is_changed;
 }
 
-/// Dead-letters at most `limit` jobs, or all if it is negative.
+/// Dead-letters at most `limit` jobs.
 std::int64_t sweep_in(const file_queue& queue, engine::batch& batch, std::int64_t limit)
 {
     const std::vector<store::swept_job> swept =
@@ -159,18 +147,6 @@ backend::bulk_operation file_queue::sweep() const
     return {make_removal([queue = self()](engine::batch& batch, std::int64_t limit) {
         return sweep_in(*queue, batch, limit);
     })};
-}
-
-runtime::request<std::size_t> file_queue::sweep_at_once() const
-{
-    return make_write_op([queue = self()](engine::batch& batch) {
-        return static_cast<std::size_t>(sweep_in(*queue, batch, -1));
-    });
-}
-
-runtime::request<bool> cancel_job(engine::file_engine& /*engine*/, std::int64_t id)
-{
-    return make_write_op([id](engine::batch& batch) { return cancel_in_any_queue(batch, id); });
 }
 
 } // namespace skein::sqlite::operations

@@ -12,12 +12,12 @@
 #include "sqlite/store/queue/control.hpp"
 #include "sqlite/store/queue/metadata.hpp"
 #include "sqlite/store/queue/results.hpp"
+#include "sqlite/store/queue/settings.hpp"
 #include "sqlite/store/queue/waiting_lists.hpp"
 #include "sqlite/store/workflow/steps.hpp"
 
 #include <algorithm>
 #include <cstddef>
-#include <set>
 #include <span>
 #include <utility>
 
@@ -123,12 +123,6 @@ job_action resolve_backoff(const job_lease& lease, job_action action)
     return action;
 }
 
-bool must_keep_finished(const backend::job_update& update)
-{
-    return update.action.what == action_kind::ack &&
-           queue_of(*update.lease).settings().keep_finished;
-}
-
 void notify_affected_waiters(engine::batch& batch, const job_lease& lease, action_kind kind,
                              retry_outcome outcome)
 {
@@ -181,7 +175,6 @@ finish_items leading_set(finish_items items)
         return action.what == first.action.what && action.seconds == first.action.seconds &&
                action.delay == first.action.delay && !action.backoff &&
                action.error == first.action.error &&
-               must_keep_finished(*item.update) == must_keep_finished(first) &&
                lease->fence.attempts == first.lease->fence.attempts &&
                lease->fence.worker_id == first.lease->fence.worker_id;
     });
@@ -243,31 +236,23 @@ void ack_set(engine::batch& batch, finish_items set)
     }
 }
 
-/// Like `ack_set`, but first copies the jobs to the finished jobs.
-void ack_and_keep_set(engine::batch& batch, finish_items set)
+/// Neighbouring jobs of the same queue share one lookup of its setting.
+store::jobs_to_keep find_jobs_to_keep(session& db, finish_items set)
 {
-    session& db = batch.tables();
-    const std::int64_t now = runtime::to_seconds(batch.now());
-    // Prune two for each one added, so that expired copies do not pile up.
-    sql::queue::results::prune_finished(db, {.now = now, .limit = 2 * std::ssize(set)});
-
-    std::set<std::int64_t> unacked_copies;
+    store::jobs_to_keep jobs;
+    const backend::queue* queue = nullptr;
+    std::optional<std::int64_t> seconds;
     for (const finish_item& item : set) {
         const job_lease& lease = *item.update->lease;
-        if (store::keep_finished_job(db, lease.fence, *queue_of(lease).settings().keep_finished,
-                                     now)) {
-            unacked_copies.insert(lease.fence.id);
+        if (queue != lease.queue.get()) {
+            queue = lease.queue.get();
+            seconds = store::find_keep_finished(db, queue->name());
+        }
+        if (seconds) {
+            jobs.push_back({lease.fence, *seconds});
         }
     }
-    ack_set(batch, set);
-    for (const auto& [update, outcome] : set) {
-        if (*outcome != retry_outcome::stale) {
-            unacked_copies.erase(update->lease->fence.id);
-        }
-    }
-    for (const std::int64_t id : unacked_copies) { // a user's trigger has kept the job
-        sql::queue::results::remove_finished(db, {.id = id});
-    }
+    return jobs;
 }
 
 /// A job with a backoff is always alone in its set.
@@ -282,10 +267,10 @@ void finish_set(engine::batch& batch, finish_items set)
         return;
     }
 
-    if (must_keep_finished(*first)) {
-        ack_and_keep_set(batch, set);
-    } else if (first->action.what == action_kind::ack) {
-        ack_set(batch, set);
+    if (first->action.what == action_kind::ack) {
+        session& db = batch.tables();
+        store::keep_and_ack(db, find_jobs_to_keep(db, set), runtime::to_seconds(batch.now()),
+                            [&] { ack_set(batch, set); });
     } else {
         apply_set(batch, set);
     }
@@ -365,7 +350,12 @@ void finish_jobs_op::find_stop_requests(engine::batch& batch)
 void finish_jobs_op::write_last_progress(engine::batch& batch) const
 {
     for (const auto& [lease, action] : updates_) {
-        if (lease->progress_for(action) && store::job_leased_until(batch.tables(), lease->fence)) {
+        if (lease->progress.get() == nullptr) {
+            continue;
+        }
+        const bool is_removed = action.what == action_kind::ack &&
+                                !store::find_keep_finished(batch.tables(), lease->queue->name());
+        if (!is_removed && store::job_leased_until(batch.tables(), lease->fence)) {
             write_progress(batch, lease);
         }
     }

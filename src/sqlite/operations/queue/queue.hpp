@@ -66,7 +66,6 @@ public:
     runtime::request<bool> request_stop(std::int64_t id) const override;
     backend::bulk_operation set_paused(bool is_paused) const override;
     backend::bulk_operation sweep() const override;
-    runtime::request<std::size_t> sweep_at_once() const override;
 
     // waiting_lists.cpp
     runtime::request<core::list_standing> standing_at_list(std::string list,
@@ -87,8 +86,9 @@ public:
     runtime::request<std::optional<clock::wall_time>> next_due() const override;
 
     // settings.cpp
-    runtime::request<bool> configure(queue_settings settings) const override;
-    runtime::request<bool> configure_key(std::string key, key_settings settings) const override;
+    runtime::request<bool> replace_settings(queue_settings settings) const override;
+    runtime::request<bool> replace_key_settings(std::string key,
+                                                key_settings settings) const override;
     runtime::request<queue_settings> find_settings() const override;
     runtime::request<key_settings> find_key_settings(std::string key) const override;
     runtime::request<list_page<configured_key>> configured_keys(std::optional<std::string> after,
@@ -138,8 +138,6 @@ private:
 
 [[nodiscard]] runtime::request<std::vector<backend::job_texts>>
 read_job_texts(engine::file_engine& engine, std::int64_t highest_id, std::int64_t limit);
-
-[[nodiscard]] runtime::request<bool> cancel_job(engine::file_engine& engine, std::int64_t id);
 
 [[nodiscard]] runtime::request<std::map<std::string, queue_counts>>
 count_queues(engine::file_engine& engine);

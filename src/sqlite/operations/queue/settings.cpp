@@ -38,25 +38,34 @@ queue_settings read_queue_settings(session& db, std::string_view queue)
                             .key_concurrency = stored.key_concurrency,
                             .rate = public_rate(stored.rate)};
     backend::set_capacity(settings, read_capacity(db, queue).limits);
+    if (const auto seconds = store::find_keep_finished(db, queue)) {
+        settings.keep_finished = std::chrono::seconds(*seconds);
+    }
     return settings;
 }
 
-runtime::request<bool> file_queue::configure(queue_settings settings) const
+runtime::request<bool> file_queue::replace_settings(queue_settings settings) const
 {
     const store::stored_settings stored{.concurrency = settings.concurrency,
                                         .key_concurrency = settings.key_concurrency,
                                         .rate = stored_rate(settings.rate)};
     const core::capacity limits = backend::capacity_of(settings);
-    return make_write_op([queue = self(), stored, limits](engine::batch& batch) {
+    const auto retention = settings.keep_finished
+                               ? std::optional(runtime::whole_seconds(*settings.keep_finished))
+                               : std::nullopt;
+    return make_write_op([queue = self(), stored, limits, retention](engine::batch& batch) {
         batch.notify_waiters(*queue->source);
         const bool has_new_capacity = store::set_capacity(batch.tables(), queue->name(), limits);
         const bool has_new_limits = store::set_queue_settings(batch.tables(), queue->name(), stored,
                                                               runtime::to_exact_time(batch.now()));
-        return has_new_capacity || has_new_limits;
+        const bool has_new_retention =
+            store::set_keep_finished(batch.tables(), queue->name(), retention);
+        return has_new_capacity || has_new_limits || has_new_retention;
     });
 }
 
-runtime::request<bool> file_queue::configure_key(std::string key, key_settings settings) const
+runtime::request<bool> file_queue::replace_key_settings(std::string key,
+                                                        key_settings settings) const
 {
     const store::stored_settings stored{.concurrency = settings.concurrency,
                                         .rate = stored_rate(settings.rate)};

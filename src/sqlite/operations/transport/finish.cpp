@@ -35,10 +35,7 @@ bool move(engine::batch& batch, const held_message& claim, const message_action&
     if (destination.dead_letter_queue != nullptr) {
         const auto& queue = static_cast<const file_queue&>(*destination.dead_letter_queue);
         static_cast<void>(batch.tables()); // dead letters belong to the main schema
-        store::failure_queue target{.name = queue.name()};
-        if (!destination.redrives_as_job) {
-            target.origin = transport.name();
-        }
+        const store::failure_queue target{.name = queue.name(), .origin = transport.name()};
         return store::dead_letter_message(transport.tables(batch), claim.fence, target,
                                           action.error, runtime::to_seconds(batch.now()))
             .has_value();

@@ -14,7 +14,6 @@
 #include "sqlite/store/transport/lease_tokens.hpp"
 #include "sqlite/store/transport/messages.hpp"
 #include "sqlite/store/transport/repair.hpp"
-#include "sqlite/store/transport/unprefixed.hpp"
 #include "sqlite/store/wrong_clock.hpp"
 #include <chrono>
 #include <cstdint>
@@ -92,18 +91,6 @@ namespace {
 
 using transport_handle = std::shared_ptr<const file_transport>;
 
-/// Makes a write that runs `work(transport, batch)` and then wakes the waiters, because it may have
-/// freed groups.
-template <class Work>
-auto make_maintenance_op(transport_handle owner, Work work)
-{
-    return make_write_op([owner = std::move(owner), work = std::move(work)](engine::batch& batch) {
-        auto result = work(*owner, batch);
-        batch.notify_waiters(*owner->source);
-        return result;
-    });
-}
-
 std::size_t total_of(const store::repaired_groups& repaired)
 {
     return static_cast<std::size_t>(repaired.orphans) + static_cast<std::size_t>(repaired.ghosts);
@@ -167,10 +154,12 @@ runtime::request<std::optional<core::claimed_message>> file_transport::peek(std:
 
 runtime::request<bool> file_transport::unpark(std::string group) const
 {
-    return make_maintenance_op(
-        self(), [name = std::move(group)](const file_transport& owner, engine::batch& batch) {
-            return store::unpark_group(owner.tables(batch), name, runtime::to_epoch(batch.now()));
-        });
+    return make_write_op([owner = self(), name = std::move(group)](engine::batch& batch) {
+        const bool was_parked =
+            store::unpark_group(owner->tables(batch), name, runtime::to_epoch(batch.now()));
+        batch.notify_waiters(*owner->source);
+        return was_parked;
+    });
 }
 
 /// The store sets the bounds of its two scans itself, so the progress is kept here instead of in
@@ -188,25 +177,6 @@ backend::bulk_operation file_transport::repair() const
                                                   total_of(committed->repaired),
                                          .has_more = !progress.is_done()};
         })};
-}
-
-runtime::request<std::size_t> file_transport::repair_at_once() const
-{
-    return make_maintenance_op(self(), [](const file_transport& owner, engine::batch& batch) {
-        return total_of(store::repair_transport(owner.tables(batch)));
-    });
-}
-
-runtime::request<bool> file_transport::adopt_unprefixed_tables() const
-{
-    if (!std::static_pointer_cast<engine::file_engine>(engine())->options().create_schema) {
-        throw error(errc::invalid_argument,
-                    "create_schema: must be true for this call, because it changes the schema");
-    }
-    return make_maintenance_op(self(), [](const file_transport& owner, engine::batch& batch) {
-        return store::adopt_unprefixed(batch.connection(), owner.source->schema,
-                                       runtime::to_seconds(batch.now()));
-    });
 }
 
 std::shared_ptr<const backend::worker_registry> file_transport::make_registry() const

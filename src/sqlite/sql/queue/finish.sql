@@ -89,16 +89,6 @@ INSERT INTO _skein_job_notes (id, checkpoint)
 SELECT id, :checkpoint FROM _honker_live WHERE {{fence_holds}}
 ON CONFLICT (id) DO UPDATE SET checkpoint = excluded.checkpoint;
 
--- name: copy_to_finished(id: int, worker: text, attempt: int?, now: int, kept_until: int,
---     headers: text?, errors: text?, progress: real?, text: text, uncounted: int, lapses: int)
--- Runs before the ack, in a queue that keeps finished jobs.
-INSERT OR REPLACE INTO _skein_finished_jobs (
-    id, queue, payload, priority, run_at, attempts, max_attempts, created_at,
-    finished_at, kept_until, headers, errors, progress, progress_text, uncounted, lapses)
-SELECT id, queue, payload, priority, run_at, attempts, max_attempts, created_at,
-    :now, :kept_until, :headers, :errors, :progress, :text, :uncounted, :lapses
-FROM _honker_live WHERE {{fence_may_end_job}};
-
 -- ---- Several jobs of one worker ----------------------------------------------------------------
 
 -- name: select_set(worker: text, attempt: int?, ids: int[]) -> many int
@@ -119,18 +109,54 @@ WHERE worker_id = :worker AND attempts = :attempt AND state = 'processing'
 UPDATE _honker_live SET claim_expires_at = :lease_end, claimed_at = min(claimed_at, :now)
 WHERE worker_id = :worker AND attempts = :attempt AND state = 'processing' AND id IN :ids;
 
--- name: ack_json_list(list: text, worker: text, now: int)
 -- Each element of :list is an id, or an array of an id and an attempt. The list is materialized so
 -- that each job is found by its id. json_valid rejects JSON5, which SQLite 3.42 would accept.
-WITH listed (id, attempt) AS MATERIALIZED (
+-- fragment: listed
+listed (id, attempt) AS MATERIALIZED (
     SELECT
         iif(type = 'array', json_extract(value, '$[0]'), atom),
         iif(type = 'array', json_extract(value, '$[1]'), NULL)
     FROM json_each(iif(json_valid(:list), :list, ''))
     WHERE type <> 'array' OR json_array_length(value) = 2)
-DELETE FROM _honker_live
-WHERE id IN (SELECT id FROM listed) AND worker_id = :worker
+
+-- fragment: listed_fence_may_end_job
+id IN (SELECT id FROM listed) AND worker_id = :worker
     AND ((claim_expires_at >= :now AND id IN (SELECT id FROM listed WHERE attempt IS NULL))
         OR (state = 'processing' AND EXISTS (
             SELECT 1 FROM listed
-            WHERE listed.id = _honker_live.id AND listed.attempt = _honker_live.attempts)));
+            WHERE listed.id = _honker_live.id AND listed.attempt = _honker_live.attempts)))
+
+-- name: ack_json_list(list: text, worker: text, now: int)
+WITH {{listed}}
+DELETE FROM _honker_live WHERE {{listed_fence_may_end_job}};
+
+-- ---- Queues that keep finished jobs ------------------------------------------------------------
+
+-- row: kept_row(id: int, attempts: int, keep_finished: int)
+
+-- fragment: select_jobs_to_keep
+SELECT id, attempts, keep_finished FROM _honker_live CROSS JOIN _skein_queue_settings USING (queue)
+WHERE keep_finished IS NOT NULL
+
+-- name: find_to_keep(id: int, worker: text, attempt: int?, now: int) -> many kept_row
+{{select_jobs_to_keep}} AND {{fence_may_end_job}};
+
+-- name: find_listed_to_keep(list: text, worker: text, now: int) -> many kept_row
+-- The limit spares reading the list if no queue keeps finished jobs.
+WITH {{listed}}
+{{select_jobs_to_keep}} AND {{listed_fence_may_end_job}}
+LIMIT iif(EXISTS (SELECT 1 FROM _skein_queue_settings WHERE keep_finished IS NOT NULL), -1, 0);
+
+-- name: copy_to_finished(id: int, worker: text, attempt: int?, now: int, kept_until: int,
+--     headers: text?, errors: text?, progress: real?, text: text, uncounted: int, lapses: int)
+-- Runs before the ack.
+INSERT OR REPLACE INTO _skein_finished_jobs (
+    id, queue, payload, priority, run_at, attempts, max_attempts, created_at,
+    finished_at, kept_until, headers, errors, progress, progress_text, uncounted, lapses)
+SELECT id, queue, payload, priority, run_at, attempts, max_attempts, created_at,
+    :now, :kept_until, :headers, :errors, :progress, :text, :uncounted, :lapses
+FROM _honker_live WHERE {{fence_may_end_job}};
+
+-- name: remove_copy_of_live_job(id: int)
+DELETE FROM _skein_finished_jobs
+WHERE id = :id AND EXISTS (SELECT 1 FROM _honker_live WHERE id = :id);

@@ -78,9 +78,6 @@ SELECT min(queue) FROM _skein_finished_jobs WHERE queue >= :name AND queue < x''
 -- name: next_finished_queue(name: text) -> one text
 SELECT min(queue) FROM _skein_finished_jobs WHERE queue > :name AND queue < x'';
 
--- name: remove_finished(id: int)
-DELETE FROM _skein_finished_jobs WHERE id = :id;
-
 -- name: prune_finished(now: int, limit: int)
 DELETE FROM _skein_finished_jobs
 WHERE id IN (

@@ -14,7 +14,7 @@ FROM _skein_queue_settings WHERE queue = :queue;
 
 -- name: list_configured_queues() -> many text
 SELECT queue FROM _skein_queue_settings
-WHERE coalesce(concurrency, key_concurrency, permits) IS NOT NULL;
+WHERE coalesce(concurrency, key_concurrency, permits, keep_finished) IS NOT NULL;
 
 -- name: set_for_queue(queue: text, concurrency: int?, key_concurrency: int?, permits: int?,
 --     per: int?, burst: int?)
@@ -29,9 +29,17 @@ SET concurrency = excluded.concurrency, key_concurrency = excluded.key_concurren
     arrival = iif({{has_same_rate}}, arrival, NULL),
     next_key = iif(key_concurrency IS excluded.key_concurrency, next_key, '');
 
+-- name: find_keep_finished(queue: text) -> one int
+SELECT keep_finished FROM _skein_queue_settings WHERE queue = :queue AND keep_finished IS NOT NULL;
+
+-- name: set_keep_finished(queue: text, seconds: int?)
+INSERT INTO _skein_queue_settings (queue, keep_finished) VALUES (:queue, :seconds)
+ON CONFLICT (queue) DO UPDATE SET keep_finished = excluded.keep_finished;
+
 -- name: remove_if_empty(queue: text)
 DELETE FROM _skein_queue_settings
-WHERE queue = :queue AND coalesce(concurrency, key_concurrency, permits, next_key) IS NULL;
+WHERE queue = :queue
+    AND coalesce(concurrency, key_concurrency, permits, next_key, keep_finished) IS NULL;
 
 -- name: set_queue_arrival(queue: text, arrival: int)
 UPDATE _skein_queue_settings SET arrival = :arrival WHERE queue = :queue;

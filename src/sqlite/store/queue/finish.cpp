@@ -3,6 +3,7 @@
 #include "core/error.hpp"
 #include "core/saturating.hpp"
 #include "sqlite/sql/queue/finish.hpp"
+#include "sqlite/sql/queue/results.hpp"
 #include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/queue/dead_letters.hpp"
 #include "sqlite/store/queue/due_times.hpp"
@@ -60,6 +61,33 @@ bool move_to_dead(session& db, const copy_query& copy, const core::job_fence& fe
         finish_sql::delete_copied(db, {.id = fence.id});
     }
     return is_copied;
+}
+
+void copy_to_finished(session& db, const core::job_fence& fence, std::int64_t seconds,
+                      std::int64_t now)
+{
+    const stored_metadata metadata = find_job_metadata(db, fence.id);
+    const core::attempt_history history = find_attempt_history(db, fence.id, *fence.attempts - 1);
+    finish_sql::copy_to_finished(db, {.id = fence.id,
+                                      .worker = fence.worker_id,
+                                      .attempt = fence.attempts,
+                                      .now = now,
+                                      .kept_until = core::saturating_add(now, seconds),
+                                      .headers = metadata.headers,
+                                      .errors = metadata.errors,
+                                      .progress = metadata.progress,
+                                      .text = metadata.progress_text,
+                                      .uncounted = history.uncounted,
+                                      .lapses = history.lapses});
+}
+
+jobs_to_keep jobs_in(const std::vector<finish_sql::kept_row>& rows, std::string_view worker)
+{
+    jobs_to_keep jobs;
+    for (const finish_sql::kept_row& row : rows) {
+        jobs.push_back({{row.id, std::string(worker), row.attempts}, row.keep_finished});
+    }
+    return jobs;
 }
 
 } // namespace
@@ -162,24 +190,6 @@ bool save_job_checkpoint(session& db, const core::job_fence& fence, std::string_
                                             .checkpoint = checkpoint}) == 1;
 }
 
-bool keep_finished_job(session& db, const core::job_fence& fence, std::int64_t seconds,
-                       std::int64_t now)
-{
-    const stored_metadata metadata = find_job_metadata(db, fence.id);
-    const core::attempt_history history = find_attempt_history(db, fence.id, *fence.attempts - 1);
-    return finish_sql::copy_to_finished(db, {.id = fence.id,
-                                             .worker = fence.worker_id,
-                                             .attempt = fence.attempts,
-                                             .now = now,
-                                             .kept_until = core::saturating_add(now, seconds),
-                                             .headers = metadata.headers,
-                                             .errors = metadata.errors,
-                                             .progress = metadata.progress,
-                                             .text = metadata.progress_text,
-                                             .uncounted = history.uncounted,
-                                             .lapses = history.lapses}) == 1;
-}
-
 std::optional<std::int64_t> job_leased_until(session& db, const core::job_fence& fence)
 {
     const auto row = finish_sql::find_lease_end(
@@ -240,6 +250,37 @@ bool extend_jobs(session& db, job_fence_set fences, std::int64_t seconds, std::i
                                            .lease_end = core::saturating_add(now, seconds),
                                            .ids = ids});
     });
+}
+
+jobs_to_keep find_job_to_keep(session& db, const core::job_fence& fence, std::int64_t now)
+{
+    const auto rows = finish_sql::find_to_keep(
+        db, {.id = fence.id, .worker = fence.worker_id, .attempt = fence.attempts, .now = now});
+    return jobs_in(rows, fence.worker_id);
+}
+
+jobs_to_keep find_listed_jobs_to_keep(session& db, std::string_view list, std::string_view worker,
+                                      std::int64_t now)
+{
+    const auto rows =
+        finish_sql::find_listed_to_keep(db, {.list = list, .worker = worker, .now = now});
+    return jobs_in(rows, worker);
+}
+
+void keep_and_ack(session& db, const jobs_to_keep& jobs, std::int64_t now,
+                  const std::function<void()>& ack)
+{
+    if (!jobs.empty()) {
+        // Prune two for each one added, so that expired copies do not pile up.
+        sql::queue::results::prune_finished(db, {.now = now, .limit = 2 * std::ssize(jobs)});
+    }
+    for (const job_to_keep& job : jobs) {
+        copy_to_finished(db, job.fence, job.seconds, now);
+    }
+    ack();
+    for (const job_to_keep& job : jobs) { // a user's trigger may have prevented the ack
+        finish_sql::remove_copy_of_live_job(db, {.id = job.fence.id});
+    }
 }
 
 } // namespace skein::sqlite::store

@@ -6,9 +6,11 @@
 #include <skein/job_state.hpp>
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string_view>
+#include <vector>
 
 // What the holder of a claim can do with its job. If the fence does not hold, a function changes
 // nothing and returns false; that is not an error. Times are epoch seconds, clamped to their range.
@@ -16,7 +18,7 @@
 
 namespace skein::sqlite::store {
 
-/// Deletes the job, which has finished.
+/// Deletes the job, which has finished. If its queue may keep it, see `keep_and_ack`.
 bool ack_job(session& db, const core::job_fence& fence, std::int64_t now);
 
 /// Makes the job due again after `delay`, or at once if that is not positive, and adds `error`
@@ -56,10 +58,6 @@ bool snooze_job(session& db, const core::job_fence& fence, core::exact_length de
 bool save_job_checkpoint(session& db, const core::job_fence& fence, std::string_view checkpoint,
                          std::int64_t now);
 
-/// Keeps a copy of the job and its metadata for `seconds`. Call it before `ack_job`.
-bool keep_finished_job(session& db, const core::job_fence& fence, std::int64_t seconds,
-                       std::int64_t now);
-
 /// The last second of the lease; `nullopt` if the fence does not hold. The fence must have an
 /// attempt.
 [[nodiscard]] std::optional<std::int64_t> job_leased_until(session& db,
@@ -81,5 +79,26 @@ using job_fence_set = std::span<const core::job_fence* const>;
                              std::int64_t now);
 [[nodiscard]] bool extend_jobs(session& db, job_fence_set fences, std::int64_t seconds,
                                std::int64_t now);
+
+// Acks in queues that keep their finished jobs.
+
+struct job_to_keep {
+    core::job_fence fence; ///< has an attempt
+    std::int64_t seconds = 0;
+};
+using jobs_to_keep = std::vector<job_to_keep>;
+
+/// Returns the job if the fence holds and its queue keeps finished jobs.
+[[nodiscard]] jobs_to_keep find_job_to_keep(session& db, const core::job_fence& fence,
+                                            std::int64_t now);
+
+/// Like `find_job_to_keep`, for the JSON list of `honker_ack_batch`.
+[[nodiscard]] jobs_to_keep find_listed_jobs_to_keep(session& db, std::string_view list,
+                                                    std::string_view worker, std::int64_t now);
+
+/// Copies the jobs and their metadata to the finished jobs, and calls `ack` to delete them. Needs a
+/// savepoint, unless `jobs` is empty.
+void keep_and_ack(session& db, const jobs_to_keep& jobs, std::int64_t now,
+                  const std::function<void()>& ack);
 
 } // namespace skein::sqlite::store

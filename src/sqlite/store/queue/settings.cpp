@@ -202,6 +202,21 @@ bool set_key_settings(session& db, std::string_view queue, std::string_view key,
     return true;
 }
 
+std::optional<std::int64_t> find_keep_finished(session& db, std::string_view queue)
+{
+    return settings_sql::find_keep_finished(db, {.queue = queue});
+}
+
+bool set_keep_finished(session& db, std::string_view queue, std::optional<std::int64_t> seconds)
+{
+    if (seconds == find_keep_finished(db, queue)) {
+        return false;
+    }
+    settings_sql::set_keep_finished(db, {.queue = queue, .seconds = seconds});
+    settings_sql::remove_if_empty(db, {.queue = queue});
+    return true;
+}
+
 claim_allowance find_allowance(session& db, std::string_view queue, core::exact_time now)
 {
     claim_allowance allowance;

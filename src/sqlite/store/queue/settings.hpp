@@ -48,6 +48,12 @@ bool set_queue_settings(session& db, std::string_view queue, const stored_settin
 bool set_key_settings(session& db, std::string_view queue, std::string_view key,
                       const stored_settings& settings, core::exact_time now);
 
+/// For how many seconds the queue keeps its finished jobs, if it does.
+[[nodiscard]] std::optional<std::int64_t> find_keep_finished(session& db, std::string_view queue);
+
+/// Returns whether the setting has changed. Unlike a limit, it adds no work to the queue's claims.
+bool set_keep_finished(session& db, std::string_view queue, std::optional<std::int64_t> seconds);
+
 /// What the settings of a queue mean for a claim at one time.
 struct claim_allowance {
     /// How many jobs the queue's limit and rate allow.

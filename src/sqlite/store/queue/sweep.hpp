@@ -52,7 +52,7 @@ sweep_result sweep_before_claim(session& db, const job_sweep& sweep, core::exact
 std::vector<swept_job> sweep_expired_jobs(session& db, std::string_view queue, std::int64_t now);
 
 /// Like `sweep_expired_jobs`, but also dead-letters jobs whose last lease has lapsed. Handles at
-/// most `limit` jobs, or all if it is negative.
+/// most `limit` jobs.
 std::vector<swept_job> sweep_jobs(session& db, const job_sweep& sweep, std::int64_t now,
                                   std::int64_t limit);
 

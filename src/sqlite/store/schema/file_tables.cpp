@@ -38,7 +38,7 @@ std::string refusal(const schema& target, const upgrade_plan& plan)
                                    ? "skein's tables do not match this version"
                                    : "no such table: " + table_to_name(plan.missing_tables);
     const bool is_transport = target.record.name.starts_with("transport ");
-    return reason + "; create_schema is off, so run `skein --db FILE upgrade" +
+    return reason + "; create_schema is off, so run `skein --db FILE init" +
            (is_transport ? " --" + target.record.name : "") +
            "`, or the statements of skein::schema::upgrade";
 }

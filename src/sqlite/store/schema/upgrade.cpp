@@ -158,7 +158,7 @@ void run_statement(sqlite::connection connection, const std::string& statement)
             std::string(failure.what()) +
                 "; skein's tables need an upgrade that cannot run beside an unfinished statement"
                 " of this connection. Finish or reset that statement first, or run"
-                " `skein --db FILE upgrade`");
+                " `skein --db FILE init`");
     }
 }
 

@@ -46,17 +46,15 @@ std::optional<std::int64_t> dead_letter_message(session& db, const core::message
         dead_letter_jobs(db, std::span(&job, 1), core::storable_error_text(error), now);
         return job;
     });
-    if (queue.origin) {
-        const std::string_view payload = failed->payload;
-        sql::queue::dead_letters::add_message(
-            db, {.id = id,
-                 .transport = *queue.origin,
-                 .group_id = fence.group_id,
-                 .priority = group.priority,
-                 .routing_key = group.routing_key,
-                 .payload = payload != moved.payload ? std::optional(payload) : std::nullopt,
-                 .headers = failed->metadata.headers});
-    }
+    const std::string_view payload = failed->payload;
+    sql::queue::dead_letters::add_message(
+        db, {.id = id,
+             .transport = queue.origin,
+             .group_id = fence.group_id,
+             .priority = group.priority,
+             .routing_key = group.routing_key,
+             .payload = payload != moved.payload ? std::optional(payload) : std::nullopt,
+             .headers = failed->metadata.headers});
     return id;
 }
 

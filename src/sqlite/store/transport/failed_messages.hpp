@@ -22,8 +22,7 @@ struct failure_group {
 /// The queue that gets the dead letter of a failed message.
 struct failure_queue {
     std::string_view name;
-    /// The prefix of the message's transport, in lower case. Absent: a redrive makes a job.
-    std::optional<std::string_view> origin = std::nullopt;
+    std::string_view origin; ///< the prefix of the message's transport, in lower case
 };
 
 /// Makes the message a dead letter of the queue, with its headers and attempts. The main schema

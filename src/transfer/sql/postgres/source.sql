@@ -111,8 +111,9 @@ FROM skein_jobs WHERE state = skein_dead() AND unique_key IS NOT NULL ORDER BY i
 
 -- text: queue_settings
 -- A row without settings only records that keys still await a change. In the file, none does.
-SELECT queue, concurrency, key_concurrency, permits, per, burst, arrival
-FROM skein_queue_settings WHERE num_nonnulls(concurrency, key_concurrency, permits) > 0 ORDER BY queue;
+SELECT queue, concurrency, key_concurrency, permits, per, burst, arrival, keep_finished
+FROM skein_queue_settings
+WHERE num_nonnulls(concurrency, key_concurrency, permits, keep_finished) > 0 ORDER BY queue;
 
 -- text: capacities
 SELECT c.queue, c.max_jobs, c.max_bytes, c.when_full, c.max_dead_letters, u.dropped_jobs, u.dropped_dead_letters
@@ -123,7 +124,8 @@ SELECT key, queue, concurrency, permits, per, burst, arrival
 FROM skein_key_settings ORDER BY queue, key;
 
 -- text: queue_features
-SELECT queue FROM skein_queue_settings UNION SELECT queue FROM skein_key_settings
+SELECT queue FROM skein_queue_settings WHERE num_nonnulls(concurrency, key_concurrency, permits) > 0
+UNION SELECT queue FROM skein_key_settings
 UNION SELECT queue FROM skein_waiting_lists ORDER BY queue;
 
 -- text: waiting_lists

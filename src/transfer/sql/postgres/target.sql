@@ -34,7 +34,7 @@ COPY skein_job_limits (key, queue, most, look_at, wakes_at) FROM STDIN;
 
 -- text: queue_settings
 COPY skein_queue_settings (queue, concurrency, key_concurrency, permits, per, burst, arrival,
-    next_key) FROM STDIN;
+    keep_finished, next_key) FROM STDIN;
 
 -- text: capacities
 COPY skein_capacities (queue, max_jobs, max_bytes, when_full, max_dead_letters) FROM STDIN;

@@ -124,7 +124,8 @@ WHERE skein_is_short_name(queue) AND skein_is_short_name(key)
 ORDER BY queue, key;
 
 -- text: queue_settings
-SELECT queue, concurrency, key_concurrency, permits, per, burst, arrival, iif(next_key IS NULL, NULL, '')
+SELECT queue, concurrency, key_concurrency, permits, per, burst, arrival, keep_finished,
+    iif(next_key IS NULL, NULL, '')
 FROM _skein_queue_settings ORDER BY queue;
 
 -- text: capacities

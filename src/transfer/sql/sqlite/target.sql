@@ -58,9 +58,11 @@ INSERT INTO _skein_earlier_unique_jobs (id, queue, key) VALUES (:id, :queue, :ke
 -- text: unique_dead_letters(id, key, while_running)
 INSERT INTO _skein_unique_letters (id, key, while_running) VALUES (:id, :key, :while_running);
 
--- text: queue_settings(queue, concurrency, key_concurrency, permits, per, burst, arrival)
-INSERT INTO _skein_queue_settings (queue, concurrency, key_concurrency, permits, per, burst, arrival)
-VALUES (:queue, :concurrency, :key_concurrency, :permits, :per, :burst, :arrival);
+-- text: queue_settings(queue, concurrency, key_concurrency, permits, per, burst, arrival,
+--     keep_finished)
+INSERT INTO _skein_queue_settings (
+    queue, concurrency, key_concurrency, permits, per, burst, arrival, keep_finished)
+VALUES (:queue, :concurrency, :key_concurrency, :permits, :per, :burst, :arrival, :keep_finished);
 
 -- text: capacities(queue, max_jobs, max_bytes, when_full, max_dead_letters, dropped_jobs, dropped_dead_letters)
 -- The jobs and dead letters have arrived already, so none is refused or dropped.

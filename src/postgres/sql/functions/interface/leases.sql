@@ -35,18 +35,20 @@ BEGIN
 END $$;
 
 -- Calls `skein_finish` for one job. Both results are NULL if the fence is stale.
-CREATE OR REPLACE FUNCTION skein_finish_one(id BIGINT, worker TEXT, attempt BIGINT, action TEXT,
+CREATE OR REPLACE FUNCTION skein_finish_one(job_id BIGINT, worker TEXT, attempt BIGINT, action TEXT,
     seconds DOUBLE PRECISION = NULL, error TEXT = NULL, delay DOUBLE PRECISION = NULL,
-    max_delay DOUBLE PRECISION = NULL, retention DOUBLE PRECISION = NULL, result TEXT = NULL,
+    max_delay DOUBLE PRECISION = NULL, result TEXT = NULL,
     result_ttl DOUBLE PRECISION = NULL, OUT is_dead BOOLEAN, OUT is_stopping BOOLEAN)
-LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan AS $$
+LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan
+SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 BEGIN
     SELECT f.is_dead, f.is_stopping INTO is_dead, is_stopping
-    FROM skein_finish(NULL, ARRAY[skein_required('id', id)],
+    FROM skein_finish(NULL, ARRAY[skein_required('id', job_id)],
         ARRAY[skein_escaped(skein_required('worker', worker))],
         ARRAY[skein_required('attempt', attempt)], ARRAY[action], ARRAY[ceil(seconds)::bigint],
         ARRAY[coalesce(skein_storable_error(error), '')], ARRAY[delay], ARRAY[max_delay],
-        ARRAY[CASE WHEN max_delay IS NOT NULL THEN random() END], ARRAY[ceil(retention)::bigint],
+        ARRAY[CASE WHEN max_delay IS NOT NULL THEN random() END],
+        ARRAY(SELECT j.queue FROM skein_jobs j WHERE j.id = job_id AND action = 'ack'),
         ARRAY[result], ARRAY[ceil(result_ttl)::bigint], '{}', '{}') AS f;
 END $$;
 
@@ -68,10 +70,9 @@ RETURNS BOOLEAN LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
-    given CONSTANT JSONB := skein_checked_options(options::text, '{result_ttl_s,keep_finished_s}');
+    given CONSTANT JSONB := skein_checked_options(options::text, '{result_ttl_s}');
 BEGIN
     RETURN (skein_finish_one(id, worker, attempt, 'ack',
-        retention => skein_seconds_option(given, 'keep_finished_s', 'more than zero'),
         result => skein_checked_payload('result', result::text),
         result_ttl => skein_ttl_option(given, 'result_ttl_s'))).is_dead IS NOT NULL;
 END $$;

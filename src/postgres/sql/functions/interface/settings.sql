@@ -9,7 +9,7 @@ BEGIN
     burst := CASE WHEN permits IS NOT NULL THEN coalesce(skein_number_option(options, 'burst', 1), 1) END;
 END $$;
 
-CREATE OR REPLACE FUNCTION skein_configure(queue TEXT, options ANYCOMPATIBLE,
+CREATE OR REPLACE FUNCTION skein_replace_settings(queue TEXT, options ANYCOMPATIBLE,
     anchor REGCLASS = 'skein_parts')
 RETURNS BOOLEAN LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
@@ -18,7 +18,8 @@ DECLARE
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
     stored_queue CONSTANT TEXT := skein_required_name('queue', queue);
     given CONSTANT JSONB := skein_checked_options(options::text,
-        '{concurrency,permits,per_s,burst,key_concurrency,max_jobs,max_bytes,when_full,max_dead_letters}');
+        '{concurrency,permits,per_s,burst,key_concurrency,max_jobs,max_bytes,when_full,'
+        'max_dead_letters,keep_finished_s}');
     rate CONSTANT RECORD := skein_rate_options(given);
     max_jobs CONSTANT BIGINT := skein_number_option(given, 'max_jobs', 1);
     max_bytes CONSTANT BIGINT := skein_number_option(given, 'max_bytes', 1);
@@ -30,8 +31,9 @@ BEGIN
         PERFORM skein_refuse('when_full', when_full, 'without max_jobs or max_bytes, only wait');
     END IF;
     has_changed := greatest( -- unlike OR, it calls both functions
-        skein_configure_queue(NULL, stored_queue, skein_number_option(given, 'concurrency', 1),
-            skein_number_option(given, 'key_concurrency', 1), rate.permits, rate.per, rate.burst),
+        skein_set_queue_settings(NULL, stored_queue, skein_number_option(given, 'concurrency', 1),
+            skein_number_option(given, 'key_concurrency', 1), rate.permits, rate.per, rate.burst,
+            ceil(skein_seconds_option(given, 'keep_finished_s', 'more than zero'))::bigint),
         skein_set_capacity(stored_queue, max_jobs, max_bytes, when_full,
             skein_number_option(given, 'max_dead_letters', 1)));
     LOOP
@@ -40,7 +42,7 @@ BEGIN
     RETURN has_changed;
 END $$;
 
-CREATE OR REPLACE FUNCTION skein_configure_key(queue TEXT, key TEXT, options ANYCOMPATIBLE,
+CREATE OR REPLACE FUNCTION skein_replace_key_settings(queue TEXT, key TEXT, options ANYCOMPATIBLE,
     anchor REGCLASS = 'skein_parts')
 RETURNS BOOLEAN LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
@@ -50,13 +52,14 @@ DECLARE
     rate CONSTANT RECORD := skein_rate_options(given);
 BEGIN
     PERFORM skein_require_read_committed();
-    RETURN skein_configure_key(NULL, skein_required_name('queue', queue), skein_required_name('key', key),
+    RETURN skein_set_key_settings(NULL, skein_required_name('queue', queue), skein_required_name('key', key),
         skein_number_option(given, 'concurrency', 1), rate.permits, rate.per, rate.burst);
 END $$;
 
 CREATE OR REPLACE FUNCTION skein_settings(queue TEXT, anchor REGCLASS = 'skein_parts')
 RETURNS TABLE (concurrency BIGINT, permits BIGINT, per_s DOUBLE PRECISION, burst BIGINT, key_concurrency BIGINT,
-    max_jobs BIGINT, max_bytes BIGINT, when_full TEXT, max_dead_letters BIGINT)
+    max_jobs BIGINT, max_bytes BIGINT, when_full TEXT, max_dead_letters BIGINT,
+    keep_finished_s BIGINT)
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
@@ -65,7 +68,7 @@ DECLARE
 BEGIN
     RETURN QUERY
     SELECT s.concurrency, s.permits, s.per / 1e6::float8, s.burst, s.key_concurrency, c.max_jobs, c.max_bytes,
-        coalesce(c.when_full, 'wait'), c.max_dead_letters
+        coalesce(c.when_full, 'wait'), c.max_dead_letters, s.keep_finished
     FROM (SELECT) AS one_row
     LEFT JOIN skein_queue_settings s ON s.queue = stored_queue LEFT JOIN skein_capacities c ON c.queue = stored_queue;
 END $$;

@@ -2,15 +2,7 @@
 -- make them of jobs; the functions here make them of messages, redrive them and remove them.
 
 -- Stores a message of a transport that has failed for good as a dead letter of a queue.
-CREATE OR REPLACE FUNCTION skein_dead_letter_message(now BIGINT, queue_name TEXT, payload TEXT,
-    headers TEXT, attempts BIGINT, error TEXT)
-RETURNS VOID LANGUAGE plpgsql AS $$
-BEGIN
-    PERFORM skein_shelve_message(now, queue_name, payload, headers, attempts, error, NULL, NULL, NULL, NULL,
-        NULL, NULL);
-END $$;
-
--- The same, but the dead letter also stores the message as it was, to publish it again.
+-- The dead letter also stores the message as it was, to publish it again.
 CREATE OR REPLACE FUNCTION skein_shelve_message(now BIGINT, queue_name TEXT, payload TEXT,
     headers TEXT, attempts BIGINT, error TEXT, transport TEXT, group_id TEXT, group_priority BIGINT,
     routing_key TEXT, message_payload TEXT, message_headers TEXT)

@@ -31,7 +31,8 @@ END $$;
 -- Applies one action to each job whose fence (id, worker and attempt) still holds, and returns a
 -- row for each of those. If a call ends a job twice, the first action counts.
 --
---   'ack'      Removes the job, or keeps it as finished for `retentions` seconds. Saves `results`.
+--   'ack'      Removes the job, or keeps it if its queue has `keep_finished`. Saves `results`.
+--              `acked_queues` must name the queues of these jobs, in any order.
 --   'retry'    Schedules the next attempt, or makes a dead letter after the last one.
 --   'fail'     Makes a dead letter.
 --   'snooze'   Schedules the job again. The attempt does not count.
@@ -46,7 +47,7 @@ END $$;
 CREATE OR REPLACE FUNCTION skein_finish(clock DOUBLE PRECISION, ids BIGINT[], workers TEXT[],
     all_attempts BIGINT[], actions TEXT[], seconds BIGINT[], reasons TEXT[],
     delays DOUBLE PRECISION[], max_delays DOUBLE PRECISION[], randoms DOUBLE PRECISION[],
-    retentions BIGINT[], results TEXT[], result_ttls BIGINT[], progresses DOUBLE PRECISION[],
+    acked_queues TEXT[], results TEXT[], result_ttls BIGINT[], progresses DOUBLE PRECISION[],
     progress_texts TEXT[])
 RETURNS TABLE (number BIGINT, is_dead BOOLEAN, lease_end BIGINT, is_stopping BOOLEAN)
 LANGUAGE plpgsql
@@ -59,6 +60,7 @@ DECLARE
     changed_ids BIGINT[];
     accepted BIGINT[]; -- the indexes of the actions that take effect
     deleted BIGINT[]; -- those of them that leave no row
+    retentions BIGINT[]; -- for each accepted action, the seconds for which its ack keeps the job
     queues TEXT[];
     keys TEXT[];
     workflow_ids BIGINT[];
@@ -71,34 +73,39 @@ BEGIN
             skein_extend(now, f.id, f.worker, f.attempt, f.length, f.progress, f.progress_text) AS e
         WHERE e.lease_end IS NOT NULL;
         RETURN;
-    ELSIF 'ack' = ALL (actions)
-        AND num_nonnulls(VARIADIC retentions) + num_nonnulls(VARIADIC results) = 0
+    ELSIF 'ack' = ALL (actions) AND num_nonnulls(VARIADIC results) = 0
         AND workers[1] = ALL (workers) AND all_attempts[1] = ALL (all_attempts)
     THEN
-        -- The usual call: one statement checks all fences and removes the jobs.
+        -- The usual call: one statement checks all fences and removes the jobs. It removes none
+        -- if a queue keeps its finished jobs.
         WITH removed AS (
             DELETE FROM skein_jobs j
             WHERE j.id = ANY (ids) AND j.worker = workers[1] AND j.attempts = all_attempts[1]
                 AND j.state IN (skein_pending(), skein_processing())
+                AND NOT EXISTS (SELECT FROM skein_queue_settings s
+                    WHERE s.queue = ANY (acked_queues) AND s.keep_finished IS NOT NULL OFFSET 0)
             RETURNING j.id, j.queue, j.limit_key, j.is_in_workflow
         )
         SELECT array_agg(r.id), array_agg(r.queue), array_agg(r.limit_key),
             array_agg(r.id) FILTER (WHERE r.is_in_workflow)
         INTO removed_ids, queues, keys, workflow_ids FROM removed r;
-        IF cardinality(removed_ids) = cardinality(ids) THEN
-            RETURN QUERY
-            SELECT generate_series(1::BIGINT, cardinality(ids)), false, NULL::BIGINT, false;
-        ELSE
-            RETURN QUERY
-            SELECT array_position(ids, removed_id)::BIGINT AS n, false, NULL::BIGINT, false
-            FROM unnest(removed_ids) AS removed_id ORDER BY n;
-        END IF;
+    END IF;
+
+    IF cardinality(removed_ids) = cardinality(ids) THEN
+        RETURN QUERY
+        SELECT generate_series(1::BIGINT, cardinality(ids)), false, NULL::BIGINT, false;
+    ELSIF removed_ids IS NOT NULL THEN
+        RETURN QUERY
+        SELECT array_position(ids, removed_id)::BIGINT AS n, false, NULL::BIGINT, false
+        FROM unnest(removed_ids) AS removed_id ORDER BY n;
     ELSE
         -- Lock the jobs whose fences hold, in the order of their ids.
         WITH locked AS (
-            SELECT fence.id, fence.number, job.queue, job.limit_key, job.is_in_workflow
-            FROM (SELECT * FROM unnest(ids, workers, all_attempts) WITH ORDINALITY
-                AS f (id, worker, attempt, number) ORDER BY f.id) AS fence
+            SELECT fence.id, fence.number, job.queue, job.limit_key, job.is_in_workflow,
+                CASE WHEN fence.action = 'ack' THEN (SELECT s.keep_finished
+                    FROM skein_queue_settings s WHERE s.queue = job.queue) END AS retention
+            FROM (SELECT * FROM unnest(ids, workers, all_attempts, actions) WITH ORDINALITY
+                AS f (id, worker, attempt, action, number) ORDER BY f.id) AS fence
             CROSS JOIN LATERAL (
                 SELECT j.queue, j.limit_key, j.is_in_workflow FROM skein_jobs j
                 WHERE j.id = fence.id AND j.worker = fence.worker AND j.attempts = fence.attempt
@@ -106,8 +113,9 @@ BEGIN
                 FOR UPDATE) AS job
         )
         SELECT array_agg(l.number ORDER BY l.number), array_agg(l.queue), array_agg(l.limit_key),
-            array_agg(l.id), array_agg(l.id) FILTER (WHERE l.is_in_workflow)
-        INTO accepted, queues, keys, changed_ids, workflow_ids
+            array_agg(l.id), array_agg(l.id) FILTER (WHERE l.is_in_workflow),
+            array_agg(l.retention ORDER BY l.number)
+        INTO accepted, queues, keys, changed_ids, workflow_ids, retentions
         FROM (SELECT *, min(number) OVER (PARTITION BY id) AS first_number FROM locked) AS l
         WHERE l.number = l.first_number;
         IF accepted IS NULL THEN
@@ -118,8 +126,8 @@ BEGIN
             array_agg(result_ttls[n]))
         FROM unnest(accepted) AS n WHERE results[n] IS NOT NULL HAVING count(*) > 0;
 
-        deleted := ARRAY(SELECT n FROM unnest(accepted) AS n
-            WHERE retentions[n] IS NULL AND actions[n] = 'ack');
+        deleted := ARRAY(SELECT n FROM unnest(accepted, retentions) AS a (n, retention)
+            WHERE retention IS NULL AND actions[n] = 'ack');
         DELETE FROM skein_jobs j WHERE j.id = ANY (ARRAY(SELECT ids[n] FROM unnest(deleted) AS n));
         IF cardinality(deleted) < cardinality(accepted) THEN
             PERFORM skein_apply_heartbeats(changed_ids, skein_max_bigint());
@@ -153,12 +161,13 @@ BEGIN
                 progress_text = CASE WHEN progresses[n] IS NULL
                     THEN j.progress_text ELSE progress_texts[n] END,
                 ended_at = CASE WHEN action IN ('ack', 'fail', 'retry') THEN now END,
-                kept_until = skein_add(now, retentions[n]),
+                kept_until = skein_add(now, retention),
                 last_error = CASE action
                     WHEN 'fail' THEN reasons[n]
                     WHEN 'retry' THEN coalesce(nullif(reasons[n], ''), 'max attempts exceeded') END
             -- A subscript walks through an array of texts, so OFFSET has it evaluated only once.
-            FROM (SELECT n, actions[n] AS action FROM unnest(accepted) AS n OFFSET 0) AS request
+            FROM (SELECT n, retention, actions[n] AS action
+                FROM unnest(accepted, retentions) AS a (n, retention) OFFSET 0) AS request
             CROSS JOIN LATERAL (SELECT CASE
                 WHEN action IN ('release', 'lapse') THEN 0
                 WHEN randoms[n] IS NULL THEN coalesce(delays[n], seconds[n])
@@ -166,7 +175,7 @@ BEGIN
                     SELECT least(greatest(a.attempts - a.uncounted, 1), skein_max_doublings()) - 1
                     FROM skein_jobs a WHERE a.id = ids[n]))) END AS delay OFFSET 0) AS d
             CROSS JOIN LATERAL skein_due_time(exact_now, d.delay, NULL) AS due
-            WHERE j.id = ANY (ARRAY[ids[n]]) AND (action <> 'ack' OR retentions[n] IS NOT NULL)
+            WHERE j.id = ANY (ARRAY[ids[n]]) AND (action <> 'ack' OR retention IS NOT NULL)
             RETURNING n, j.state = skein_dead() AS is_dead, j.leased_until,
                 j.stopping_attempt = j.attempts AS is_stopping
         )

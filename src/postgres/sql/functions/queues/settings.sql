@@ -49,15 +49,16 @@ DECLARE
 BEGIN
     UPDATE skein_queue_settings s SET next_key = keys[skein_slice_size() + 1] WHERE s.queue = queue_name;
     DELETE FROM skein_queue_settings s WHERE s.queue = queue_name
-        AND num_nonnulls(s.concurrency, s.key_concurrency, s.permits, s.next_key) = 0;
+        AND num_nonnulls(s.concurrency, s.key_concurrency, s.permits, s.next_key,
+            s.keep_finished) = 0;
     PERFORM skein_serve_in_claim(skein_requests_for(queue_name, keys[:skein_slice_size()], true), clock);
     RETURN cardinality(keys) > skein_slice_size();
 END $$;
 
 -- Replaces the settings of a queue, and returns whether they have changed.
-CREATE OR REPLACE FUNCTION skein_configure_queue(clock DOUBLE PRECISION, queue_name TEXT,
+CREATE OR REPLACE FUNCTION skein_set_queue_settings(clock DOUBLE PRECISION, queue_name TEXT,
     new_concurrency BIGINT, new_key_concurrency BIGINT, new_permits BIGINT, new_per BIGINT,
-    new_burst BIGINT)
+    new_burst BIGINT, new_keep_finished BIGINT = NULL)
 RETURNS BOOLEAN LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
@@ -70,12 +71,14 @@ BEGIN
     IF old.key_concurrency IS DISTINCT FROM new_key_concurrency THEN
         PERFORM pg_advisory_xact_lock(skein_keys_lock(queue_name));
         old.next_key := '';
-    ELSIF keeps_rate AND old.concurrency IS NOT DISTINCT FROM new_concurrency THEN
+    ELSIF keeps_rate AND old.concurrency IS NOT DISTINCT FROM new_concurrency
+        AND old.keep_finished IS NOT DISTINCT FROM new_keep_finished
+    THEN
         RETURN false;
     END IF;
     INSERT INTO skein_queue_settings (queue) VALUES (queue_name) ON CONFLICT DO NOTHING;
     UPDATE skein_queue_settings s SET concurrency = new_concurrency, key_concurrency = new_key_concurrency,
-        permits = new_permits, per = new_per, burst = new_burst,
+        permits = new_permits, per = new_per, burst = new_burst, keep_finished = new_keep_finished,
         arrival = CASE WHEN keeps_rate THEN s.arrival END, next_key = old.next_key
     WHERE s.queue = queue_name;
     PERFORM skein_apply_key_concurrency(queue_name, clock), skein_wake('queue ' || queue_name);
@@ -83,7 +86,7 @@ BEGIN
 END $$;
 
 -- The same for one key.
-CREATE OR REPLACE FUNCTION skein_configure_key(clock DOUBLE PRECISION, queue_name TEXT, key_name TEXT,
+CREATE OR REPLACE FUNCTION skein_set_key_settings(clock DOUBLE PRECISION, queue_name TEXT, key_name TEXT,
     new_concurrency BIGINT, new_permits BIGINT, new_per BIGINT, new_burst BIGINT)
 RETURNS BOOLEAN LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$

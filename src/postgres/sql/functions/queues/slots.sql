@@ -244,7 +244,8 @@ BEGIN
     WHERE pg_advisory_xact_lock_shared(skein_keys_lock(r.queue)) IS NOT NULL;
     PERFORM skein_grant_slots(
         ARRAY(SELECT skein_lock_limit(r, clock, EXISTS (SELECT FROM unnest(queues) AS q
-                WHERE EXISTS (SELECT FROM skein_queue_settings s WHERE s.queue = q OFFSET 0)
+                WHERE EXISTS (SELECT FROM skein_queue_settings s
+                        WHERE s.queue = q AND s.key_concurrency IS NOT NULL OFFSET 0)
                     OR EXISTS (SELECT FROM skein_key_settings s -- its test rules out a whole index-only scan
                         WHERE s.queue = q AND num_nonnulls(s.concurrency, s.permits) > 0 OFFSET 0)))
             FROM unnest(requests) AS r),

@@ -53,7 +53,7 @@ END $$;
 CREATE OR REPLACE FUNCTION skein_finish_with_lists(clock DOUBLE PRECISION, ids BIGINT[], workers TEXT[],
     all_attempts BIGINT[], actions TEXT[], seconds BIGINT[], reasons TEXT[],
     delays DOUBLE PRECISION[], max_delays DOUBLE PRECISION[], randoms DOUBLE PRECISION[],
-    retentions BIGINT[], results TEXT[], result_ttls BIGINT[], progresses DOUBLE PRECISION[],
+    acked_queues TEXT[], results TEXT[], result_ttls BIGINT[], progresses DOUBLE PRECISION[],
     progress_texts TEXT[], queues TEXT[], lists TEXT[], limit_names TEXT[], spacings BIGINT[],
     batches BIGINT[], slacks BIGINT[], until_permits BIGINT[])
 RETURNS TABLE (number BIGINT, is_dead BOOLEAN, lease_end BIGINT, is_stopping BOOLEAN)
@@ -73,7 +73,7 @@ BEGIN
     END LOOP;
     FOR number, is_dead, lease_end, is_stopping IN
         SELECT * FROM skein_finish(clock, ids, workers, all_attempts, actions, seconds, reasons, delays,
-            max_delays, randoms, retentions, results, result_ttls, progresses, progress_texts)
+            max_delays, randoms, acked_queues, results, result_ttls, progresses, progress_texts)
     LOOP
         IF lists[number] IS NOT NULL THEN
             PERFORM skein_place_in_list(queues[number], lists[number], ids[number], microsecond);

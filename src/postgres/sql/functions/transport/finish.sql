@@ -51,8 +51,7 @@ END $$;
 --     verb      message                              group
 --     ack       is removed                           is freed, or removed if it is empty
 --     move      is published to another group        the same
---     bury      becomes a dead letter of a queue     the same
---     shelve    the same, and a redrive returns it   the same
+--     shelve    becomes a dead letter of a queue     the same
 --     release   stays                                is freed
 --     park      stays                                is parked for `lengths` seconds
 --     extend    stays                                stays leased for `lengths` seconds
@@ -99,8 +98,8 @@ BEGIN
     END IF;
 
     SELECT array_agg(request.number), array_agg(l.tid),
-        array_agg(request.number) FILTER (WHERE request.verb IN ('ack', 'move', 'bury', 'shelve')),
-        array_agg(l.tid) FILTER (WHERE request.verb IN ('ack', 'move', 'bury', 'shelve')),
+        array_agg(request.number) FILTER (WHERE request.verb IN ('ack', 'move', 'shelve')),
+        array_agg(l.tid) FILTER (WHERE request.verb IN ('ack', 'move', 'shelve')),
         array_agg(l.tid) FILTER (WHERE request.verb <> 'park')
     INTO held, held_groups, removed, shrunk_groups, freed_groups
     FROM (SELECT DISTINCT ON (group_id COLLATE "C", token) *
@@ -116,13 +115,6 @@ BEGIN
         UPDATE harel_transport_messages m SET attempts = m.attempts - 1
         WHERE m.ctid = ANY ((SELECT skein_harel_places(target_seqs))::TID[])
             AND (m.seq = ANY (target_seqs)) IS TRUE AND m.attempts > 0;
-    END IF;
-    IF 'bury' = ANY (verbs) THEN
-        PERFORM skein_dead_letter_message(floor(moment)::bigint, letters_of[n], new_events[n],
-            new_headers[n], m.attempts, all_errors[n])
-        FROM unnest(removed) AS n CROSS JOIN LATERAL (SELECT m.attempts
-            FROM harel_transport_messages m WHERE m.group_id = group_ids[n] AND m.seq = seqs[n] OFFSET 0) AS m
-        WHERE verbs[n] = 'bury';
     END IF;
     IF 'shelve' = ANY (verbs) THEN
         PERFORM skein_shelve_message(floor(moment)::bigint, letters_of[n], new_events[n],

@@ -1,14 +1,17 @@
 #pragma once
 
+/// \file
+/// Everything in this header is provisional: a minor release may change it. See COMPATIBILITY.md.
+
 #include <skein/clock.hpp>
 #include <skein/consumer.hpp>
+#include <skein/inspection/worker_info.hpp>
+#include <skein/inspection/workflow_info.hpp>
 #include <skein/job_info.hpp>
 #include <skein/named_lock.hpp>
 #include <skein/queue_settings.hpp>
 #include <skein/rate_limit.hpp>
 #include <skein/transport.hpp>
-#include <skein/worker_info.hpp>
-#include <skein/workflow_info.hpp>
 
 #include <cstddef>
 #include <cstdint>
@@ -18,7 +21,7 @@
 #include <string>
 #include <vector>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// What an `inventory` knows about a queue beyond its counts. Each member comes from a bounded
 /// number of rows. The members about running jobs consider the 1,000 leases that end last.
@@ -136,7 +139,7 @@ struct inventory {
 
     std::map<std::string, lock_holder> locks; ///< the locks that are held, by name
     /// The rate limits, ordered by name: at most 1000 for each algorithm. A limit is listed until
-    /// it is pruned; see `database::prune_rate_limits`.
+    /// it is pruned; see `maintenance_options::rate_limits`.
     std::vector<rate_limit_inventory> rate_limits;
 
     /// The time of the newest job, event or notification. If it is later than `at`, a clock is
@@ -144,4 +147,4 @@ struct inventory {
     std::optional<clock::wall_time> newest;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

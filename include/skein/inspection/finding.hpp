@@ -1,5 +1,8 @@
 #pragma once
 
+/// \file
+/// Everything in this header is provisional: a minor release may change it. See COMPATIBILITY.md.
+
 #include <skein/clock.hpp>
 #include <skein/export.hpp>
 #include <skein/log.hpp>
@@ -9,7 +12,7 @@
 #include <string>
 #include <vector>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 struct inventory;
 
@@ -24,8 +27,8 @@ enum class finding_subject {
     worker,
 };
 
-/// What is wrong. The names are stable, so programs and alert rules can rely on them. Later
-/// versions may add kinds.
+/// What is wrong. The names are also labels of metrics, where they are stable, so alert rules can
+/// rely on them. Later versions may add kinds.
 enum class finding_kind {
     no_worker,        ///< jobs or messages wait, and nobody works on them
     backlog,          ///< jobs or messages wait for too long
@@ -59,7 +62,6 @@ enum class finding_kind {
     altered_index,    ///< an index is not defined as skein needs it
     older_program,    ///< a program that is too old shares the file
     open_transaction, ///< a transaction on the server stays open
-    unsafe_function,  ///< the schema has a function that any role can abuse
     ambiguous_schema, ///< the search path may lead to the wrong installation
 };
 
@@ -106,4 +108,4 @@ struct check_options {
 [[nodiscard]] SKEIN_EXPORT std::vector<finding> diagnose(const inventory& contents,
                                                          const check_options& options = {});
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

@@ -1,5 +1,8 @@
 #pragma once
 
+/// \file
+/// Everything in this header is provisional: a minor release may change it. See COMPATIBILITY.md.
+
 #include <skein/clock.hpp>
 #include <skein/export.hpp>
 #include <skein/job_state.hpp>
@@ -10,7 +13,7 @@
 #include <string>
 #include <vector>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// Returns the name of the enumerator, such as "sleep".
 [[nodiscard]] SKEIN_EXPORT std::string to_string(step_kind kind);
@@ -87,4 +90,4 @@ struct queue_waits {
     bool is_partial = false;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0

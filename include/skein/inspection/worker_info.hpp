@@ -1,5 +1,8 @@
 #pragma once
 
+/// \file
+/// Everything in this header is provisional: a minor release may change it. See COMPATIBILITY.md.
+
 #include <skein/clock.hpp>
 #include <skein/job_info.hpp>
 #include <skein/parameters.hpp>
@@ -14,7 +17,7 @@
 #include <string>
 #include <vector>
 
-namespace skein::inline v0_4 {
+namespace skein::inline v1_0 {
 
 /// One call of `run`, as it has last reported itself; see `database::workers`.
 ///
@@ -24,7 +27,7 @@ struct worker_info {
     std::string name; ///< see `worker_options::worker`
     std::string host;
     std::int64_t pid = 0;
-    std::string version; ///< the version of skein, such as "0.4.0"
+    std::string version; ///< the version of skein, such as "1.0.0"
 
     std::vector<std::string> queues;      ///< empty if it works on a transport
     std::optional<std::string> transport; ///< the prefix, in lower case
@@ -164,4 +167,4 @@ struct work_history {
     std::map<std::string, source_history> transports;
 };
 
-} // namespace skein::inline v0_4
+} // namespace skein::inline v1_0
