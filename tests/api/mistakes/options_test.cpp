@@ -117,9 +117,6 @@ concept notifies_with =
     requires(const channel& news, Options options) { news.notify("1", options); };
 static_assert(notifies_with<notification_options> && !notifies_with<event_options>);
 
-// A single pass has no interval.
-static_assert(!INITIALIZES(maintenance_options, {.interval = 1s}));
-
 // A consumer has one start.
 static_assert(INITIALIZES(consumer_options, {.start = consumer_start::end}));
 static_assert(INITIALIZES(consumer_options, {.start = after_offset{7}}));

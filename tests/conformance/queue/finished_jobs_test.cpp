@@ -149,7 +149,7 @@ TEST_F(FinishedJobs, FollowTheirOwnQueuesWhenAcksShareACommit)
     EXPECT_EQ(db_.run(plain.counts()).finished, 0U);
     EXPECT_EQ(count(), 1U);
     db_.advance(60s);
-    db_.run(db_.database().maintain());
+    db_.run(db_.database().maintain_once());
     EXPECT_EQ(count(), 0U);
     EXPECT_EQ(db_.run(longer.counts()).finished, 1U);
 }

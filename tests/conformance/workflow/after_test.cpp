@@ -88,7 +88,7 @@ TEST_F(AfterOtherJobs, DeathByAFailedDependencyReachesObserverAndResultWait)
     options.observer = events;
     support::manual_database observed = db_.beside(options);
     const std::int64_t id = enqueue("1", {.after = both_});
-    EXPECT_TRUE(observed.run(observed.database().queue("q").cancel(both_[0])));
+    EXPECT_TRUE(observed.run(observed.database().queue("others").cancel(both_[0])));
     EXPECT_FALSE(observed.run(observed.database().queue("q").try_claim()));
     EXPECT_THAT(events->take_deeds(), Contains(HasSubstr("dependency failed")));
     EXPECT_EQ(db_.run(db_.database().results().wait(id)).outcome, job_outcome::dead);

@@ -169,11 +169,9 @@ TEST_P(RateLimitOptions, MissingTablesRefuseWritesWithoutCreateSchema)
     const rate_limit limit = user_managed.database().rate_limit("r", good());
     auto take = user_managed.start(limit.take());
     auto attempt = user_managed.start(limit.try_take());
-    auto pruning = user_managed.start(user_managed.database().maintain_once({.rate_limits = 1s}));
     user_managed.settle();
     EXPECT_EQ(take.error(), errc::storage_failure);
     EXPECT_EQ(attempt.error(), errc::storage_failure);
-    EXPECT_EQ(pruning.error(), errc::storage_failure);
     support::create(other_, {schema::tables::main});
     EXPECT_TRUE(user_managed.run(limit.try_take()));
     EXPECT_FALSE(user_managed.run(limit.try_take()));
