@@ -278,14 +278,17 @@ void player::configure_keys()
     if (pick(2) == 0) {
         limit = pick("limit", 1, 3);
     }
+    if (pick(3) != 0) {
+        const std::string_view key = pick_name("key", 2);
+        said_ << ": " << run(jobs().replace_settings(key, {.concurrency = limit}));
+        return;
+    }
     queue_settings settings{.key_concurrency = limit};
     if (pick("keeps finished", 0, 1) == 1) {
         settings.keep_finished = forever; // the engines differ in when they prune
     }
-    const bool is_changed =
-        pick(3) == 0 ? run(jobs().replace_settings(settings))
-                     : run(jobs().replace_settings(pick_name("key", 2), {.concurrency = limit}));
-    said_ << ": " << is_changed;
+    keeps_finished_.at(queue_) = settings.keep_finished.has_value();
+    said_ << ": " << run(jobs().replace_settings(settings));
 }
 
 void player::sweep_and_count()
@@ -341,7 +344,8 @@ void player::roll_back_jobs()
 void player::use_jobs_as_stranger()
 {
     const std::vector<job_fence>& fences = job_claims_.at(queue_).fences;
-    if (pick(2) == 0 && !fences.empty()) {
+    // A stranger's own DELETE keeps no finished job, but the ack that stands in for it does.
+    if (pick(2) == 0 && !fences.empty() && !keeps_finished_.at(queue_)) {
         said_ << "a stranger acknowledges" << job_name(fences.back().id()) << ": "
               << subject_->ack_as_stranger(jobs(), fences.back());
     } else {

@@ -196,6 +196,7 @@ private:
     std::vector<std::int64_t> ids_; ///< engines may number their jobs differently
     std::array<std::size_t, queue_names.size()> live_jobs_{};
     std::array<claims<job>, queue_names.size()> job_claims_;
+    std::array<bool, queue_names.size()> keeps_finished_{};
     claims<message> message_claims_;
 };
 
