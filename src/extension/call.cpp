@@ -10,8 +10,6 @@
 
 namespace skein::extension {
 
-namespace {
-
 std::string_view name_of_type(int type)
 {
     switch (type) {
@@ -27,6 +25,8 @@ std::string_view name_of_type(int type)
         return "Null";
     }
 }
+
+namespace {
 
 std::string readable(double number)
 {
@@ -144,21 +144,6 @@ void function_call::refuse_number(std::size_t index, const std::string& reason) 
 {
     throw bad_argument(std::string(function_) + ": " + std::string(parameters_[index]) +
                        " at index " + std::to_string(index) + " must be a whole number; " + reason);
-}
-
-retention retention_of(const function_call& call, std::size_t index)
-{
-    const retention limits{call.integer_or_null(index), call.integer_or_null(index + 1)};
-    if (limits.older_than.value_or(0) < 0 || limits.keep.value_or(0) < 0) {
-        throw bad_argument(std::string(call.function()) +
-                           ": older_than_s and keep must not be negative");
-    }
-    if (!limits.older_than && !limits.keep) {
-        throw bad_argument(
-            std::string(call.function()) +
-            ": older_than_s and keep are both NULL; pass a number for at least one of them");
-    }
-    return limits;
 }
 
 namespace {

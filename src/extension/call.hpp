@@ -26,6 +26,9 @@ class bad_argument : public std::runtime_error {
     using std::runtime_error::runtime_error;
 };
 
+/// The name of a storage class in error messages, such as "Integer" for `SQLITE_INTEGER`.
+[[nodiscard]] std::string_view name_of_type(int type);
+
 /// A column of a row that a table function returns; by default NULL.
 using column_value = std::variant<std::monostate, std::int64_t, double, std::string>;
 using result_rows = std::vector<std::vector<column_value>>;
@@ -101,15 +104,6 @@ private:
 
 /// For the store's functions that remove at most a given number of rows.
 inline constexpr std::int64_t no_limit = -1;
-
-/// The arguments of the functions that prune.
-struct retention {
-    std::optional<std::int64_t> older_than; ///< in seconds; older rows are removed
-    std::optional<std::int64_t> keep;       ///< how many of the newest are kept
-};
-
-/// Reads two arguments from `index` on. Throws `bad_argument` if both are NULL or one is negative.
-[[nodiscard]] retention retention_of(const function_call& call, std::size_t index);
 
 /// A SQL function that returns one value.
 struct function {

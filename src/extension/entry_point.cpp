@@ -37,9 +37,9 @@ void load_into(sqlite3* handle)
     create_notification_tables(*host);
     release_at_close(host);
     for (const auto& list_functions :
-         {schema_functions, job_functions, job_control_functions, dead_letter_functions,
-          result_functions, notification_functions, stream_functions, lock_functions,
-          rate_limit_functions, schedule_functions, transport_functions}) {
+         {schema_functions, job_functions, result_functions, notification_functions,
+          stream_functions, lock_functions, rate_limit_functions, schedule_functions,
+          transport_functions}) {
         define(host, list_functions());
     }
     for (const auto& list_functions : {enqueue_interface, lease_interface, limit_interface,

@@ -64,15 +64,6 @@ public:
     /// That time as the tables of transports store it.
     [[nodiscard]] double read_exact_clock() const;
 
-    /// Runs `read` on one snapshot of the file.
-    template <class Read>
-    auto in_snapshot(Read read)
-    {
-        sqlite::execution reader = prepared().begin_read.start();
-        reader.step();
-        return read();
-    }
-
     /// Throws `bad_argument` where `atomically` does.
     void require_separate_select(const function_call& call);
 

@@ -3,8 +3,6 @@
 #include "core/job.hpp"
 #include "extension/interface/arguments.hpp"
 
-#include <array>
-
 namespace skein::extension {
 
 namespace {
@@ -12,19 +10,15 @@ namespace {
 void read_unique(const json_options& options, core::job_keys& keys)
 {
     keys.unique = {checked_name("unique_key", options.text("unique_key"))};
-    if (options.has("unique_scope")) {
-        keys.unique->while_running =
-            options.choice("unique_scope", std::array{false, true}, scope_text,
-                           R"("waiting" or "waiting_or_running")");
-    }
+    keys.unique->while_running = options.flag("unique_holds_while_running");
     keys.unique->period = rounded_up(options.positive_seconds("unique_period_s"));
     keys.unique->max_wait = options.positive_seconds("unique_max_wait_s");
-    if (options.has("on_conflict")) {
-        using enum core::on_conflict;
-        keys.on_conflict = options.choice(
-            "on_conflict", std::array{skip, replace_payload, move_due_time, replace_and_move},
-            [](core::on_conflict policy) { return core::text_of(policy); },
-            R"("skip", "replace_payload", "move_due_time" or "replace_and_move")");
+    using enum core::on_conflict;
+    const bool replaces_payload = options.flag("unique_replaces_payload");
+    if (options.flag("unique_moves_due_time")) {
+        keys.on_conflict = replaces_payload ? replace_and_move : move_due_time;
+    } else {
+        keys.on_conflict = replaces_payload ? replace_payload : skip;
     }
 }
 
@@ -33,7 +27,8 @@ void read_unique(const json_options& options, core::job_keys& keys)
 core::job_keys read_keys(const json_options& options)
 {
     options.require_with("unique_key",
-                         {"unique_scope", "unique_period_s", "unique_max_wait_s", "on_conflict"});
+                         {"unique_holds_while_running", "unique_period_s", "unique_max_wait_s",
+                          "unique_replaces_payload", "unique_moves_due_time"});
     options.require_with("concurrency_key", {"concurrency_limit"});
     core::job_keys keys;
     if (options.has("unique_key")) {
@@ -44,29 +39,6 @@ core::job_keys read_keys(const json_options& options)
                       options.number_or_null("concurrency_limit", 1).value_or(1)};
     }
     return keys;
-}
-
-std::string_view outcome_text(enqueue_outcome outcome)
-{
-    switch (outcome) {
-    case enqueue_outcome::created:
-        break;
-    case enqueue_outcome::skipped:
-        return "skipped";
-    case enqueue_outcome::changed:
-        return "changed";
-    }
-    return "created";
-}
-
-json outcome_json(const enqueued_job& job)
-{
-    return {{"id", job.id}, {"outcome", outcome_text(job.outcome)}};
-}
-
-std::string_view scope_text(bool while_running)
-{
-    return while_running ? "waiting_or_running" : "waiting";
 }
 
 } // namespace skein::extension

@@ -58,8 +58,6 @@ public:
                  std::span<const char* const> accepted_names);
 
     [[nodiscard]] bool has(const char* name) const { return !value(name).is_null(); }
-    /// Whether it is given, if only as null. That is how a change removes a value.
-    [[nodiscard]] bool mentions(const char* name) const { return values_.contains(name); }
     [[nodiscard]] const json& value(const char* name) const;
 
     [[nodiscard]] std::int64_t number(const char* name) const;

@@ -2,37 +2,18 @@
 
 #pragma once
 
-#include "sqlite/c_api/query.hpp"
 #include "sqlite/c_api/statement.hpp"
 #include "sqlite/c_api/transaction.hpp"
 #include "sqlite/sql/catalog.hpp"
 #include "sqlite/sql/extension/host.hpp"
-#include "sqlite/sql/extension/type_checks.hpp"
 #include "sqlite/store/schema/file_tables.hpp"
 
-#include <optional>
 #include <string>
 #include <string_view>
 
 namespace skein::extension {
 
 namespace store = sqlite::store;
-namespace type_checks = sqlite::sql::extension::type_checks;
-
-/// Refuses rows whose values have other types than a function returns. `check` is one of
-/// `type_checks`. Throws `sqlite::api_error`, "Invalid column type …".
-///
-/// The store reads the rows of other programs as well as it can, since one bad row must not stop a
-/// service. SQL callers get an error instead, since they would take 0 or an empty result to mean
-/// that there is nothing.
-template <class Parameters, class Result>
-void require_types(sqlite::session& db, const sqlite::query<Parameters, Result>& check,
-                   const Parameters& arguments = {})
-{
-    if (const std::optional<std::string> mismatch = check(db, arguments)) {
-        throw sqlite::api_error(SQLITE_MISMATCH, "Invalid column type " + *mismatch);
-    }
-}
 
 /// The savepoint in which a function writes.
 inline constexpr std::string_view savepoint_name = "skein_function";

@@ -180,12 +180,6 @@ trigger_installer installing(optional_triggers triggers, store::schema owner = s
     };
 }
 
-void install_hold_triggers(sqlite::connection file)
-{
-    sqlite::session db(file);
-    store::install_hold_triggers(db);
-}
-
 /// Makes the ids of a table continue after the number that `last` reads from the server.
 void continue_ids(plan_builder& steps, std::string_view table, statement last)
 {
@@ -237,7 +231,7 @@ void add_settings(plan_builder steps)
 void add_workflows(plan_builder steps)
 {
     const trigger_installer triggers = [](sqlite::connection file) {
-        install_hold_triggers(file);
+        installing(optional_triggers::holds)(file);
         installing(optional_triggers::dependencies)(file);
     };
     steps.copy("steps", "_skein_steps", source::steps, target::steps,
@@ -250,7 +244,8 @@ void add_workflows(plan_builder steps)
 void add_holds(plan_builder steps)
 {
     steps.copy("", "_skein_waiting_lists", source::waiting_lists, target::waiting_lists);
-    steps.copy("", "_skein_holds", source::holds, target::holds, install_hold_triggers);
+    steps.copy("", "_skein_holds", source::holds, target::holds,
+               installing(optional_triggers::holds));
     steps.copy("", "", source::waiting_jobs, target::waiting_jobs);
 }
 

@@ -1,4 +1,4 @@
-// The functions of honker's contract, and those for the operators of a file; README.md lists them.
+// The functions of honker's contract, and `skein_transport_bootstrap`; README.md lists them.
 // The functions that both engines have are in `interface`, except those for schedules.
 
 #pragma once
@@ -13,8 +13,6 @@ namespace skein::extension {
 
 [[nodiscard]] std::vector<function> schema_functions();
 [[nodiscard]] std::vector<function> job_functions();
-[[nodiscard]] std::vector<function> job_control_functions();
-[[nodiscard]] std::vector<function> dead_letter_functions();
 [[nodiscard]] std::vector<function> result_functions();
 [[nodiscard]] std::vector<function> notification_functions();
 [[nodiscard]] std::vector<function> stream_functions();

@@ -4,6 +4,7 @@
 
 #include "extension/host.hpp"
 #include "extension/options.hpp"
+#include "extension/type_checks.hpp"
 #include "sqlite/sql/queue/finish.hpp"
 #include "sqlite/store/queue/claim.hpp"
 #include "sqlite/store/queue/control.hpp"
@@ -72,7 +73,7 @@ void queue_next_claim_at(function_call& call)
     sqlite::session& db = call.host().tables_to_read();
     const auto next = store::next_job_claim_at(db, queue, call.exact_now());
     if (!next) {
-        require_types(db, type_checks::due_times, {.queue = queue});
+        require_types(db, "_honker_live", type_checks::due_times, {.queue = queue});
     }
     // A job that can be claimed at once is reported with the current second.
     call.result(next == call.exact_now() ? next->second : next.value_or(0).rounded_up());
@@ -99,7 +100,7 @@ void get_job(function_call& call)
 {
     const std::int64_t id = call.integer(0);
     sqlite::session& db = call.host().tables_to_read();
-    require_types(db, type_checks::job, {.id = id});
+    require_types(db, "_honker_live", type_checks::job, {.id = id});
     const auto job = store::find_live_job(db, id);
     if (!job) {
         call.result(std::string_view()); // a literal would convert to bool
@@ -131,41 +132,6 @@ void sweep_expired(function_call& call)
         return static_cast<std::int64_t>(
             store::sweep_expired_jobs(call.host().tables(), queue, call.now()).size());
     }));
-}
-
-json to_json(const store::stored_counts& counts)
-{
-    return {{"dead", counts.dead},
-            {"finished", counts.finished},
-            {"held", counts.held},
-            {"lapsed", counts.lapsed},
-            {"next_due", counts.next_due ? json(counts.next_due->rounded_up()) : json()},
-            {"oldest_ready", or_null(counts.oldest_ready)},
-            {"pending", counts.pending},
-            {"processing", counts.processing},
-            {"scheduled", counts.scheduled}};
-}
-
-json counts_of(function_call& call, sqlite::session& db, std::string_view queue)
-{
-    require_types(db, type_checks::due_times, {.queue = queue});
-    return to_json(store::count_jobs(db, queue, call.exact_now()));
-}
-
-void queue_counts(function_call& call)
-{
-    const std::string_view queue = call.text(0);
-    call.result(text_of(counts_of(call, call.host().tables_to_read(), queue)));
-}
-
-void queues(function_call& call)
-{
-    sqlite::session& db = call.host().tables_to_read();
-    json counts = json::object();
-    for (auto name = store::first_queue_name(db); name; name = store::next_queue_name(db, *name)) {
-        counts[*name] = counts_of(call, db, *name);
-    }
-    call.result(text_of(counts));
 }
 
 /// Ends or extends a lease with one statement, which also works inside a trigger.
@@ -253,8 +219,6 @@ std::vector<function> job_functions()
             {"honker_cancel", {"job_id"}, cancel},
             {"honker_cancel", {"queue", "job_id"}, cancel_in_queue},
             {"honker_sweep_expired", {"queue"}, sweep_expired},
-            {"skein_queue_counts", {"queue"}, queue_counts},
-            {"skein_queues", {}, queues},
             {"honker_ack", {"job_id", "worker_id"}, ack},
             {"honker_ack", {"job_id", "worker_id", "attempt"}, ack},
             {"honker_ack_batch", {"ids_json", "worker_id"}, ack_batch},

@@ -3,7 +3,6 @@
 #include "extension/functions/functions.hpp"
 
 #include "extension/host.hpp"
-#include "extension/options.hpp"
 #include "sqlite/store/locks.hpp"
 
 namespace skein::extension {
@@ -29,21 +28,6 @@ void renew(function_call& call)
         [&] { return store::renew_lock(call.host().tables(), request, call.now()); }));
 }
 
-void holder(function_call& call)
-{
-    const std::string_view name = call.text(0);
-    sqlite::session& db = call.host().tables_to_read();
-    require_types(db, type_checks::lock, {.name = name});
-    const auto lock = store::find_lock_holder(db, name, call.now());
-    if (!lock) {
-        call.result_null();
-        return;
-    }
-    call.result(text_of({{"expires_at", lock->expires_at},
-                         {"fence", or_null(lock->fence)},
-                         {"owner", lock->owner}}));
-}
-
 } // namespace
 
 void release_lock(function_call& call)
@@ -60,8 +44,7 @@ std::vector<function> lock_functions()
 {
     return {{"honker_lock_acquire", {"name", "owner", "ttl_s"}, acquire},
             {"honker_lock_renew", {"name", "owner", "ttl_s"}, renew},
-            {"honker_lock_release", {"name", "owner"}, release_lock},
-            {"skein_lock_holder", {"name"}, holder}};
+            {"honker_lock_release", {"name", "owner"}, release_lock}};
 }
 
 } // namespace skein::extension

@@ -1,19 +1,14 @@
-// Sending and pruning notifications.
+// Sending notifications.
 
 #include "extension/functions/functions.hpp"
 
 #include "core/json.hpp"
-#include "core/saturating.hpp"
 #include "extension/host.hpp"
-#include "sqlite/sql/notifications.hpp"
-#include "sqlite/sql/wrong_clock.hpp"
 #include "sqlite/store/log.hpp"
 
 namespace skein::extension {
 
 namespace {
-
-namespace notification_sql = sqlite::sql::notifications;
 
 /// Works without `honker_bootstrap`, because loading the extension has created the table.
 void notify(function_call& call)
@@ -28,35 +23,11 @@ void notify(function_call& call)
     }));
 }
 
-void prune_notifications(function_call& call)
-{
-    const retention limits = retention_of(call, 0);
-    call.result(call.host().atomically(call, [&] {
-        // Like `notify`, this needs only the table that loading the extension has created.
-        sqlite::session& db = call.host().prepared().tables.unchecked();
-        std::int64_t count = 0;
-        if (limits.older_than) {
-            sqlite::sql::wrong_clock::redate_notifications(db,
-                                                           {.now = call.now(), .limit = no_limit});
-            const std::int64_t before = core::saturating_subtract(call.now(), *limits.older_than);
-            count +=
-                notification_sql::delete_older(db, {.created_before = before, .limit = no_limit});
-        }
-        if (limits.keep) {
-            if (const auto last = notification_sql::newest_but(db, {.kept = *limits.keep})) {
-                count += notification_sql::delete_through(db, {.id = *last, .limit = no_limit});
-            }
-        }
-        return count;
-    }));
-}
-
 } // namespace
 
 std::vector<function> notification_functions()
 {
-    return {{"notify", {"channel", "payload"}, notify},
-            {"skein_notification_prune", {"older_than_s", "keep"}, prune_notifications}};
+    return {{"notify", {"channel", "payload"}, notify}};
 }
 
 } // namespace skein::extension

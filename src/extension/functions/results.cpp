@@ -4,7 +4,6 @@
 
 #include "core/json.hpp"
 #include "extension/host.hpp"
-#include "sqlite/sql/wrong_clock.hpp"
 #include "sqlite/store/queue/results.hpp"
 
 namespace skein::extension {
@@ -42,32 +41,13 @@ void sweep_results(function_call& call)
     }));
 }
 
-void prune_results(function_call& call)
-{
-    const retention limits = retention_of(call, 0);
-    call.result(call.host().atomically(call, [&] {
-        sqlite::session& db = call.host().tables();
-        sqlite::sql::wrong_clock::redate_results(db, {.now = call.now(), .limit = no_limit});
-        std::int64_t count = 0;
-        if (limits.older_than) {
-            count += store::prune_old_job_results(db, *limits.older_than, no_limit, call.now());
-        }
-        if (limits.keep) {
-            count += sqlite::sql::queue::results::prune_results_beyond(
-                db, {.keep = *limits.keep, .now = call.now(), .limit = no_limit});
-        }
-        return count;
-    }));
-}
-
 } // namespace
 
 std::vector<function> result_functions()
 {
     return {{"honker_result_save", {"job_id", "value", "ttl_s"}, save},
             {"honker_result_get", {"job_id"}, get},
-            {"honker_result_sweep", {}, sweep_results},
-            {"skein_result_prune", {"older_than_s", "keep"}, prune_results}};
+            {"honker_result_sweep", {}, sweep_results}};
 }
 
 } // namespace skein::extension

@@ -20,11 +20,22 @@ namespace skein::extension {
 
 namespace {
 
-constexpr std::array enqueue_options{"run_at",       "delay_s",         "priority",
-                                     "max_attempts", "expires_s",       "unique_key",
-                                     "unique_scope", "unique_period_s", "unique_max_wait_s",
-                                     "on_conflict",  "concurrency_key", "concurrency_limit",
-                                     "headers",      "after",           "even_if_failed"};
+constexpr std::array enqueue_options{"run_at",
+                                     "delay_s",
+                                     "priority",
+                                     "max_attempts",
+                                     "expires_s",
+                                     "unique_key",
+                                     "unique_holds_while_running",
+                                     "unique_period_s",
+                                     "unique_max_wait_s",
+                                     "unique_replaces_payload",
+                                     "unique_moves_due_time",
+                                     "concurrency_key",
+                                     "concurrency_limit",
+                                     "headers",
+                                     "after",
+                                     "even_if_failed"};
 
 /// The checked queue and options of an enqueue, which are its first and third argument.
 class enqueue_request {
@@ -79,35 +90,11 @@ private:
     std::optional<core::exact_length> lifetime_;
 };
 
-/// The form that triggers can call. With options, it returns its row as JSON.
-void enqueue_as_value(function_call& call)
+void enqueue_one(function_call& call)
 {
     const std::string_view payload = checked_json("payload", call.text(1));
     enqueue_request request(call);
-    const enqueued_job job = call.host().atomically_anywhere([&] { return request.add(payload); });
-    if (call.count() > 2) {
-        call.result(text_of(outcome_json(job)));
-    } else {
-        call.result(job.id);
-    }
-}
-
-result_rows enqueue_all(function_call& call, const std::vector<std::string_view>& payloads)
-{
-    enqueue_request request(call);
-    return call.host().atomically(call, [&] {
-        result_rows rows;
-        for (const std::string_view payload : payloads) {
-            const enqueued_job job = request.add(payload);
-            rows.push_back({job.id, std::string(outcome_text(job.outcome))});
-        }
-        return rows;
-    });
-}
-
-result_rows enqueue_as_row(function_call& call)
-{
-    return enqueue_all(call, {checked_json("payload", call.text(1))});
+    call.result(call.host().atomically_anywhere([&] { return request.add(payload).id; }));
 }
 
 std::string_view without_blanks(std::string_view text)
@@ -145,13 +132,35 @@ std::vector<std::string_view> elements_of(std::string_view array)
     return elements;
 }
 
+std::string outcome_name(enqueue_outcome outcome)
+{
+    switch (outcome) {
+    case enqueue_outcome::created:
+        break;
+    case enqueue_outcome::skipped:
+        return "skipped";
+    case enqueue_outcome::changed:
+        return "changed";
+    }
+    return "created";
+}
+
 result_rows enqueue_many(function_call& call)
 {
     const std::string_view array = without_blanks(checked_json("payloads", call.text(1)));
     if (!array.starts_with('[')) {
         throw core::invalid_argument("payloads must be a JSON array");
     }
-    return enqueue_all(call, elements_of(array));
+    const std::vector<std::string_view> payloads = elements_of(array);
+    enqueue_request request(call);
+    return call.host().atomically(call, [&] {
+        result_rows rows;
+        for (const std::string_view payload : payloads) {
+            const enqueued_job job = request.add(payload);
+            rows.push_back({job.id, outcome_name(job.outcome)});
+        }
+        return rows;
+    });
 }
 
 void cancel(function_call& call)
@@ -216,15 +225,10 @@ result_rows find_result(function_call& call)
 
 interface_functions enqueue_interface()
 {
-    return {.values = {{"skein_enqueue", {"queue", "payload"}, {"options"}, enqueue_as_value},
+    return {.values = {{"skein_enqueue", {"queue", "payload"}, {"options"}, enqueue_one},
                        {"skein_cancel_job", {"id"}, cancel},
                        {"skein_signal", {"name"}, {"value", "options"}, send_signal}},
-            .tables = {{.name = "skein_enqueue",
-                        .parameters = {"queue", "payload", "options"},
-                        .columns = {"id", "outcome"},
-                        .writes = true,
-                        .run = enqueue_as_row},
-                       {.name = "skein_enqueue_many",
+            .tables = {{.name = "skein_enqueue_many",
                         .parameters = {"queue", "payloads", "options"},
                         .optional_count = 1,
                         .columns = {"id", "outcome"},

@@ -74,7 +74,7 @@ void with_fence(function_call& call, Work work)
     call.result(host.atomically_anywhere([&] { return work(host.tables(), fence); }));
 }
 
-void heartbeat(function_call& call)
+void extend(function_call& call)
 {
     const std::int64_t visibility = visibility_of(call, 3);
     with_fence(call, [&](sqlite::session& db, const core::job_fence& fence) -> std::string_view {
@@ -163,19 +163,20 @@ void snooze(function_call& call)
 
 interface_functions lease_interface()
 {
-    return {.values = {{"skein_next_claim_in", {}, next_claim_in},
-                       {"skein_heartbeat", {"id", "worker", "attempt"}, {"options"}, heartbeat},
-                       {"skein_ack", {"id", "worker", "attempt"}, {"result", "options"}, ack},
-                       {"skein_retry", {"id", "worker", "attempt"}, {"error", "options"}, retry},
-                       {"skein_fail", {"id", "worker", "attempt", "error"}, fail},
-                       {"skein_release", {"id", "worker", "attempt"}, release},
-                       {"skein_snooze", {"id", "worker", "attempt", "options"}, snooze}},
-            .tables = {{.name = "skein_claim",
-                        .parameters = {"queue", "worker", "max_count", "options"},
-                        .optional_count = 2,
-                        .columns = {"id", "payload", "attempt", "max_attempts", "headers"},
-                        .writes = true,
-                        .run = claim}}};
+    return {
+        .values = {{"skein_next_claim_in", {}, next_claim_in},
+                   {"skein_extend", {"id", "worker", "claim_number"}, {"options"}, extend},
+                   {"skein_ack", {"id", "worker", "claim_number"}, {"result", "options"}, ack},
+                   {"skein_retry", {"id", "worker", "claim_number"}, {"error", "options"}, retry},
+                   {"skein_fail", {"id", "worker", "claim_number", "error"}, fail},
+                   {"skein_release", {"id", "worker", "claim_number"}, release},
+                   {"skein_snooze", {"id", "worker", "claim_number", "options"}, snooze}},
+        .tables = {{.name = "skein_claim",
+                    .parameters = {"queue", "worker", "max_count", "options"},
+                    .optional_count = 2,
+                    .columns = {"id", "payload", "claim_number", "max_claims", "headers"},
+                    .writes = true,
+                    .run = claim}}};
 }
 
 } // namespace skein::extension

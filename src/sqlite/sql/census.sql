@@ -9,18 +9,22 @@ _honker_live INDEXED BY _honker_live_ready WHERE state = 'pending' AND queue = :
 _honker_live INDEXED BY _honker_live_scheduled WHERE state = 'scheduled' AND queue = :queue
 
 -- fragment: processing_jobs
-_honker_live INDEXED BY _honker_live_processing_deadline WHERE state = 'processing' AND queue = :queue
+_honker_live INDEXED BY _honker_live_processing_deadline
+WHERE state = 'processing' AND queue = :queue
 
--- name: count_jobs(queue: text, part: text, now: int, limit: int) -> one (count: int, earliest: int?)
+-- name: count_jobs(queue: text, part: text, now: int, limit: int)
+--     -> one (count: int, earliest: int?)
 -- SQLite tests the part before it reads a row.
 SELECT count(*) AS count, min(time) AS earliest FROM (
     SELECT iif(run_at <= :now, run_at, NULL) AS time FROM {{pending_jobs}} AND :part = 'pending'
     UNION ALL
     SELECT iif(run_at = :AWAITING_TURN,
-        (SELECT jobs.run_at FROM _skein_limited_jobs AS jobs WHERE jobs.id = _honker_live.id), run_at)
+        (SELECT jobs.run_at FROM _skein_limited_jobs AS jobs WHERE jobs.id = _honker_live.id),
+        run_at)
     FROM {{scheduled_jobs}} AND :part = 'due' AND run_at <= :now
     UNION ALL
-    SELECT run_at FROM {{scheduled_jobs}} AND :part = 'later' AND run_at > :now AND run_at < :HELD_UNTIL
+    SELECT run_at
+    FROM {{scheduled_jobs}} AND :part = 'later' AND run_at > :now AND run_at < :HELD_UNTIL
     UNION ALL
     SELECT iif(run_at <= :MAX_INTEGER, run_at, NULL)
     FROM {{scheduled_jobs}} AND :part = 'later' AND run_at > :HELD_UNTIL
@@ -54,7 +58,8 @@ SELECT count(*) FROM (SELECT 1 FROM _honker_notifications WHERE channel = :chann
 -- ---- Samples: see store/table_sample.hpp -------------------------------------------------------
 
 -- name: rowid_after(first: int, last: int, skipped: int) -> one int
-SELECT rowid FROM <table> WHERE rowid BETWEEN :first AND :last ORDER BY rowid LIMIT 1 OFFSET :skipped;
+SELECT rowid FROM <table>
+WHERE rowid BETWEEN :first AND :last ORDER BY rowid LIMIT 1 OFFSET :skipped;
 
 -- name: last_rowid(last: int) -> one int
 SELECT rowid FROM <table> WHERE rowid <= :last ORDER BY rowid DESC LIMIT 1;
@@ -69,7 +74,8 @@ SELECT queue AS name, CASE state
 FROM _honker_live WHERE id BETWEEN :first AND :last;
 
 -- name: sample_finished(first: int, last: int) -> many sample_row
-SELECT queue AS name, 'finished' AS part FROM _skein_finished_jobs WHERE id BETWEEN :first AND :last;
+SELECT queue AS name, 'finished' AS part FROM _skein_finished_jobs
+WHERE id BETWEEN :first AND :last;
 
 -- name: sample_dead(first: int, last: int) -> many sample_row
 SELECT queue AS name, 'dead' AS part FROM _honker_dead WHERE id BETWEEN :first AND :last;
@@ -90,24 +96,28 @@ SELECT count(*) FROM harel_transport_messages WHERE seq BETWEEN :first AND :last
 SELECT count(*) AS groups, count(*) FILTER (WHERE blocked_until >= :now) AS blocked
 FROM harel_transport_groups WHERE rowid BETWEEN :first AND :last;
 
--- name: estimate_transport(messages: int, groups: int, blocked: int, now: real, parked: text, limit: int)
+-- name: estimate_transport(messages: int, groups: int, blocked: int, now: real, parked: text,
+--     limit: int)
 --     -> one (messages: int, groups: int, blocked: int, in_flight: int, orphans: int, ghosts: int,
 --     oldest_seq: int?, oldest_group: text)
--- The first three parameters come from samples. Leases are short, so they are among the blocks that end
--- first. Nobody claims an orphan, so its messages become the oldest.
+-- The first three parameters come from samples. Leases are short, so they are among the blocks that
+-- end first. Nobody claims an orphan, so its messages become the oldest.
 WITH blocks AS MATERIALIZED (
     SELECT (SELECT locked_by FROM harel_transport_messages WHERE group_id = g.group_id
         ORDER BY seq LIMIT 1) AS locked_by
     FROM harel_transport_groups g WHERE blocked_until >= :now ORDER BY blocked_until LIMIT :limit
 ), oldest AS MATERIALIZED (
-    SELECT seq, group_id, locked_by, lock_expiry FROM harel_transport_messages ORDER BY seq LIMIT :limit
+    SELECT seq, group_id, locked_by, lock_expiry FROM harel_transport_messages ORDER BY seq
+    LIMIT :limit
 )
 SELECT :messages AS messages, :groups AS groups,
     (SELECT iif(count(*) < :limit, count(*), max(:blocked, :limit)) FROM blocks) AS blocked,
     (SELECT count(*) FROM blocks WHERE locked_by <> :parked) AS in_flight,
     (SELECT count(DISTINCT group_id) FROM oldest m
-        WHERE NOT EXISTS (SELECT 1 FROM harel_transport_groups WHERE group_id = m.group_id)) AS orphans,
+        WHERE NOT EXISTS (SELECT 1 FROM harel_transport_groups WHERE group_id = m.group_id))
+            AS orphans,
     (SELECT count(*) FROM (SELECT group_id FROM harel_transport_groups LIMIT :limit) g
-        WHERE NOT EXISTS (SELECT 1 FROM harel_transport_messages WHERE group_id = g.group_id)) AS ghosts,
+        WHERE NOT EXISTS (SELECT 1 FROM harel_transport_messages WHERE group_id = g.group_id))
+            AS ghosts,
     min(seq) AS oldest_seq, group_id AS oldest_group
 FROM oldest WHERE locked_by IS NULL OR lock_expiry IS NULL OR lock_expiry < :now;

@@ -13,7 +13,7 @@
 -- The due time of a job that awaits its turn: before the year 1, so that every program takes it.
 .parameter set :AWAITING_TURN -62135596801
 
--- Where a job stands in its concurrency key: the column place of _skein_limited_jobs. See
+-- Where a job stands in its concurrency key: the column slot_state of _skein_limited_jobs. See
 -- tables/held_jobs.sql.
 .parameter set :SLOT_NONE 0
 .parameter set :SLOT_GRANTED 1

@@ -1,8 +1,8 @@
 -- Named locks. Times are epoch seconds.
 
 -- row: lock_row(name: text, owner: text, expires_at: int, fence: int?)
--- Any owner may take the lock from `expires_at` on. `fence` is higher for each new holder, whichever
--- program takes the lock, and is NULL in a file that skein has not upgraded.
+-- Any owner may take the lock from `expires_at` on. `fence` is higher for each new holder,
+-- whichever program takes the lock, and is NULL in a file that skein has not upgraded.
 
 -- name: delete_expired(name: text, now: int)
 DELETE FROM _honker_locks WHERE name = :name AND expires_at <= :now;

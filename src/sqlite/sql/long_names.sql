@@ -5,6 +5,7 @@
 SELECT 1 FROM _skein_meta
 WHERE name NOT IN ('notifications', 'notification_headers', 'workers')
     AND name NOT LIKE 'transport %' AND name NOT LIKE 'message notes %'
+    AND name NOT LIKE 'revision of %'
     AND NOT EXISTS (SELECT 1 FROM _skein_meta WHERE name = 'main');
 
 -- name: longer_than(bytes: int) -> many (place: text, name: text)

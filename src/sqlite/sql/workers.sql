@@ -22,7 +22,7 @@ ON CONFLICT (is_transport, name) DO UPDATE SET reported_at = :now,
         FROM json_each(:counters)));
 
 -- name: write_error(transport: text, seq: int, error: text, expires_at: int)
-REPLACE INTO _skein_message_errors (transport, seq, error, expires_at)
+REPLACE INTO _skein_message_errors (transport, seq, last_error, expires_at)
 VALUES (:transport, :seq, :error, :expires_at);
 
 -- name: redate_workers(now: int)
@@ -51,4 +51,4 @@ SELECT description, started_at, reported_at FROM _skein_workers;
 SELECT is_transport, name, counters FROM _skein_work_totals;
 
 -- name: find_error(transport: text, seq: int) -> one text
-SELECT error FROM _skein_message_errors WHERE transport = :transport AND seq = :seq;
+SELECT last_error FROM _skein_message_errors WHERE transport = :transport AND seq = :seq;

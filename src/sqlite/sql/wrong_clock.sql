@@ -25,9 +25,11 @@ WHERE id IN (SELECT id FROM {{future_leases}} LIMIT :limit);
 -- fragment: future_blocks
 harel_transport_groups INDEXED BY _skein_harel_blocked_by_time
 WHERE blocked_until > iif(
-        EXISTS (SELECT 1 FROM harel_transport_groups WHERE last_claimed_at > :now + :MAX_CLOCK_SKEW),
+        EXISTS (SELECT 1 FROM harel_transport_groups
+            WHERE last_claimed_at > :now + :MAX_CLOCK_SKEW),
         :now + :MAX_CLOCK_SKEW, 9e999)
-    AND blocked_until < 9e999 AND blocked_at > :now + :MAX_CLOCK_SKEW AND blocked_at <= blocked_until
+    AND blocked_until < 9e999 AND blocked_at > :now + :MAX_CLOCK_SKEW
+    AND blocked_at <= blocked_until
 
 -- name: list_future_blocks(now: real, limit: int) -> many (rowid: int, length: real)
 SELECT rowid, blocked_until - blocked_at AS length FROM {{future_blocks}} LIMIT :limit;
@@ -56,7 +58,8 @@ WHERE id = :id AND created_at < expires_at AND created_at < {{first_true_time}}
 -- name: redate_dead_letters(queue: text, now: int, limit: int)
 UPDATE _honker_dead SET died_at = :now
 WHERE id IN (
-    SELECT id FROM _honker_dead WHERE queue = :queue AND died_at < {{first_true_time}} LIMIT :limit);
+    SELECT id FROM _honker_dead
+    WHERE queue = :queue AND died_at < {{first_true_time}} LIMIT :limit);
 
 -- name: redate_results(now: int, limit: int)
 UPDATE _honker_results
@@ -69,7 +72,8 @@ WHERE job_id IN (
 -- name: redate_finished_jobs(now: int, limit: int)
 UPDATE _skein_finished_jobs
 SET finished_at = :now, kept_until = CAST(:now + (kept_until - finished_at) AS INTEGER)
-WHERE id IN (SELECT id FROM _skein_finished_jobs WHERE kept_until < {{first_true_time}} LIMIT :limit);
+WHERE id IN (SELECT id FROM _skein_finished_jobs
+    WHERE kept_until < {{first_true_time}} LIMIT :limit);
 
 -- name: redate_notifications(now: int, limit: int)
 UPDATE _honker_notifications SET created_at = :now

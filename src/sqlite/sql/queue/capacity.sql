@@ -51,7 +51,8 @@ UPDATE _skein_capacities SET is_deferred = 1, new_job = NULL WHERE queue = :queu
 -- name: enforce(queue: text)
 -- A new job that has become a dead letter meanwhile needs no room.
 UPDATE _skein_capacities
-SET is_deferred = 0, new_job = (SELECT id FROM _honker_live WHERE id = new_job) WHERE queue = :queue;
+SET is_deferred = 0, new_job = (SELECT id FROM _honker_live WHERE id = new_job)
+WHERE queue = :queue;
 
 -- name: count_skipped_job(queue: text)
 UPDATE _skein_capacities SET dropped_jobs = dropped_jobs + 1, has_unreported_drops = 1

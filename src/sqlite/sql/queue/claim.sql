@@ -21,8 +21,8 @@
     AND (state = 'processing' OR EXISTS (SELECT 1 FROM _skein_job_lapses WHERE job_id = id))))
 
 -- In claim order. Programs without the state 'scheduled' store future jobs as 'pending', so
--- run_at must be checked here too. A job that is known to have no delay is due even if the clock has
--- been set back; see tables/due_times.sql.
+-- run_at must be checked here too. A job that is known to have no delay is due even if the clock
+-- has been set back; see tables/due_times.sql.
 -- fragment: pending_jobs
 _honker_live INDEXED BY _honker_live_ready
 WHERE state = 'pending' AND queue = :queue AND (run_at <= :now OR run_at = created_at OR EXISTS (
@@ -93,7 +93,8 @@ WHERE EXISTS (
 
 -- name: has_dead_job(queue: text, now: int) -> exists
 -- The only work of a claim that the queue's settings allow no job.
-SELECT 1 WHERE {{has_expired_jobs}} OR EXISTS (SELECT 1 FROM {{lapsed_jobs}} AND NOT {{is_runnable}});
+SELECT 1 WHERE {{has_expired_jobs}}
+    OR EXISTS (SELECT 1 FROM {{lapsed_jobs}} AND NOT {{is_runnable}});
 
 -- name: has_pending_job(queue: text, now: int, skips_suspects: bool) -> exists
 SELECT 1 FROM {{pending_jobs}} AND {{may_be_taken}} LIMIT 1;
@@ -163,7 +164,7 @@ WHERE id IN (
         AND (-priority, run_at, id) > (
             SELECT -blocked.priority, blocked.run_at, blocked.id
             FROM _skein_limited_jobs AS blocked
-            WHERE blocked.queue = :queue AND blocked.place = :SLOT_BLOCKED
+            WHERE blocked.queue = :queue AND blocked.slot_state = :SLOT_BLOCKED
                 AND blocked.key = (SELECT key FROM _skein_limited_jobs WHERE id = _honker_live.id)
             ORDER BY blocked.priority DESC, blocked.run_at, blocked.id LIMIT 1))
 RETURNING id;
@@ -180,7 +181,8 @@ RETURNING id;
 
 -- fragment: claimable_job
 id, payload, attempts + 1 AS attempt, max_attempts, run_at, state = 'processing' AS had_lapsed,
-    EXISTS (SELECT 1 FROM _skein_job_notes AS notes WHERE notes.id = _honker_live.id) AS has_metadata
+    EXISTS (SELECT 1 FROM _skein_job_notes AS notes WHERE notes.id = _honker_live.id)
+        AS has_metadata
 
 -- name: select_pending(queue: text, now: int, limit: int, skips_suspects: bool)
 --     -> many (id: int, payload: text, attempt: int, max_attempts: int, run_at: int,
@@ -229,9 +231,9 @@ ORDER BY job_priority DESC, at, at_id, turn;
 
 -- name: select_bounded like select_pending
 -- For a queue with more dead jobs than one sweep removes. Reads only the first pending and the
--- first lapsed jobs, so that the claim does not walk past all the dead ones. So that fresh jobs need
--- not wait for the sweeps, it also reads the pending jobs behind the one that has expired last. That
--- takes three ranges, because the columns of the index differ in their direction.
+-- first lapsed jobs, so that the claim does not walk past all the dead ones. So that fresh jobs
+-- need not wait for the sweeps, it also reads the pending jobs behind the one that has expired
+-- last. That takes three ranges, because the columns of the index differ in their direction.
 WITH last_expired AS (
     SELECT priority, run_at, id FROM _honker_live INDEXED BY _honker_live_expiry
     WHERE queue = :queue AND expires_at <= :now ORDER BY expires_at DESC LIMIT 1)
@@ -246,7 +248,8 @@ WHERE id IN (
             SELECT * FROM (
                 SELECT id, priority, run_at, state, attempts, max_attempts, expires_at
                 FROM {{pending_jobs}} AND priority = (SELECT priority FROM last_expired)
-                    AND run_at = (SELECT run_at FROM last_expired) AND id > (SELECT id FROM last_expired)
+                    AND run_at = (SELECT run_at FROM last_expired)
+                    AND id > (SELECT id FROM last_expired)
                 ORDER BY id LIMIT 1000)
             UNION ALL
             SELECT * FROM (

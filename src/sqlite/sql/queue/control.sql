@@ -33,7 +33,8 @@ WHERE id = :id AND queue = :queue
 -- jobs decide again. A job that waits for others stays held; the next statement is for that.
 UPDATE _honker_live SET run_at = :run_at, state = :state
 WHERE id = :id
-    AND NOT EXISTS (SELECT 1 FROM _skein_holds WHERE id = :id AND reason = 'jobs' AND NOT is_released);
+    AND NOT EXISTS (SELECT 1 FROM _skein_holds
+        WHERE id = :id AND reason = 'jobs' AND NOT is_released);
 
 -- name: reschedule_hold(id: int, run_at: int)
 UPDATE _skein_holds SET run_at = :run_at WHERE id = :id;

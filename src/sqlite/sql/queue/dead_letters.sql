@@ -88,7 +88,8 @@ DELETE FROM _honker_dead WHERE id = :id AND queue = :queue;
 
 -- name: add_message(id: int, transport: text, group_id: text, priority: int, routing_key: text?,
 --     payload: text?, headers: text?)
-INSERT INTO _skein_message_letters (id, transport, group_id, priority, routing_key, payload, headers)
+INSERT INTO _skein_message_letters (id, transport, group_id, priority, routing_key, payload,
+    headers)
 VALUES (:id, :transport, :group_id, :priority, :routing_key, :payload, :headers);
 
 -- name: find_origin(id: int) -> one (transport: text, group_id: text)

@@ -28,7 +28,8 @@ WHERE queue = :queue AND due_at > :after AND due_at <= :last ORDER BY due_at LIM
 SELECT id, run_at, due_at FROM _skein_due_times INDEXED BY _skein_due_times_by_time
 WHERE queue = :queue AND due_at <= :now ORDER BY due_at LIMIT :limit;
 
--- name: select_misdated(queue: text, now: int, limit: int) -> many (id: int, run_at: int, delay: int)
+-- name: select_misdated(queue: text, now: int, limit: int)
+--     -> many (id: int, run_at: int, delay: int)
 -- The condition is that of `core::is_misdated`.
 SELECT id, run_at, due_at - delayed_at AS delay
 FROM _skein_due_times INDEXED BY _skein_due_times_by_start
@@ -48,11 +49,12 @@ UPDATE _skein_paused_jobs SET run_at = :run_at
 WHERE id = :id AND state = 'scheduled' AND run_at = :old_run_at;
 
 -- name: move_held like move_scheduled
-UPDATE _skein_holds SET run_at = :run_at WHERE id = :id AND run_at = :old_run_at AND NOT is_released;
+UPDATE _skein_holds SET run_at = :run_at
+WHERE id = :id AND run_at = :old_run_at AND NOT is_released;
 
 -- name: promote_paused(id: int, run_at: int)
 -- No claim promotes a job of a paused queue, so one that has fallen due becomes pending here. The
--- triggers of held jobs then give it a place in its key, and hold it again.
+-- triggers of held jobs then give it a slot in its key, and hold it again.
 UPDATE _honker_live SET run_at = :run_at, state = 'pending'
 WHERE id = :id AND EXISTS (
     SELECT 1 FROM _skein_paused_jobs CROSS JOIN _skein_paused_queues USING (queue)

@@ -1,9 +1,9 @@
--- Pauses and concurrency limits. The triggers in tables/held_jobs.sql, which explains the design,
--- hold and release the jobs.
+-- Pauses and concurrency limits. Triggers hold and release the jobs; see tables/held_jobs.sql.
 
 -- name: find_due_time(id: int) -> one int
 -- The real due time of a job that is held, or awaits its turn.
-SELECT run_at FROM _skein_limited_jobs WHERE id = :id AND (place = :SLOT_BLOCKED OR turn IS NOT NULL)
+SELECT run_at FROM _skein_limited_jobs
+WHERE id = :id AND (slot_state = :SLOT_BLOCKED OR turn IS NOT NULL)
 UNION ALL
 SELECT run_at FROM _skein_paused_jobs WHERE id = :id
 UNION ALL
@@ -14,7 +14,7 @@ SELECT run_at FROM _skein_holds WHERE id = :id AND NOT is_released;
 -- What holds a held job. A pause that has ended still holds the jobs that it has yet to release.
 SELECT EXISTS (SELECT 1 FROM _skein_paused_queues WHERE queue = :queue)
         OR EXISTS (SELECT 1 FROM _skein_paused_jobs WHERE id = :id) AS is_paused,
-    (SELECT key FROM _skein_limited_jobs WHERE id = :id AND place = :SLOT_BLOCKED) AS key,
+    (SELECT key FROM _skein_limited_jobs WHERE id = :id AND slot_state = :SLOT_BLOCKED) AS key,
     (SELECT subject FROM _skein_holds WHERE id = :id AND NOT is_released AND reason = 'rate_limit')
         AS list,
     EXISTS (SELECT 1 FROM _skein_holds
@@ -62,23 +62,24 @@ WHERE id IN (
 -- ---- Concurrency limits ------------------------------------------------------------------------
 
 -- name: set_limit(queue: text, key: text, slots: int)
-INSERT INTO _skein_job_limits (queue, key, most) VALUES (:queue, :key, :slots)
-ON CONFLICT (queue, key) DO UPDATE SET most = excluded.most, asked = NULL
-WHERE most <> excluded.most OR asked IS NOT NULL;
+INSERT INTO _skein_job_limits (queue, key, slot_count) VALUES (:queue, :key, :slots)
+ON CONFLICT (queue, key) DO UPDATE SET slot_count = excluded.slot_count, requested_limit = NULL
+WHERE slot_count <> excluded.slot_count OR requested_limit IS NOT NULL;
 
 -- name: set_limit_below_settings(queue: text, key: text, slots: int)
--- Changes no row unless stored settings apply to the key. If they give it only a rate, the producer's
--- limit still counts, so the next claim reviews the key.
-INSERT INTO _skein_job_limits (queue, key, most, asked, review_at)
+-- Changes no row unless stored settings apply to the key. If they give it only a rate, the
+-- producer's limit still counts, so the next claim reviews the key.
+INSERT INTO _skein_job_limits (queue, key, slot_count, requested_limit, review_at)
 SELECT :queue, :key,
-    min(coalesce(own.concurrency, common.key_concurrency, :slots), coalesce(own.burst, :MAX_INTEGER)),
+    min(coalesce(own.concurrency, common.key_concurrency, :slots),
+        coalesce(own.burst, :MAX_INTEGER)),
     :slots, iif(coalesce(own.concurrency, common.key_concurrency) IS NULL, :MIN_INTEGER, NULL)
 FROM _skein_queue_features AS features
 LEFT JOIN _skein_key_settings AS own ON own.queue = :queue AND own.key = :key
 LEFT JOIN _skein_queue_settings AS common ON common.queue = :queue
 WHERE features.queue = :queue AND coalesce(own.key, common.key_concurrency) IS NOT NULL
 ON CONFLICT (queue, key) DO UPDATE
-SET asked = excluded.asked, review_at = coalesce(excluded.review_at, review_at);
+SET requested_limit = excluded.requested_limit, review_at = coalesce(excluded.review_at, review_at);
 
 -- name: has_limit(queue: text, key: text) -> exists
 SELECT 1 FROM _skein_job_limits WHERE queue = :queue AND key = :key;
@@ -89,32 +90,32 @@ _skein_limited_jobs WHERE queue = :queue AND key = :key
 -- name: find_slot(queue: text, key: text, slots: int, priority: int, run_at: int) -> one int
 -- Where a new job that is due belongs, so that it can be inserted there. That costs a fraction of
 -- what the triggers need to move it. It stays a candidate for them if a pause would hold it, or if
--- it may displace another job. There is no row unless the key has this limit and the triggers are
--- installed. A stored limit does not prove that they are, because skein 0.3 may have written it.
+-- it may displace another job. There is no row unless the key has this limit.
 --
--- A key cannot have more jobs than there are ids between the first and the last job of any key, which
--- saves counting them under a high limit.
+-- A key cannot have more jobs than there are ids between the first and the last job of any key,
+-- which saves counting them under a high limit.
 SELECT CASE
     WHEN EXISTS (SELECT 1 FROM _skein_paused_queues WHERE queue = :queue) THEN :SLOT_CANDIDATE
-    WHEN NOT EXISTS (SELECT 1 FROM {{jobs_of_key}} AND place = :SLOT_BLOCKED)
+    WHEN NOT EXISTS (SELECT 1 FROM {{jobs_of_key}} AND slot_state = :SLOT_BLOCKED)
         AND ((SELECT max(id) FROM _skein_limited_jobs) - (SELECT min(id) FROM _skein_limited_jobs)
-                < most - 1
-            OR (SELECT count(*) FROM {{jobs_of_key}} AND place = :SLOT_GRANTED) < most)
+                < slot_count - 1
+            OR (SELECT count(*) FROM {{jobs_of_key}} AND slot_state = :SLOT_GRANTED) < slot_count)
         THEN :SLOT_GRANTED
     WHEN (SELECT priority > :priority OR (priority = :priority AND run_at <= :run_at)
-            FROM {{jobs_of_key}} AND place = :SLOT_GRANTED ORDER BY priority, run_at DESC LIMIT 1)
+            FROM {{jobs_of_key}} AND slot_state = :SLOT_GRANTED ORDER BY priority, run_at DESC
+            LIMIT 1)
         THEN :SLOT_BLOCKED
     ELSE :SLOT_CANDIDATE END
-FROM _skein_job_limits WHERE queue = :queue AND key = :key AND coalesce(asked, most) = :slots
-    AND EXISTS (SELECT 1 FROM main._skein_meta WHERE name = 'held_jobs');
+FROM _skein_job_limits
+WHERE queue = :queue AND key = :key AND coalesce(requested_limit, slot_count) = :slots;
 
--- name: add_new_job(id: int, queue: text, key: text, place: int, priority: int, run_at: int)
-INSERT INTO _skein_limited_jobs (id, queue, key, place, priority, run_at)
-VALUES (:id, :queue, :key, :place, :priority, :run_at);
+-- name: add_new_job(id: int, queue: text, key: text, slot_state: int, priority: int, run_at: int)
+INSERT INTO _skein_limited_jobs (id, queue, key, slot_state, priority, run_at)
+VALUES (:id, :queue, :key, :slot_state, :priority, :run_at);
 
 -- name: add_redriven_job(id: int, key: text)
 -- If a pause already holds the job, the state and due time that it had before apply.
-INSERT INTO _skein_limited_jobs (id, queue, key, place, priority, run_at)
+INSERT INTO _skein_limited_jobs (id, queue, key, slot_state, priority, run_at)
 SELECT live.id, live.queue, :key,
     iif(coalesce(paused.state, live.state) = 'pending', :SLOT_CANDIDATE, :SLOT_NONE),
     live.priority, coalesce(paused.run_at, live.run_at)
@@ -122,4 +123,4 @@ FROM _honker_live AS live LEFT JOIN _skein_paused_jobs AS paused ON paused.id = 
 WHERE live.id = :id;
 
 -- name: find_dead_job_limit(id: int) -> one (key: text, slots: int)
-SELECT key, most AS slots FROM _skein_limited_letters WHERE id = :id;
+SELECT key, requested_limit AS slots FROM _skein_limited_letters WHERE id = :id;

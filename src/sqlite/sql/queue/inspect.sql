@@ -36,10 +36,11 @@ SELECT count(*) AS count, count(*) FILTER (WHERE claim_expires_at < :now) AS lap
 FROM _honker_live INDEXED BY _honker_live_processing_deadline
 WHERE state = 'processing' AND queue = :queue;
 
--- name: count_ahead(queue: text, priority: int, run_at: int, id: int, turn: int, now: int, limit: int)
+-- name: count_ahead(queue: text, priority: int, run_at: int, id: int, turn: int, now: int,
+--     limit: int)
 --     -> one (ahead: int, checked: int)
--- For a job that is due. Three ranges of the index keep it from reading the pending jobs behind. A job
--- that has a turn also follows the pending job `:id`.
+-- For a job that is due. Three ranges of the index keep it from reading the pending jobs behind. A
+-- job that has a turn also follows the pending job `:id`.
 SELECT count(*) FILTER (WHERE is_ahead) AS ahead, count(*) AS checked FROM (
     {{select_ready}} AND priority > :priority
     UNION ALL
@@ -47,33 +48,40 @@ SELECT count(*) FILTER (WHERE is_ahead) AS ahead, count(*) AS checked FROM (
     UNION ALL
     {{select_ready}} AND priority = :priority AND run_at = :run_at AND id < :id + (:turn <> 0)
     UNION ALL
-    SELECT (:priority, run_at, id) < (priority, :run_at, :id + (:turn <> 0)) AND run_at <> :AWAITING_TURN
+    SELECT (:priority, run_at, id) < (priority, :run_at, :id + (:turn <> 0))
+        AND run_at <> :AWAITING_TURN
     FROM _honker_live INDEXED BY _honker_live_scheduled
     WHERE state = 'scheduled' AND queue = :queue AND run_at <= :now
     UNION ALL
     SELECT (:priority, behind_run_at, behind_id, turn) < (priority, :run_at, :id, :turn)
-    FROM _skein_limited_jobs INDEXED BY _skein_limited_jobs_by_turn WHERE queue = :queue AND turn IS NOT NULL
+    FROM _skein_limited_jobs INDEXED BY _skein_limited_jobs_by_turn
+    WHERE queue = :queue AND turn IS NOT NULL
     LIMIT :limit);
 
 -- name: find_turn(id: int) -> one (turn: int, behind_run_at: int, behind_id: int)
 SELECT turn, behind_run_at, behind_id FROM _skein_limited_jobs WHERE id = :id AND turn IS NOT NULL;
 
 -- fragment: select_ready
-SELECT priority = :priority OR run_at <= :now AS is_ahead FROM _honker_live INDEXED BY _honker_live_ready
+SELECT priority = :priority OR run_at <= :now AS is_ahead
+FROM _honker_live INDEXED BY _honker_live_ready
 WHERE state = 'pending' AND queue = :queue
 
 -- name: list_key_holders(queue: text, key: text, limit: int) -> many int
 SELECT jobs.id FROM _skein_limited_jobs AS jobs CROSS JOIN _honker_live AS live ON live.id = jobs.id
-WHERE jobs.queue = :queue AND jobs.key = :key AND jobs.place = :SLOT_GRANTED AND live.run_at <> :HELD_UNTIL
+WHERE jobs.queue = :queue AND jobs.key = :key AND jobs.slot_state = :SLOT_GRANTED
+    AND live.run_at <> :HELD_UNTIL
 ORDER BY live.state <> 'processing', jobs.id LIMIT :limit;
 
 -- name: is_paused_with_delay(id: int) -> exists
 -- Keys and waiting lists hold only jobs that are due.
-SELECT 1 FROM _skein_paused_jobs WHERE id = :id AND state = 'scheduled' AND run_at <> :AWAITING_TURN;
+SELECT 1 FROM _skein_paused_jobs
+WHERE id = :id AND state = 'scheduled' AND run_at <> :AWAITING_TURN;
 
 -- name: find_concurrency_key(id: int) -> one (key: text, slots: int)
 -- The limit that applies, and not the slots that a rate leaves at present.
-SELECT jobs.key, coalesce(own.concurrency, common.key_concurrency, limits.asked, limits.most) AS slots
+SELECT jobs.key,
+    coalesce(own.concurrency, common.key_concurrency, limits.requested_limit, limits.slot_count)
+        AS slots
 FROM _skein_limited_jobs AS jobs
 JOIN _skein_job_limits AS limits ON limits.queue = jobs.queue AND limits.key = jobs.key
 LEFT JOIN _skein_key_settings AS own ON own.queue = jobs.queue AND own.key = jobs.key

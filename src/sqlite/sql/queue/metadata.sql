@@ -17,12 +17,14 @@ ON CONFLICT (id) DO UPDATE SET headers = excluded.headers;
 -- name: clear_headers(id: int)
 UPDATE _skein_job_notes SET headers = NULL WHERE id = :id;
 
--- name: append_error(errors: text?, attempt: int, time: int, text: text, max_errors: int) -> one text
+-- name: append_error(errors: text?, attempt: int, time: int, text: text, max_errors: int)
+--     -> one text
 -- Returns :errors with one more error, and without the oldest one if it already has :max_errors.
 SELECT json_insert(
     iif(json_array_length(errors) >= :max_errors, json_remove(errors, '$[0]'), errors),
     '$[#]', json_object('attempt', :attempt, 'at', :time, 'text', :text))
-FROM (SELECT iif(iif(json_valid(:errors), json_type(:errors), '') = 'array', :errors, '[]') AS errors);
+FROM (
+    SELECT iif(iif(json_valid(:errors), json_type(:errors), '') = 'array', :errors, '[]') AS errors);
 
 -- name: find_errors(id: int) -> one (claims: int, errors: text?)
 SELECT attempts AS claims, errors FROM _honker_live LEFT JOIN _skein_job_notes USING (id)

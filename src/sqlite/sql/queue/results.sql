@@ -98,7 +98,8 @@ SELECT outcome, died_at FROM _skein_removed_jobs WHERE id = :id
 UNION ALL
 SELECT 'not removed', NULL WHERE :id > (SELECT min(id) FROM _skein_removed_jobs) AND NOT EXISTS (
     SELECT 1 FROM _skein_dropped_jobs
-    WHERE block > :id >> 6 AND block < (SELECT max(block) FROM _skein_dropped_jobs) - :KEPT_DROP_BLOCKS)
+    WHERE block > :id >> 6
+        AND block < (SELECT max(block) FROM _skein_dropped_jobs) - :KEPT_DROP_BLOCKS)
 LIMIT 1;
 
 -- ---- Jobs that may not have ended --------------------------------------------------------------

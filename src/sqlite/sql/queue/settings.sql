@@ -105,37 +105,39 @@ WHERE id IN (
     SELECT id FROM lapsed WHERE key IN (
         SELECT limits.key FROM {{keys_with_settings}}
         WHERE limits.queue = :queue AND limits.key IN (SELECT key FROM lapsed)
-            AND (own.permits IS NOT NULL OR limits.most < (
+            AND (own.permits IS NOT NULL OR limits.slot_count < (
                 SELECT count(*) FROM _skein_limited_jobs
-                WHERE queue = :queue AND key = limits.key AND place = :SLOT_GRANTED))))
+                WHERE queue = :queue AND key = limits.key AND slot_state = :SLOT_GRANTED))))
 RETURNING id;
 
 -- ---- Reviews: the slots of a key follow its settings -------------------------------------------
 
 -- name: find_key_state(queue: text, key: text)
---     -> one (slots: int, asked: int?, review_at: int?, concurrency: int?, permits: int?,
+--     -> one (slots: int, requested_limit: int?, review_at: int?, concurrency: int?, permits: int?,
 --     per: int?, burst: int?, arrival: int?, has_blocked_jobs: bool)
 -- There is no row if the key has no jobs.
-SELECT limits.most AS slots, limits.asked, limits.review_at,
+SELECT limits.slot_count AS slots, limits.requested_limit, limits.review_at,
     coalesce(own.concurrency, common.key_concurrency) AS concurrency,
     own.permits, own.per, own.burst, own.arrival,
     EXISTS (SELECT 1 FROM _skein_limited_jobs
-        WHERE queue = :queue AND key = :key AND place = :SLOT_BLOCKED) AS has_blocked_jobs
+        WHERE queue = :queue AND key = :key AND slot_state = :SLOT_BLOCKED) AS has_blocked_jobs
 FROM {{keys_with_settings}}
 WHERE limits.queue = :queue AND limits.key = :key;
 
 -- name: count_running(queue: text, key: text) -> one int
-SELECT count(*) FROM _skein_limited_jobs AS jobs CROSS JOIN _honker_live AS live ON live.id = jobs.id
-WHERE jobs.queue = :queue AND jobs.key = :key AND jobs.place = :SLOT_GRANTED
+SELECT count(*) FROM _skein_limited_jobs AS jobs
+CROSS JOIN _honker_live AS live ON live.id = jobs.id
+WHERE jobs.queue = :queue AND jobs.key = :key AND jobs.slot_state = :SLOT_GRANTED
     AND live.state = 'processing';
 
 -- name: set_slots(queue: text, key: text, slots: int)
 -- Separate from record_review, because writing this column makes a trigger count the key's jobs.
-UPDATE _skein_job_limits SET most = :slots WHERE queue = :queue AND key = :key;
+UPDATE _skein_job_limits SET slot_count = :slots WHERE queue = :queue AND key = :key;
 
--- name: record_review(queue: text, key: text, asked: int?, review_at: int?, time: int)
+-- name: record_review(queue: text, key: text, requested_limit: int?, review_at: int?, time: int)
 UPDATE _skein_job_limits
-SET asked = :asked, review_at = :review_at, reviewed_at = iif(:review_at IS NULL, NULL, :time)
+SET requested_limit = :requested_limit, review_at = :review_at,
+    reviewed_at = iif(:review_at IS NULL, NULL, :time)
 WHERE queue = :queue AND key = :key;
 
 -- name: select_keys_of_jobs(ids: int[]) -> many text
@@ -144,7 +146,7 @@ SELECT jobs.key FROM _skein_limited_jobs AS jobs
 WHERE EXISTS (
         SELECT 1 FROM {{keys_with_settings}}
         WHERE limits.queue = jobs.queue AND limits.key = jobs.key
-            AND coalesce(limits.asked, own.key, common.key_concurrency) IS NOT NULL)
+            AND coalesce(limits.requested_limit, own.key, common.key_concurrency) IS NOT NULL)
     AND jobs.id IN :ids;
 
 -- name: select_keys_from(queue: text, key: text, limit: int) -> many text

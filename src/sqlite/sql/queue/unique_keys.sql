@@ -13,7 +13,8 @@
 -- fragment: has_live_job
 EXISTS (SELECT 1 FROM _honker_live WHERE id = _skein_unique_jobs.id)
 
--- A period that begins in the future was stored by a wrong clock, and would swallow jobs until then.
+-- A period that begins in the future was stored by a wrong clock, and would swallow jobs until
+-- then.
 -- fragment: is_in_period
 (ends_at > :now AND (taken_at > :now + :MAX_CLOCK_SKEW) IS NOT TRUE)
 

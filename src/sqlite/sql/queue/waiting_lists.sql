@@ -15,14 +15,17 @@ set_at > :time + 1000000
 --     -> one (is_released: bool, has_list: bool)
 SELECT
     EXISTS (
-        SELECT 1 FROM _skein_holds WHERE id = :id AND reason = 'rate_limit' AND attempt + 1 = :attempt)
+        SELECT 1 FROM _skein_holds
+        WHERE id = :id AND reason = 'rate_limit' AND attempt + 1 = :attempt)
         AS is_released,
     EXISTS (SELECT 1 FROM _skein_waiting_lists WHERE queue = :queue AND name = :list) AS has_list;
 
 -- name: open_list(queue: text, list: text, limit_name: text, spacing: int, batch: int, slack: int,
 --     time: int, until_permit: int?)
-INSERT INTO _skein_waiting_lists (queue, name, limit_name, spacing, batch, slack, release_at, set_at)
-VALUES (:queue, :list, :limit_name, :spacing, :batch, :slack, :time + coalesce(:until_permit, 0), :time)
+INSERT INTO _skein_waiting_lists (queue, name, limit_name, spacing, batch, slack, release_at,
+    set_at)
+VALUES (:queue, :list, :limit_name, :spacing, :batch, :slack, :time + coalesce(:until_permit, 0),
+    :time)
 ON CONFLICT (queue, name) DO UPDATE
 SET limit_name = excluded.limit_name, spacing = excluded.spacing, batch = excluded.batch,
     slack = excluded.slack, release_at = excluded.release_at, set_at = excluded.set_at
@@ -35,12 +38,13 @@ SELECT id, :queue, 'rate_limit', :list,
     max(:time, coalesce((SELECT max(place) + 1 FROM {{jobs_of_list}}), :time)), run_at, attempts
 FROM _honker_live WHERE id = :id
 ON CONFLICT (id) DO UPDATE
-SET place = iif(subject = excluded.subject AND attempt + 1 = excluded.attempt, place, excluded.place),
+SET place = iif(subject = excluded.subject AND attempt + 1 = excluded.attempt,
+        place, excluded.place),
     reason = excluded.reason, subject = excluded.subject, run_at = excluded.run_at,
     attempt = excluded.attempt, is_released = 0;
 
 -- name: give_up_slot(id: int)
-UPDATE _skein_limited_jobs SET place = :SLOT_NONE WHERE id = :id;
+UPDATE _skein_limited_jobs SET slot_state = :SLOT_NONE WHERE id = :id;
 
 -- ---- Serving the lists -------------------------------------------------------------------------
 

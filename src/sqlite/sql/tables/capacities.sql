@@ -1,5 +1,6 @@
--- The capacities of queues; see `queue_settings`. Triggers count the jobs and enforce the limits, so
--- both hold for every program. They read no clock, and work with any setting of recursive_triggers.
+-- The capacities of queues; see `queue_settings`. Triggers count the jobs and enforce the limits,
+-- so both hold for every program. They read no clock, and work with any setting of
+-- recursive_triggers.
 --
 --     a job is added, or grows  -->  its row in _skein_bounded_jobs  -->  the queue's totals
 --                               -->  new_job is set  -->  above a limit: refuse, or drop jobs
@@ -7,11 +8,11 @@
 -- A queue has a row while it has a limit; a NULL limit is absent. when_full is the name of an
 -- `overflow_policy`. jobs and bytes are the totals of _skein_bounded_jobs.
 --
--- Writing an id to new_job or to new_letter makes the triggers below enforce the limits. While skein
--- adds a job in several statements, it sets is_deferred, and they act when that is cleared.
+-- Writing an id to new_job or to new_letter makes the triggers below enforce the limits. While
+-- skein adds a job in several statements, it sets is_deferred, and they act when that is cleared.
 --
--- The jobs that the queue had before its capacity are counted in slices. counted_through is the last
--- id of those slices, and NULL after the last one.
+-- The jobs that the queue had before its capacity are counted in slices. counted_through is the
+-- last id of those slices, and NULL after the last one.
 CREATE TABLE IF NOT EXISTS _skein_capacities (
     queue TEXT PRIMARY KEY,
     max_jobs INTEGER,
@@ -30,8 +31,8 @@ CREATE TABLE IF NOT EXISTS _skein_capacities (
     counted_through INTEGER
 ) WITHOUT ROWID;
 
--- The live jobs of those queues, in the order in which they are dropped. The shared format allows no
--- such index. Setting is_dropped removes the job.
+-- The live jobs of those queues, in the order in which they are dropped. The shared format allows
+-- no such index. Setting is_dropped removes the job.
 CREATE TABLE IF NOT EXISTS _skein_bounded_jobs (
     queue TEXT NOT NULL,
     priority INTEGER NOT NULL,
@@ -58,7 +59,8 @@ CREATE TRIGGER IF NOT EXISTS _skein_bound_changed_job
 AFTER UPDATE OF queue, priority, payload ON _honker_live
 WHEN EXISTS (SELECT 1 FROM _skein_capacities WHERE queue IN (OLD.queue, NEW.queue))
 BEGIN
-    DELETE FROM _skein_bounded_jobs WHERE queue = OLD.queue AND priority = OLD.priority AND id = OLD.id;
+    DELETE FROM _skein_bounded_jobs
+    WHERE queue = OLD.queue AND priority = OLD.priority AND id = OLD.id;
 
     INSERT INTO _skein_bounded_jobs (queue, priority, id, bytes)
     SELECT queue, NEW.priority, NEW.id, length(CAST(NEW.payload AS BLOB))
@@ -73,7 +75,8 @@ CREATE TRIGGER IF NOT EXISTS _skein_bound_ended_job
 AFTER DELETE ON _honker_live
 WHEN EXISTS (SELECT 1 FROM _skein_capacities WHERE queue = OLD.queue)
 BEGIN
-    DELETE FROM _skein_bounded_jobs WHERE queue = OLD.queue AND priority = OLD.priority AND id = OLD.id;
+    DELETE FROM _skein_bounded_jobs
+    WHERE queue = OLD.queue AND priority = OLD.priority AND id = OLD.id;
 
     UPDATE _skein_capacities SET new_letter = OLD.id
     WHERE queue = OLD.queue AND EXISTS (SELECT 1 FROM _honker_dead WHERE id = OLD.id);
@@ -93,11 +96,12 @@ END;
 
 -- ---- Refusing and dropping jobs ----------------------------------------------------------------
 
--- A job that also has a dead letter is being redriven. It would be the oldest and be dropped at once,
--- so it is refused instead. `store::is_queue_full` recognizes the beginning of the error.
+-- A job that also has a dead letter is being redriven. It would be the oldest and be dropped at
+-- once, so it is refused instead. `store::is_queue_full` recognizes the beginning of the error.
 --
--- The LIMIT is the smallest number of waiting jobs that makes enough room; far above a lowered limit,
--- one slice is enough. If those include the new job, the others would go in vain, so only it is dropped.
+-- The LIMIT is the smallest number of waiting jobs that makes enough room; far above a lowered
+-- limit, one slice is enough. If those include the new job, the others would go in vain, so only it
+-- is dropped.
 CREATE TRIGGER IF NOT EXISTS _skein_enforce_capacity
 AFTER UPDATE OF new_job, is_deferred ON _skein_capacities
 WHEN NEW.new_job IS NOT NULL AND NOT NEW.is_deferred
@@ -110,7 +114,8 @@ BEGIN
 
     UPDATE _skein_bounded_jobs SET is_dropped = 1 WHERE (queue, priority, id) IN (
         SELECT queue, priority, id FROM _skein_bounded_jobs AS job
-        WHERE queue = NEW.queue AND (SELECT state FROM _honker_live WHERE id = job.id) <> 'processing'
+        WHERE queue = NEW.queue
+            AND (SELECT state FROM _honker_live WHERE id = job.id) <> 'processing'
         ORDER BY priority, id LIMIT coalesce((
             SELECT iif(id = NEW.new_job, 0, jobs) FROM (
                 SELECT id, count(*) OVER so_far AS jobs, sum(bytes) OVER so_far AS bytes
@@ -121,7 +126,8 @@ BEGIN
             WHERE id = NEW.new_job
                 OR (NEW.jobs - jobs > NEW.max_jobs OR NEW.bytes - bytes > NEW.max_bytes) IS NOT TRUE
                 OR (jobs >= 500 AND bytes >= (
-                    SELECT length(CAST(payload AS BLOB)) FROM _honker_live WHERE id = NEW.new_job))), 0));
+                    SELECT length(CAST(payload AS BLOB)) FROM _honker_live
+                    WHERE id = NEW.new_job))), 0));
 
     UPDATE _skein_bounded_jobs SET is_dropped = 1
     WHERE queue = NEW.queue AND id = NEW.new_job
@@ -135,7 +141,8 @@ BEGIN
     DELETE FROM _honker_live WHERE id = NEW.id;
 
     DELETE FROM _skein_dropped_jobs WHERE block < (
-        SELECT max(block) FROM _skein_dropped_jobs WHERE block < (NEW.id >> 6) - 15625 /* KEPT_DROP_BLOCKS */);
+        SELECT max(block) FROM _skein_dropped_jobs
+        WHERE block < (NEW.id >> 6) - 15625 /* KEPT_DROP_BLOCKS */);
 
     INSERT INTO _skein_dropped_jobs (block, bits) VALUES (NEW.id >> 6, 1 << (NEW.id & 63))
     ON CONFLICT (block) DO UPDATE SET bits = bits | excluded.bits;

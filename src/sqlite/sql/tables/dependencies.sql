@@ -11,18 +11,18 @@
 --       +------------->  'failed_dependency'  <---------------+  what looked like an ack turns out
 --                                                                to be a failure
 --
--- With the reason 'jobs', place is when the wait began, in epoch microseconds, and subject is empty.
--- With 'failed_dependency', place is the id of that dependency, and subject is its outcome.
+-- With the reason 'jobs', place is when the wait began, in epoch microseconds, and subject is
+-- empty. With 'failed_dependency', place is the id of that dependency, and subject is its outcome.
 --
 -- Such a job gets 0 as its expires_at. So no program claims it, and the next sweep of any program
--- makes it a dead letter, to which a trigger gives the true error. That may fail other jobs in turn,
--- without a recursion of triggers.
+-- makes it a dead letter, to which a trigger gives the true error. That may fail other jobs in
+-- turn, without a recursion of triggers.
 
 -- job_id is a live job or a dead letter. is_after marks the jobs of `enqueue_options::after`, and
 -- is_required those of them that must finish.
 --
--- outcome is NULL while the dependency is live, and then 'finished', 'dead', 'cancelled', 'dropped' or
--- 'gone'. error and died_at (epoch seconds) are those of its dead letter.
+-- outcome is NULL while the dependency is live, and then 'finished', 'dead', 'cancelled', 'dropped'
+-- or 'gone'. error and died_at (epoch seconds) are those of its dead letter.
 CREATE TABLE IF NOT EXISTS _skein_dependencies (
     job_id INTEGER NOT NULL,
     dependency_id INTEGER NOT NULL,
@@ -44,9 +44,9 @@ ON _skein_dependencies (job_id, outcome) WHERE is_awaited;
 
 -- ---- Recording the ends ------------------------------------------------------------------------
 
--- Most programs write the dead letter first, and then delete the job. The outcome must wait for that:
--- their DELETE may repeat a condition, such as having expired, that a dependent job would then meet.
--- The texts are those of `core::dependency_error`.
+-- Most programs write the dead letter first, and then delete the job. The outcome must wait for
+-- that: their DELETE may repeat a condition, such as having expired, that a dependent job would
+-- then meet. The texts are those of `core::dependency_error`.
 CREATE TRIGGER IF NOT EXISTS _skein_record_death
 AFTER INSERT ON _honker_dead
 BEGIN
@@ -90,7 +90,8 @@ END;
 
 CREATE TRIGGER IF NOT EXISTS _skein_release_dependent
 AFTER UPDATE OF outcome ON _skein_dependencies
-WHEN NEW.is_awaited AND NEW.outcome IS NOT NULL AND (NEW.outcome = 'finished' OR NOT NEW.is_required)
+WHEN NEW.is_awaited AND NEW.outcome IS NOT NULL
+    AND (NEW.outcome = 'finished' OR NOT NEW.is_required)
     AND NOT EXISTS (
         SELECT 1 FROM _skein_dependencies INDEXED BY _skein_dependencies_awaited
         WHERE job_id = NEW.job_id AND is_awaited AND outcome IS NULL)
@@ -104,8 +105,8 @@ BEGIN
         SELECT 1 FROM _skein_holds WHERE id = NEW.job_id AND reason = 'jobs' AND NOT is_released);
 END;
 
--- The first failure counts, but its outcome may still be corrected. A job that has been claimed since
--- it was held is left alone.
+-- The first failure counts, but its outcome may still be corrected. A job that has been claimed
+-- since it was held is left alone.
 CREATE TRIGGER IF NOT EXISTS _skein_fail_dependent
 AFTER UPDATE OF outcome ON _skein_dependencies
 WHEN NEW.is_awaited AND NEW.is_required AND NEW.outcome <> 'finished'
@@ -144,7 +145,8 @@ WHEN NEW.id <> OLD.id
 BEGIN
     INSERT INTO _skein_dependencies (
         job_id, dependency_id, is_child, is_after, is_required, is_awaited, outcome, died_at, error)
-    SELECT NEW.id, dependency_id, is_child, is_after, is_required, is_awaited, outcome, died_at, error
+    SELECT NEW.id, dependency_id, is_child, is_after, is_required, is_awaited, outcome, died_at,
+        error
     FROM _skein_dependencies WHERE job_id = OLD.id;
 
     DELETE FROM _skein_dependencies
@@ -174,4 +176,5 @@ SET state = 'scheduled', run_at = (SELECT run_at FROM _skein_holds WHERE id = _h
 WHERE id IN (
     SELECT id FROM _skein_holds
     WHERE reason = 'jobs' AND NOT is_released
-        AND id NOT IN (SELECT job_id FROM _skein_dependencies WHERE is_awaited AND outcome IS NULL));
+        AND id NOT IN (SELECT job_id FROM _skein_dependencies
+            WHERE is_awaited AND outcome IS NULL));

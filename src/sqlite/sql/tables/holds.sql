@@ -1,12 +1,12 @@
 -- Holds: jobs that wait for something other than time, namely for a permit or for other jobs.
 --
--- Such a job is a 'scheduled' row whose run_at is HELD_UNTIL, like those of held_jobs.sql. It has no
--- slot of its concurrency key, and no row in _skein_paused_jobs. Whoever gives it another state or
--- due time releases it; a pause or its key may then hold it again.
+-- Such a job is a 'scheduled' row whose run_at is HELD_UNTIL, like those of held_jobs.sql. It has
+-- no slot of its concurrency key, and no row in _skein_paused_jobs. Whoever gives it another state
+-- or due time releases it; a pause or its key may then hold it again.
 
 -- A job waits for a subject, whose kind is the reason. With the reason 'rate_limit', the subject is
--- the name of a waiting list. place orders the jobs of one subject, and run_at is the real due time.
--- dependencies.sql explains the other reasons.
+-- the name of a waiting list. place orders the jobs of one subject, and run_at is the real due
+-- time. dependencies.sql explains the other reasons.
 --
 -- The row stays when the job is released, so that the job can return to its place. It has that
 -- right in the claim that follows the one whose number is in attempt.
@@ -24,8 +24,9 @@ CREATE TABLE IF NOT EXISTS _skein_holds (
 CREATE INDEX IF NOT EXISTS _skein_holds_in_order
 ON _skein_holds (queue, reason, subject, place) WHERE NOT is_released;
 
--- See core/waiting_list.hpp, which also explains spacing, batch and slack. set_at is when release_at
--- was written, and so shows whether the clock has been set back. Both are epoch microseconds.
+-- See core/waiting_list.hpp, which also explains spacing, batch and slack. set_at is when
+-- release_at was written, and so shows whether the clock has been set back. Both are epoch
+-- microseconds.
 CREATE TABLE IF NOT EXISTS _skein_waiting_lists (
     queue TEXT NOT NULL,
     name TEXT NOT NULL,

@@ -1,14 +1,14 @@
 -- What the shared format does not record about the attempts of live jobs and dead letters; see
 -- core/attempts.hpp. A job without a row has none of either kind.
 
--- The claims of a job that do not count as attempts. Programs of 0.3 write it too, so it cannot get
--- another column.
+-- The claims of a job that do not count as attempts.
 CREATE TABLE IF NOT EXISTS _skein_uncounted_attempts (
     id INTEGER PRIMARY KEY,
     attempts INTEGER NOT NULL
 );
 
--- The attempts of a job whose lease has lapsed. Whoever takes such a lease from its worker counts it.
+-- The attempts of a job whose lease has lapsed. Whoever takes such a lease from its worker counts
+-- it.
 CREATE TABLE IF NOT EXISTS _skein_job_lapses (
     job_id INTEGER PRIMARY KEY,
     lapses INTEGER NOT NULL

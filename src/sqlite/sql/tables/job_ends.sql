@@ -1,7 +1,8 @@
 -- What the shared format does not record about the end of a job.
 
 -- Jobs that were cancelled, or whose dead letter was removed; outcome is 'cancelled' or 'dead'. An
--- ack writes nothing here, so a job that is gone and has no row has finished, unless it was dropped.
+-- ack writes nothing here, so a job that is gone and has no row has finished, unless it was
+-- dropped.
 CREATE TABLE IF NOT EXISTS _skein_removed_jobs (
     id INTEGER PRIMARY KEY,
     outcome TEXT,
@@ -33,9 +34,9 @@ BEGIN
         SELECT id FROM _skein_removed_jobs ORDER BY id DESC LIMIT 1 OFFSET 10000);
 END;
 
--- The jobs that full queues have dropped: bit id % 64 of the block id / 64. They can be very many, so
--- they do not share the rows above. Of the blocks that lie a million ids before the last one, only the
--- highest is kept. It marks the ids below which a missing bit proves nothing.
+-- The jobs that full queues have dropped: bit id % 64 of the block id / 64. They can be very many,
+-- so they do not share the rows above. Of the blocks that lie a million ids before the last one,
+-- only the highest is kept. It marks the ids below which a missing bit proves nothing.
 CREATE TABLE IF NOT EXISTS _skein_dropped_jobs (
     block INTEGER PRIMARY KEY,
     bits INTEGER NOT NULL

@@ -4,8 +4,8 @@
 -- kind is the name of a `step_kind`. The times are epoch microseconds, and ended_at is NULL for a
 -- wait that has not ended. value is a BLOB, since a step may return any bytes.
 --
--- suspended_attempt is the job's column attempts when the job was last suspended in this step. So it
--- has not been claimed since for as long as the two are equal.
+-- suspended_attempt is the job's column attempts when the job was last suspended in this step. So
+-- it has not been claimed since for as long as the two are equal.
 CREATE TABLE IF NOT EXISTS _skein_steps (
     job_id INTEGER NOT NULL,
     number INTEGER NOT NULL,

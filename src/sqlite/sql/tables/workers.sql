@@ -20,7 +20,7 @@ CREATE TABLE IF NOT EXISTS _skein_work_totals (
 CREATE TABLE IF NOT EXISTS _skein_message_errors (
     transport TEXT NOT NULL,
     seq INTEGER NOT NULL,
-    error TEXT NOT NULL,
+    last_error TEXT NOT NULL,
     expires_at INTEGER NOT NULL,
     PRIMARY KEY (transport, seq)
 ) WITHOUT ROWID;

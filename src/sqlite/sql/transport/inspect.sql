@@ -56,7 +56,8 @@ ORDER BY CAST(group_id AS TEXT) LIMIT :limit;
 -- Returns no row if the group does not match the filter, whose parts may be NULL.
 SELECT g.group_id, g.priority, g.routing_key, g.last_claimed_at,
     (SELECT count(*) FROM (
-        SELECT 1 FROM harel_transport_messages WHERE group_id = g.group_id LIMIT :max_messages)) AS messages,
+        SELECT 1 FROM harel_transport_messages
+        WHERE group_id = g.group_id LIMIT :max_messages)) AS messages,
     {{state}} AS state, m.locked_by,
     CASE WHEN m.seq IS NOT NULL THEN iif(m.lock_expiry < 9e999, m.lock_expiry, 9e999) END AS until
 FROM harel_transport_groups g LEFT JOIN harel_transport_messages m

@@ -7,7 +7,8 @@ INSERT INTO harel_transport_groups (group_id, priority, routing_key, last_claime
 VALUES (:group_id, :priority, :routing_key, :last_claimed_at) ON CONFLICT (group_id) DO NOTHING;
 
 -- name: insert_messages(group_id: text, now: real, payload: text)
-INSERT INTO harel_transport_messages (group_id, published_at, event) VALUES (:group_id, :now, :payload);
+INSERT INTO harel_transport_messages (group_id, published_at, event)
+VALUES (:group_id, :now, :payload);
 
 -- name: free_groups_by_message(min_priority: int, now: real, limit: int)
 --     -> many (last_claimed_at: real, rowid: int, routing_key: text?)

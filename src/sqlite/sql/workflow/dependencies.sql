@@ -19,7 +19,8 @@ WHERE job_id = :job_id AND dependency_id = :dependency_id;
 INSERT INTO _skein_dependencies (
     job_id, dependency_id, is_child, is_after, is_required, is_awaited, outcome, died_at, error)
 VALUES (
-    :job_id, :dependency_id, :is_child, :is_after, :is_required, :is_awaited, :outcome, :died_at, :error)
+    :job_id, :dependency_id, :is_child, :is_after, :is_required, :is_awaited, :outcome, :died_at,
+    :error)
 ON CONFLICT (job_id, dependency_id) DO UPDATE
 SET is_child = is_child OR :is_child, is_awaited = is_awaited OR :is_awaited;
 
@@ -34,7 +35,8 @@ DELETE FROM _skein_dependencies WHERE job_id = :job_id AND NOT is_after;
 UPDATE _skein_dependencies SET is_child = 0 WHERE job_id = :job_id AND is_child;
 
 -- name: record_cancelled(id: int)
-UPDATE _skein_dependencies SET outcome = 'cancelled' WHERE dependency_id = :id AND outcome = 'finished';
+UPDATE _skein_dependencies SET outcome = 'cancelled'
+WHERE dependency_id = :id AND outcome = 'finished';
 
 -- name: has_dependents(id: int) -> exists
 SELECT 1 FROM _skein_dependencies WHERE dependency_id = :id LIMIT 1;

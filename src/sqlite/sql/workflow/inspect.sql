@@ -33,13 +33,15 @@ WITH RECURSIVE names (name) AS MATERIALIZED (
     SELECT :limit / max(count(name), 1) + 1 FROM names
 ), signals AS MATERIALIZED (
     SELECT job_id, name, began_at, deadline, suspended_attempt
-    FROM _skein_steps INDEXED BY _skein_steps_by_signal WHERE kind = 'signal' AND ended_at IS NULL LIMIT :limit
+    FROM _skein_steps INDEXED BY _skein_steps_by_signal
+    WHERE kind = 'signal' AND ended_at IS NULL LIMIT :limit
 )
 SELECT queue, kind, count, id AS oldest_job, since, signal,
     iif(kind = 'jobs',
         (SELECT min(dependency_id) FROM _skein_dependencies WHERE job_id = id AND {{is_open}}),
         0) AS awaited_job,
-    iif(kind = 'jobs', count = (SELECT size FROM share), (SELECT count(*) FROM signals) = :limit) AS is_partial
+    iif(kind = 'jobs', count = (SELECT size FROM share), (SELECT count(*) FROM signals) = :limit)
+        AS is_partial
 FROM (
     SELECT *, count(*) OVER (PARTITION BY queue, kind) AS count,
         row_number() OVER (PARTITION BY queue, kind ORDER BY since, id) AS position

@@ -17,7 +17,8 @@ WHERE NOT {{is_kept}};
 -- name: find(name: text, now: int) -> one (sent_at: int, value: text)
 SELECT sent_at, value FROM _skein_signals WHERE name = :name AND {{is_kept}};
 
--- name: end_waits(name: text, value: text, time: int, now: int) -> many (job_id: int, attempt: int?)
+-- name: end_waits(name: text, value: text, time: int, now: int)
+--     -> many (job_id: int, attempt: int?)
 UPDATE _skein_steps INDEXED BY _skein_steps_by_signal
 SET ended_at = :time, value = CAST(:value AS BLOB)
 WHERE kind = 'signal' AND ended_at IS NULL AND name = :name
@@ -36,4 +37,5 @@ WHERE rowid IN (
 -- name: redate(now: int, limit: int)
 UPDATE _skein_signals
 SET sent_at = :now * 1000000, expires_at = :now + (expires_at - sent_at / 1000000)
-WHERE rowid IN (SELECT rowid FROM _skein_signals WHERE expires_at < {{first_true_time}} LIMIT :limit);
+WHERE rowid IN (SELECT rowid FROM _skein_signals
+    WHERE expires_at < {{first_true_time}} LIMIT :limit);

@@ -8,7 +8,8 @@ EXISTS (SELECT 1 FROM _honker_live WHERE id = job_id AND attempts = suspended_at
 --     is_awaited: bool, value: text?)
 
 -- fragment: step_columns
-number, kind, name, began_at, ended_at, deadline, ended_at IS NULL AND {{is_suspended}} AS is_awaited,
+number, kind, name, began_at, ended_at, deadline,
+    ended_at IS NULL AND {{is_suspended}} AS is_awaited,
     value
 
 -- name: list(job_id: int) -> many step_row
@@ -29,7 +30,8 @@ WHERE kind = :kind AND name = :name AND kind NOT IN ('function', 'children');
 -- A wait that has begun in the future begins again, and keeps its length.
 INSERT INTO _skein_steps (job_id, number, kind, name, began_at, deadline)
 VALUES (:job_id, :number, :kind, :name, :time, :time + :limit)
-ON CONFLICT (job_id, number) DO UPDATE SET began_at = :time, deadline = :time + (deadline - began_at)
+ON CONFLICT (job_id, number) DO UPDATE
+SET began_at = :time, deadline = :time + (deadline - began_at)
 WHERE ended_at IS NULL AND began_at > :time + :MAX_CLOCK_SKEW * 1000000;
 
 -- name: mark_suspended(job_id: int, number: int, attempt: int?)

@@ -63,25 +63,6 @@ bool matches_dead_job(session& db, std::int64_t id, const core::dead_letter_filt
                                                 .payload_part = filter.payload_part});
 }
 
-/// Calls `action` for all dead jobs that `limits` do not keep. Returns how many there were.
-std::int64_t for_each_dead_job(session& db, std::string_view queue,
-                               const core::retention_limits& limits, std::int64_t now,
-                               const std::function<void(std::int64_t)>& action)
-{
-    dead_letter_walk walk{.filter = {.queue = std::string(queue)},
-                          .after = {},
-                          .last = last_dead_job_to_prune(db, queue, limits, now)};
-    std::int64_t count = 0;
-    for (bool has_more = true; has_more;) {
-        has_more = advance_dead_job_walk(db, walk, std::numeric_limits<std::int64_t>::max(),
-                                         [&](std::int64_t id) {
-                                             action(id);
-                                             ++count;
-                                         });
-    }
-    return count;
-}
-
 /// Adds the live job of a dead letter, which stays. Returns the id that both have.
 std::int64_t revive_job(session& db, dead_job dead, std::int64_t now)
 {
@@ -279,21 +260,6 @@ std::optional<redriven_letter> redrive_letter(session& db, const transport_sessi
 bool remove_dead_job(session& db, std::string_view queue, std::int64_t id)
 {
     return dead_letters_sql::remove(db, {.id = id, .queue = queue}) == 1;
-}
-
-std::int64_t redrive_all_letters(session& db, const transport_sessions& transports,
-                                 std::string_view queue, std::int64_t now)
-{
-    return for_each_dead_job(db, queue, {}, now, [&](std::int64_t id) {
-        redrive_letter(db, transports, queue, id, now);
-    });
-}
-
-std::int64_t prune_dead_jobs(session& db, std::string_view queue,
-                             const core::retention_limits& limits, std::int64_t now)
-{
-    return for_each_dead_job(db, queue, limits, now,
-                             [&](std::int64_t id) { remove_dead_job(db, queue, id); });
 }
 
 } // namespace skein::sqlite::store

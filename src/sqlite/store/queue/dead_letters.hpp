@@ -100,12 +100,4 @@ std::optional<redriven_letter> redrive_letter(session& db, const transport_sessi
 /// Returns false if the queue has no such dead job.
 bool remove_dead_job(session& db, std::string_view queue, std::int64_t id);
 
-/// Redrives all dead jobs of a queue at once, and returns how many.
-std::int64_t redrive_all_letters(session& db, const transport_sessions& transports,
-                                 std::string_view queue, std::int64_t now);
-
-/// Removes at once all dead jobs that `limits` do not keep, and returns how many.
-std::int64_t prune_dead_jobs(session& db, std::string_view queue,
-                             const core::retention_limits& limits, std::int64_t now);
-
 } // namespace skein::sqlite::store

@@ -79,7 +79,7 @@ std::int64_t insert_job(session& db, const core::new_job& job, const core::job_k
         return keys.even_if_failed ? !other.outcome : other.outcome != job_outcome::finished;
     });
     if (is_held) {
-        install_hold_triggers(db);
+        install_triggers(db, optional_triggers::holds);
     }
     const std::int64_t id =
         keys.limit

@@ -67,7 +67,7 @@ void add_limited_job(session& db, std::int64_t id, const limited_job& job, slot_
     held_jobs_sql::add_new_job(db, {.id = id,
                                     .queue = job.queue,
                                     .key = job.limit.key,
-                                    .place = static_cast<std::int64_t>(slot),
+                                    .slot_state = static_cast<std::int64_t>(slot),
                                     .priority = job.priority,
                                     .run_at = job.run_at});
 }

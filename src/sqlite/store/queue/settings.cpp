@@ -55,7 +55,8 @@ std::int64_t slots_for(session& db, std::string_view queue, std::string_view key
                        const settings_sql::find_key_state_row& state,
                        const std::optional<core::token_bucket>& bucket)
 {
-    const std::int64_t limit = state.concurrency.value_or(state.asked.value_or(state.slots));
+    const std::int64_t limit =
+        state.concurrency.value_or(state.requested_limit.value_or(state.slots));
     const bool is_steep_rise = state.has_blocked_jobs && limit - state.slots > review_slice;
     if (!bucket && !is_steep_rise) {
         return limit;
@@ -85,18 +86,18 @@ std::int64_t review_key(session& db, std::string_view queue, std::string_view ke
     }
     const std::int64_t slots = slots_for(db, queue, key, *state, bucket);
 
-    std::optional<std::int64_t> asked = state->asked.value_or(state->slots);
-    if (!state->concurrency && !bucket && slots == asked) {
-        asked.reset();
+    std::optional<std::int64_t> requested_limit = state->requested_limit.value_or(state->slots);
+    if (!state->concurrency && !bucket && slots == requested_limit) {
+        requested_limit.reset();
     }
     std::optional<std::int64_t> review_at;
     if (bucket && !bucket->has_permit()) {
         review_at = bucket->free_at();
     }
-    if (asked != state->asked || review_at || state->review_at) {
+    if (requested_limit != state->requested_limit || review_at || state->review_at) {
         settings_sql::record_review(db, {.queue = queue,
                                          .key = key,
-                                         .asked = asked,
+                                         .requested_limit = requested_limit,
                                          .review_at = review_at,
                                          .time = now.microseconds()});
     }

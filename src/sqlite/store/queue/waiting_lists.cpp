@@ -56,7 +56,7 @@ bool hold_job_in_list(session& db, const core::job_fence& fence, const core::per
     if (!queue) {
         return false;
     }
-    install_hold_triggers(db);
+    install_triggers(db, optional_triggers::holds);
     sql::queue::held_jobs::add_features(db, {.queue = *queue});
     lists_sql::open_list(db, {.queue = *queue,
                               .list = wait.list,

@@ -12,6 +12,25 @@ namespace skein::sqlite::store {
 
 namespace {
 
+struct renamed_column {
+    std::string_view table;
+    std::string_view former_name;
+    std::string_view name;
+};
+
+/// Only a major release may rename a column, because older releases cannot use the file afterwards.
+constexpr std::array<renamed_column, 5> renamed_columns{
+    {{"_skein_job_limits", "most", "slot_count"},
+     {"_skein_job_limits", "asked", "requested_limit"},
+     {"_skein_limited_jobs", "place", "slot_state"},
+     {"_skein_limited_letters", "most", "requested_limit"},
+     {"_skein_message_errors", "error", "last_error"}}};
+
+bool has_word(const std::vector<std::string>& words, std::string_view word)
+{
+    return std::ranges::find(words, word) != words.end();
+}
+
 std::string lower_case(std::string_view name)
 {
     std::string result(name);
@@ -126,7 +145,17 @@ bool catalog::has_as_declared(const declaration& object) const
         return false;
     }
     const std::string declared = as_stored(object.text);
-    return stored->second == declared || tokens_of(stored->second) == tokens_of(declared);
+    if (stored->second == declared) {
+        return true;
+    }
+    std::vector<std::string> tokens = tokens_of(stored->second);
+    // SQLite renames a column in its indexes too, so they need not be rebuilt.
+    for (const renamed_column& renamed : renamed_columns) {
+        if (object.type == declaration::kind::index && has_word(tokens, renamed.table)) {
+            std::ranges::replace(tokens, renamed.former_name, renamed.name);
+        }
+    }
+    return tokens == tokens_of(declared);
 }
 
 std::vector<column_definition> catalog::missing_columns(const declaration& table) const
@@ -136,9 +165,16 @@ std::vector<column_definition> catalog::missing_columns(const declaration& table
     }
     const std::vector<std::string> stored = sql::catalog::list_columns(*db_, {.table = table.name});
     std::vector<column_definition> missing = table.columns();
-    std::erase_if(missing, [&](const column_definition& column) {
-        return std::ranges::find(stored, column.name) != stored.end();
-    });
+    std::erase_if(missing,
+                  [&](const column_definition& column) { return has_word(stored, column.name); });
+    for (column_definition& column : missing) {
+        for (const renamed_column& renamed : renamed_columns) {
+            if (renamed.table == table.name && renamed.name == column.name &&
+                has_word(stored, renamed.former_name)) {
+                column.former_name = renamed.former_name;
+            }
+        }
+    }
     return missing;
 }
 

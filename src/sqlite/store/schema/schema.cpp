@@ -8,6 +8,12 @@
 #include "sqlite/sql/tables/event_headers.hpp"
 #include "sqlite/sql/tables/finished_jobs.hpp"
 #include "sqlite/sql/tables/held_jobs.hpp"
+#include "sqlite/sql/tables/held_jobs/changes.hpp"
+#include "sqlite/sql/tables/held_jobs/ends.hpp"
+#include "sqlite/sql/tables/held_jobs/pauses.hpp"
+#include "sqlite/sql/tables/held_jobs/repair.hpp"
+#include "sqlite/sql/tables/held_jobs/slots.hpp"
+#include "sqlite/sql/tables/held_jobs/turns.hpp"
 #include "sqlite/sql/tables/holds.hpp"
 #include "sqlite/sql/tables/job_attempts.hpp"
 #include "sqlite/sql/tables/job_ends.hpp"
@@ -32,11 +38,30 @@
 #include "sqlite/sql/tables/versions.hpp"
 #include "sqlite/sql/tables/workers.hpp"
 
+#include <algorithm>
+#include <array>
+
 namespace skein::sqlite::store {
 
 namespace table_sql = sql::tables;
 
 namespace {
+
+template <std::size_t... Sizes>
+constexpr auto concatenated(const std::array<std::string_view, Sizes>&... files)
+{
+    std::array<std::string_view, (Sizes + ...)> statements{};
+    auto end = statements.begin();
+    ((end = std::ranges::copy(files, end).out), ...);
+    return statements;
+}
+
+/// These files are one script, because their triggers work only together.
+constexpr auto held_jobs_statements =
+    concatenated(table_sql::held_jobs::statements, table_sql::held_jobs::pauses::statements,
+                 table_sql::held_jobs::changes::statements, table_sql::held_jobs::slots::statements,
+                 table_sql::held_jobs::turns::statements, table_sql::held_jobs::ends::statements,
+                 table_sql::held_jobs::repair::statements);
 
 // Several schemas include these scripts, and must agree on their revisions.
 
@@ -45,9 +70,11 @@ script versions_script()
     return {"versions", table_sql::versions::statements};
 }
 
+/// Revision 1 lacks a column that skein 0.4 expects. That makes 0.4 refuse even the schemas that a
+/// file does not have yet, and whose versions it therefore cannot record.
 script workers_script()
 {
-    return {"workers", table_sql::workers::statements};
+    return {.name = "workers", .statements = table_sql::workers::statements, .revision = 1};
 }
 
 script notifications_script()
@@ -57,11 +84,16 @@ script notifications_script()
 
 } // namespace
 
+version_row file_version()
+{
+    return {"notifications", 2};
+}
+
 const schema& main_schema()
 {
     using enum optional_triggers;
     static const core::immortal instance(
-        schema{.record = version_row{"main", 1},
+        schema{.record = version_row{"main", 2},
                .scripts = {versions_script(),
                            {"retired", table_sql::retired::statements},
                            {"jobs", table_sql::jobs::statements},
@@ -96,7 +128,7 @@ schema transport_schema(std::string_view prefix)
 {
     const std::string lower_case_prefix = core::checked_prefix(prefix);
     const std::string table_prefix = std::string(prefix) + '_';
-    return {.record = {"transport " + lower_case_prefix, 2},
+    return {.record = {"transport " + lower_case_prefix, 3},
             .scripts = {versions_script(),
                         {"harel_transport", table_sql::transport::statements},
                         script_of(optional_triggers::message_notes, table_prefix),
@@ -114,19 +146,17 @@ const schema& worker_schema()
 const schema& notification_schema()
 {
     static const core::immortal instance(
-        schema{.record = version_row{"notifications", 1},
-               .scripts = {versions_script(), notifications_script()}});
+        schema{.record = file_version(), .scripts = {versions_script(), notifications_script()}});
     return *instance;
 }
 
-/// The names and versions are those that skein 0.2 and 0.3 record, which may share the file.
 script script_of(optional_triggers triggers, std::string_view table_prefix)
 {
     switch (triggers) {
     case optional_triggers::unique_jobs:
         return {"unique_jobs", table_sql::unique_jobs::statements, version_row{"unique_jobs"}};
     case optional_triggers::held_jobs:
-        return {"held_jobs", table_sql::held_jobs::statements, version_row{"held_jobs", 2}};
+        return {"held_jobs", held_jobs_statements, version_row{"held_jobs", 3}};
     case optional_triggers::holds:
         return {"holds", table_sql::holds::statements, version_row{"holds"}};
     case optional_triggers::stop_requests:

@@ -22,7 +22,8 @@ struct version_row {
     std::int64_t version = 1;
 };
 
-/// The statements of one file of `sql/tables`, for the default prefix.
+/// The statements of one file of `sql/tables`, and of its folder if it has one, for the default
+/// prefix.
 struct script {
     /// The name of its file, with `default_table_prefix` in front if it belongs to a transport.
     /// Older releases look up the revision by this name, so it must never change.
@@ -31,7 +32,7 @@ struct script {
     /// Set if the script's triggers are optional. The row records that they are installed.
     std::optional<version_row> triggers = {};
     /// Raise it in each release that changes the script, so that older releases do not undo the
-    /// change. Revision 0 is that of skein 0.4.0, and is not recorded.
+    /// change. Revision 0 is not recorded.
     std::int64_t revision = 0;
 };
 
@@ -48,6 +49,10 @@ struct schema {
         return substitute(sql, default_table_prefix, table_prefix);
     }
 };
+
+/// The version of the file as a whole, which every schema checks and records. It has the name of
+/// the only row that the extension of skein 0.4 checks when it is loaded.
+[[nodiscard]] version_row file_version();
 
 /// Everything except transports.
 [[nodiscard]] const schema& main_schema();

@@ -27,6 +27,9 @@ std::string stand_in_for_table(const catalog& file, const schema& target, const 
 std::string stand_in_for_column(const catalog& file, const schema& target,
                                 const column_definition& column)
 {
+    if (!column.former_name.empty()) {
+        return column.former_name;
+    }
     if (column.name == "blocked_until" &&
         file.has(target.with_prefix("harel_transport_messages"))) {
         return '(' + target.with_prefix(sql::upgrade::expiry_of_head) + ')';

@@ -38,7 +38,11 @@ void plan_table(const catalog& file, const declaration& table, upgrade_plan& pla
     }
     plan.existing_tables.push_back(table.name);
     for (const column_definition& column : file.missing_columns(table)) {
-        plan.statements.push_back("ALTER TABLE " + table.name + " ADD COLUMN " + column.text);
+        const std::string change =
+            column.former_name.empty()
+                ? " ADD COLUMN " + column.text
+                : " RENAME COLUMN " + column.former_name + " TO " + column.name;
+        plan.statements.push_back("ALTER TABLE " + table.name + change);
     }
 }
 
@@ -144,12 +148,46 @@ void accept_newer_script(const catalog& file, const std::vector<declaration>& de
     }
 }
 
+/// A missing record alone needs no upgrade, because another schema may have created the tables.
+void plan_records(const catalog& file, const std::vector<version_row>& records, upgrade_plan& plan)
+{
+    const bool has_changes = !plan.empty();
+    for (const version_row& record : records) {
+        const std::int64_t stored = file.version_of(record.name);
+        if (stored != record.version && (has_changes || stored != 0)) {
+            plan.statements.push_back(statement_that_records(record));
+        }
+    }
+}
+
+/// SQLite renames no column while any view or trigger of the file is invalid on this connection,
+/// such as one that needs the application's own extension. A writable schema skips that check.
+void rename_without_check(sqlite::connection connection, const std::string& statement)
+{
+    const auto set_writable = [&](int value) {
+        sqlite3_db_config(connection.handle(), SQLITE_DBCONFIG_WRITABLE_SCHEMA, value, nullptr);
+    };
+    set_writable(1);
+    try {
+        connection.execute(statement);
+    } catch (...) {
+        set_writable(0);
+        throw;
+    }
+    set_writable(0);
+}
+
 /// SQLite's own text for a DROP beside a running statement does not say what to do.
 void run_statement(sqlite::connection connection, const std::string& statement)
 {
     try {
         connection.execute(statement);
     } catch (const sqlite::api_error& failure) {
+        if (failure.primary_code() == SQLITE_ERROR &&
+            statement.find(" RENAME COLUMN ") != std::string::npos) {
+            rename_without_check(connection, statement);
+            return;
+        }
         if (failure.extended_code() != SQLITE_LOCKED) {
             throw;
         }
@@ -176,7 +214,8 @@ upgrade_plan plan_upgrade(const catalog& file, const schema& target, trigger_cho
     upgrade_plan plan;
     plan.is_recorded = file.version_of(target.record.name) != 0;
     require_known_version(file, target.record);
-    std::vector<version_row> records{target.record};
+    require_known_version(file, file_version());
+    std::vector<version_row> records{target.record, file_version()};
     for (const script& source : target.scripts) {
         if (source.triggers) {
             require_known_version(file, *source.triggers);
@@ -198,14 +237,7 @@ upgrade_plan plan_upgrade(const catalog& file, const schema& target, trigger_cho
             records.push_back(*source.triggers);
         }
     }
-    // A file that has everything is current, even if another schema has created the tables.
-    if (!plan.empty()) {
-        for (const version_row& record : records) {
-            if (file.version_of(record.name) != record.version) {
-                plan.statements.push_back(statement_that_records(record));
-            }
-        }
-    }
+    plan_records(file, records, plan);
     return plan;
 }
 
@@ -229,7 +261,7 @@ void install_triggers(session& db, optional_triggers triggers)
         return;
     }
     const std::vector<declaration> declarations = declarations_of(source, table_prefix);
-    // skein 0.3 may have written rows without the triggers. Repairs rely on the triggers.
+    // An older file may have rows that were written without the triggers. Repairs rely on them.
     for (const declared type : {declared::trigger, declared::repair}) {
         for (const declaration& object : declarations) {
             if (object.type == type) {
@@ -238,12 +270,6 @@ void install_triggers(session& db, optional_triggers triggers)
         }
     }
     db.connection().execute(statement_that_records(*source.triggers));
-}
-
-void install_hold_triggers(session& db)
-{
-    install_triggers(db, optional_triggers::held_jobs);
-    install_triggers(db, optional_triggers::holds);
 }
 
 } // namespace skein::sqlite::store

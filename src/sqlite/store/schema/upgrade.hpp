@@ -58,9 +58,4 @@ void run_upgrade(sqlite::connection connection, const upgrade_plan& plan, std::i
 /// their tables. Needs a write transaction and a current schema.
 void install_triggers(session& db, optional_triggers triggers);
 
-/// Call this before a job is held for a reason in `_skein_holds`. It also installs the triggers of
-/// pauses and keys. Otherwise skein 0.3 would do that, and would release the jobs that it finds
-/// held.
-void install_hold_triggers(session& db);
-
 } // namespace skein::sqlite::store

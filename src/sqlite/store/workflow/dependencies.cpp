@@ -83,7 +83,7 @@ std::optional<std::int64_t> first_unknown_id(std::span<const dependency> jobs)
 void add_dependencies(session& db, std::int64_t job_id, std::span<const dependency> jobs,
                       dependency_role role)
 {
-    install_hold_triggers(db);
+    install_triggers(db, optional_triggers::holds);
     install_triggers(db, optional_triggers::dependencies);
     for (const dependency& job : jobs) {
         dependencies_sql::add(db, {.job_id = job_id,

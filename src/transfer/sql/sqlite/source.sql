@@ -28,9 +28,9 @@ SELECT id, queue,
     limit_key, exact_due_at, delayed_at, headers, {{errors}}, checkpoint, progress, progress_text,
     hold_reason, hold_subject, hold_place, hold_attempt, {{is_in_workflow}}
 FROM (
-    SELECT live.*, limited.place AS slot, limited.key AS limit_key,
+    SELECT live.*, limited.slot_state AS slot, limited.key AS limit_key,
         CASE WHEN live.state NOT IN ('pending', 'scheduled', 'processing') THEN :MAX_INTEGER
-            WHEN limited.place = :SLOT_BLOCKED OR limited.turn IS NOT NULL THEN limited.run_at
+            WHEN limited.slot_state = :SLOT_BLOCKED OR limited.turn IS NOT NULL THEN limited.run_at
             ELSE coalesce(hold.run_at, wait.run_at, paused.run_at, live.run_at) END AS due_at,
         iif(wait.id IS NULL, hold.reason, 'other_jobs') AS hold_reason,
         wait.reason = 'failed_dependency' AS is_doomed,
@@ -112,10 +112,11 @@ ORDER BY queue, key;
 -- last column makes the first claim on the server review the keys that have a rate.
 SELECT key, queue, most, unixepoch() + 60, wakes_at
 FROM (
-    SELECT queue, key, coalesce(asked, most) AS most, iif(permits IS NULL, NULL, 0) AS wakes_at
+    SELECT queue, key, coalesce(requested_limit, slot_count) AS most,
+        iif(permits IS NULL, NULL, 0) AS wakes_at
     FROM _skein_job_limits LEFT JOIN _skein_key_settings USING (queue, key)
     UNION ALL
-    SELECT dead.queue, limited.key, max(limited.most), NULL
+    SELECT dead.queue, limited.key, max(limited.requested_limit), NULL
     FROM _skein_limited_letters limited JOIN _honker_dead dead ON dead.id = limited.id
     WHERE NOT EXISTS (
         SELECT 1 FROM _skein_job_limits live WHERE live.queue = dead.queue AND live.key = limited.key)
@@ -174,7 +175,7 @@ SELECT id, queue FROM _skein_holds WHERE reason = 'failed_dependency' ORDER BY i
 -- first claim passes that slot on.
 SELECT DISTINCT limited.key, limited.queue, 1
 FROM _skein_holds hold JOIN _skein_limited_jobs limited USING (id)
-WHERE hold.reason = 'failed_dependency' AND limited.place = :SLOT_GRANTED
+WHERE hold.reason = 'failed_dependency' AND limited.slot_state = :SLOT_GRANTED
 ORDER BY limited.queue, limited.key;
 
 -- text: signals

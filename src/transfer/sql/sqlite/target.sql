@@ -111,7 +111,7 @@ VALUES (:name, :sent_at, :expires_at, :value);
 -- text: concurrency_limits(key, queue, most)
 -- :most is the producer's limit, and the settings have arrived already. A key with a rate gets no
 -- slots until the first claim has reviewed it.
-INSERT INTO _skein_job_limits (key, queue, most, asked, review_at)
+INSERT INTO _skein_job_limits (key, queue, slot_count, requested_limit, review_at)
 SELECT :key, :queue,
     iif(own.permits IS NULL, coalesce(own.concurrency, common.key_concurrency, :most), 0),
     iif(coalesce(own.key, common.key_concurrency) IS NULL, NULL, :most),
@@ -122,7 +122,7 @@ LEFT JOIN _skein_queue_settings AS common ON common.queue = :queue;
 
 -- text: limited_jobs(id, key)
 -- A trigger gives each candidate a slot, or holds it if its key is full.
-INSERT INTO _skein_limited_jobs (id, queue, key, place, priority, run_at)
+INSERT INTO _skein_limited_jobs (id, queue, key, slot_state, priority, run_at)
 SELECT id, queue, :key,
     CASE state WHEN 'processing' THEN :SLOT_GRANTED WHEN 'pending' THEN :SLOT_CANDIDATE
         ELSE :SLOT_NONE END,
@@ -130,7 +130,7 @@ SELECT id, queue, :key,
 FROM _honker_live WHERE id = :id;
 
 -- text: limited_dead_letters(id, key, most)
-INSERT INTO _skein_limited_letters (id, key, most) VALUES (:id, :key, :most);
+INSERT INTO _skein_limited_letters (id, key, requested_limit) VALUES (:id, :key, :most);
 
 -- text: paused_queues(queue)
 INSERT INTO _skein_paused_queues (queue) VALUES (:queue);

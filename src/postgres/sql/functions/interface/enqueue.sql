@@ -6,17 +6,23 @@ CREATE OR REPLACE FUNCTION skein_job_options(options JSONB, OUT priority BIGINT,
     OUT lifetime DOUBLE PRECISION, OUT headers TEXT, OUT unique_key TEXT, OUT is_unique_running BOOLEAN,
     OUT unique_period DOUBLE PRECISION, OUT on_conflict TEXT, OUT limit_key TEXT, OUT slots BIGINT)
 LANGUAGE plpgsql AS $$
+DECLARE
+    replaces_payload CONSTANT BOOLEAN := skein_flag_option(options, 'unique_replaces_payload');
+    moves_due_time CONSTANT BOOLEAN := skein_flag_option(options, 'unique_moves_due_time');
 BEGIN
-    PERFORM skein_require_with(options, 'unique_key', '{unique_scope,unique_period_s,unique_max_wait_s,on_conflict}'),
+    PERFORM skein_require_with(options, 'unique_key', '{unique_holds_while_running, unique_period_s,
+            unique_replaces_payload, unique_moves_due_time, unique_max_wait_s}'),
         skein_require_with(options, 'concurrency_key', '{concurrency_limit}');
     priority := coalesce(skein_number_option(options, 'priority'), 0);
     max_attempts := coalesce(skein_number_option(options, 'max_attempts', 1), 3);
     lifetime := skein_seconds_option(options, 'expires_s');
     headers := skein_stored_headers(options -> 'headers');
     unique_key := skein_name_option(options, 'unique_key');
-    is_unique_running := skein_choice_option(options, 'unique_scope', '{waiting,waiting_or_running}') <> 'waiting';
+    is_unique_running := skein_flag_option(options, 'unique_holds_while_running');
     unique_period := skein_seconds_option(options, 'unique_period_s', 'more than zero');
-    on_conflict := skein_choice_option(options, 'on_conflict', '{skip,replace_payload,move_due_time,replace_and_move}');
+    on_conflict := CASE WHEN replaces_payload AND moves_due_time THEN 'replace_and_move'
+        WHEN replaces_payload THEN 'replace_payload'
+        WHEN moves_due_time THEN 'move_due_time' ELSE 'skip' END;
     limit_key := skein_name_option(options, 'concurrency_key');
     slots := coalesce(skein_number_option(options, 'concurrency_limit', 1), 1);
 END $$;
@@ -27,7 +33,8 @@ RETURNS TABLE (id BIGINT, outcome TEXT) LANGUAGE plpgsql AS $$
 DECLARE
     stored_queue CONSTANT TEXT := skein_required_name('queue', queue);
     given CONSTANT JSONB := skein_checked_options(options, '{run_at, delay_s, priority, max_attempts, expires_s,
-        unique_key, unique_scope, unique_period_s, unique_max_wait_s, on_conflict, concurrency_key,
+        unique_key, unique_holds_while_running, unique_period_s, unique_replaces_payload,
+        unique_moves_due_time, unique_max_wait_s, concurrency_key,
         concurrency_limit, headers, after, even_if_failed}');
     job CONSTANT RECORD := skein_job_options(given);
     run_at CONSTANT DOUBLE PRECISION := skein_seconds_option(given, 'run_at');
@@ -38,8 +45,7 @@ DECLARE
 BEGIN
     PERFORM skein_refuse_together(given, 'run_at', 'delay_s');
     IF max_wait IS NOT NULL AND job.on_conflict NOT LIKE '%move%' THEN
-        PERFORM skein_refuse('on_conflict', job.on_conflict,
-            'with unique_max_wait_s, only move_due_time or replace_and_move');
+        PERFORM skein_refuse('unique_moves_due_time', 'false', 'with unique_max_wait_s, only true');
     END IF;
     SELECT array_agg(n ORDER BY n, d.id), array_agg(d.id ORDER BY n, d.id) INTO job_numbers, dependencies
     FROM generate_series(1, size[1]) AS n, (SELECT DISTINCT skein_whole_number('after', element::numeric) AS id
@@ -67,43 +73,45 @@ END $$;
 
 -- Without a form for each type of `options`, a call would be ambiguous with the one that has a `priority`.
 CREATE OR REPLACE FUNCTION skein_enqueue(queue TEXT, payload ANYCOMPATIBLE, options TEXT,
-    anchor REGCLASS = 'skein_parts', OUT id BIGINT, OUT outcome TEXT)
-LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+    anchor REGCLASS = 'skein_parts')
+RETURNS BIGINT LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
 BEGIN
-    SELECT * INTO id, outcome FROM skein_enqueue_checked(queue,
-        ARRAY[skein_checked_payload('payload', skein_required('payload', payload::text))], options::text);
+    RETURN (SELECT job.id FROM skein_enqueue_checked(queue,
+        ARRAY[skein_checked_payload('payload', skein_required('payload', payload::text))],
+        options) AS job);
 END $$;
 
 CREATE OR REPLACE FUNCTION skein_enqueue(queue TEXT, payload ANYCOMPATIBLE, options JSON,
-    anchor REGCLASS = 'skein_parts', OUT id BIGINT, OUT outcome TEXT)
-LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+    anchor REGCLASS = 'skein_parts')
+RETURNS BIGINT LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
 BEGIN
-    SELECT * INTO id, outcome FROM skein_enqueue(queue, payload, options::text);
+    RETURN skein_enqueue(queue, payload, options::text);
 END $$;
 
 CREATE OR REPLACE FUNCTION skein_enqueue(queue TEXT, payload ANYCOMPATIBLE, options JSONB,
-    anchor REGCLASS = 'skein_parts', OUT id BIGINT, OUT outcome TEXT)
-LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+    anchor REGCLASS = 'skein_parts')
+RETURNS BIGINT LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
 BEGIN
-    SELECT * INTO id, outcome FROM skein_enqueue(queue, payload, options::text);
+    RETURN skein_enqueue(queue, payload, options::text);
 END $$;
 
 -- The form without options, or with named arguments in their place.
 CREATE OR REPLACE FUNCTION skein_enqueue(queue TEXT, payload ANYCOMPATIBLE, priority BIGINT = 0,
     delay INTERVAL = NULL, run_at TIMESTAMPTZ = NULL, max_attempts BIGINT = 3,
     expires_in INTERVAL = NULL, headers ANYCOMPATIBLE = NULL, unique_key TEXT = NULL,
-    unique_while_running BOOLEAN = NULL, unique_period INTERVAL = NULL, on_conflict TEXT = NULL,
-    concurrency_key TEXT = NULL, concurrency_limit BIGINT = NULL, unique_max_wait INTERVAL = NULL,
-    anchor REGCLASS = 'skein_parts')
+    unique_holds_while_running BOOLEAN = NULL, unique_period INTERVAL = NULL,
+    unique_replaces_payload BOOLEAN = NULL, concurrency_key TEXT = NULL,
+    concurrency_limit BIGINT = NULL, unique_max_wait INTERVAL = NULL,
+    unique_moves_due_time BOOLEAN = NULL, anchor REGCLASS = 'skein_parts')
 RETURNS BIGINT LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off SET jit = off AS $$
 DECLARE
@@ -114,8 +122,9 @@ DECLARE
 BEGIN
     priority := skein_required('priority', priority);
     max_attempts := skein_checked_number('max_attempts', max_attempts, 1);
-    IF num_nonnulls(delay, run_at, expires_in, unique_key, unique_while_running, unique_period,
-        on_conflict, concurrency_key, concurrency_limit, unique_max_wait) = 0
+    IF num_nonnulls(delay, run_at, expires_in, unique_key, unique_holds_while_running,
+        unique_period, unique_replaces_payload, unique_moves_due_time, unique_max_wait,
+        concurrency_key, concurrency_limit) = 0
     THEN
         RETURN skein_enqueue_plain(NULL, skein_required_name('queue', queue), stored_payload, priority,
             max_attempts, skein_stored_headers(given_headers));
@@ -123,8 +132,10 @@ BEGIN
     RETURN (SELECT job.id FROM skein_enqueue_checked(queue, ARRAY[stored_payload], json_build_object(
         'priority', priority, 'max_attempts', max_attempts, 'headers', given_headers,
         'delay_s', extract(epoch FROM delay), 'run_at', extract(epoch FROM run_at),
-        'expires_s', extract(epoch FROM expires_in), 'unique_key', unique_key, 'on_conflict', on_conflict,
-        'unique_scope', CASE WHEN unique_while_running THEN 'waiting_or_running' END,
+        'expires_s', extract(epoch FROM expires_in), 'unique_key', unique_key,
+        'unique_holds_while_running', nullif(unique_holds_while_running, false),
+        'unique_replaces_payload', nullif(unique_replaces_payload, false),
+        'unique_moves_due_time', nullif(unique_moves_due_time, false),
         'unique_period_s', extract(epoch FROM unique_period), 'unique_max_wait_s', extract(epoch FROM unique_max_wait),
         'concurrency_key', concurrency_key, 'concurrency_limit', concurrency_limit)::text) AS job);
 END $$;

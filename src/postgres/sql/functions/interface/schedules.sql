@@ -6,7 +6,8 @@ CREATE OR REPLACE FUNCTION skein_new_schedule(name TEXT, queue TEXT, expression 
 LANGUAGE plpgsql AS $$
 DECLARE
     given CONSTANT JSONB := skein_checked_options(options, '{priority, expires_s, max_attempts, ends_at, runs,
-        missed, grace_s, overlap, unique_key, unique_scope, on_conflict, unique_period_s, concurrency_key,
+        missed, grace_s, overlap, unique_key, unique_holds_while_running, unique_period_s,
+        unique_replaces_payload, unique_moves_due_time, concurrency_key,
         concurrency_limit, headers, match_both_days}');
 BEGIN
     SELECT j.priority, j.max_attempts, ceil(j.lifetime), j.headers, j.unique_key, j.is_unique_running,
