@@ -156,7 +156,7 @@ cost in_extension(const feature& used)
         options.push_back(json_options(used, number));
     }
     const auto enqueue = [&] {
-        SQLite::Statement call(db, "SELECT id FROM skein_enqueue('q', '" + payload + "', ?)");
+        SQLite::Statement call(db, "SELECT skein_enqueue('q', '" + payload + "', ?)");
         for (auto next = options.begin(); next != options.end();) {
             SQLite::Transaction batch(db);
             for (int count = 0; count != at_once; ++count) {

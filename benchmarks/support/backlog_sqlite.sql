@@ -8,10 +8,10 @@ SELECT iif(part = 1, 'paused' || (i % {paused}), 'q' || (i % {running})), iif(pa
     '"user' || i || '@example.org"', iif(part < 2, 253402300797, {now} + (part = 2) * 86400)
 FROM (SELECT value / 5 AS i, value % 5 AS part FROM generate_series(0, 5 * {fifth} - 1));
 
-INSERT INTO _skein_limited_jobs (id, queue, key, place, priority, run_at)
+INSERT INTO _skein_limited_jobs (id, queue, key, slot_state, priority, run_at)
 SELECT id, queue, 'key', 2, 0, {now} FROM _honker_live WHERE id % 5 = 3;
 
-INSERT INTO _skein_job_limits (queue, key, most) SELECT DISTINCT queue, key, 1 FROM _skein_limited_jobs;
+INSERT INTO _skein_job_limits (queue, key, slot_count) SELECT DISTINCT queue, key, 1 FROM _skein_limited_jobs;
 
 INSERT INTO _skein_paused_jobs SELECT id, queue, 'pending', {now} FROM _honker_live WHERE id % 5 = 4;
 

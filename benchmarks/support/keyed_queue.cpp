@@ -27,7 +27,7 @@ std::string add_blocked(const std::string& queue, const std::string& key)
            " INSERT INTO _honker_live (queue, payload, state, run_at, worker_id) SELECT " +
            name +
            ", '0', 'scheduled', 253402300799, 'blocked' FROM n;"
-           " INSERT INTO _skein_limited_jobs (id, queue, key, place, priority, run_at)"
+           " INSERT INTO _skein_limited_jobs (id, queue, key, slot_state, priority, run_at)"
            " SELECT id, queue, '" +
            key + "', 2, 0, id FROM _honker_live WHERE worker_id = 'blocked' AND queue = " + name;
 }
@@ -37,11 +37,11 @@ constexpr std::string_view add_paced_keys =
     "WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT {count})"
     " INSERT INTO _skein_key_settings (queue, key, permits, per, burst, arrival)"
     " SELECT 'q', i, 1, 86400000000, 1, (unixepoch() + 86400) * 1000000 FROM n;"
-    " INSERT INTO _skein_job_limits (queue, key, most, asked, review_at)"
+    " INSERT INTO _skein_job_limits (queue, key, slot_count, requested_limit, review_at)"
     " SELECT queue, key, 0, 1, arrival FROM _skein_key_settings;"
     " INSERT INTO _honker_live (queue, payload, state, run_at, worker_id)"
     " SELECT queue, key, 'scheduled', 253402300797, 'paced' FROM _skein_key_settings;"
-    " INSERT INTO _skein_limited_jobs (id, queue, key, place, priority, run_at)"
+    " INSERT INTO _skein_limited_jobs (id, queue, key, slot_state, priority, run_at)"
     " SELECT id, queue, payload, 2, 0, id FROM _honker_live WHERE worker_id = 'paced';"
     " INSERT INTO _skein_queue_settings (queue, concurrency, key_concurrency, permits, per, burst)"
     " VALUES ('q', 100, 1, 1000000, 1000000, 1000);"

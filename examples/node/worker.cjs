@@ -104,12 +104,12 @@ class Worker {
     await this.report();
     const leasedAt = performance.now();
     const [job] = await this.database.query(
-      "SELECT id, attempt, payload FROM skein_claim(?, ?, 1, ?)", this.queue, this.name, this.lease);
+      "SELECT id, claim_number, payload FROM skein_claim(?, ?, 1, ?)", this.queue, this.name, this.lease);
     await (job ? this.work(...job, leasedAt) : this.database.wait(this.queue));
   }
 
-  async work(id, attempt, payload, leasedAt) {
-    const fence = [id, this.name, attempt];
+  async work(id, claimNumber, payload, leasedAt) {
+    const fence = [id, this.name, claimNumber];
     const done = new AbortController();
     const heartbeats = this.keepLease(fence, leasedAt, done.signal);
     try {
@@ -132,7 +132,7 @@ class Worker {
   async keepLease(fence, leasedAt, done) {
     const heartbeat = async () => {
       const sentAt = performance.now();
-      const [[state]] = await this.database.query("SELECT skein_heartbeat(?, ?, ?, ?)", ...fence, this.lease);
+      const [[state]] = await this.database.query("SELECT skein_extend(?, ?, ?, ?)", ...fence, this.lease);
       leasedAt = sentAt;
       if (state !== "extended") this.stop.abort();
       await this.report({ busy_slots: 1 });

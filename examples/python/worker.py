@@ -88,10 +88,10 @@ class Worker:
             with self.surviving_outages():
                 self.report()
                 self.stop, leased_at = threading.Event(), time.monotonic()
-                jobs = self.database.query("SELECT id, attempt, payload FROM skein_claim(?, ?, 1, ?)",
+                jobs = self.database.query("SELECT id, claim_number, payload FROM skein_claim(?, ?, 1, ?)",
                                            self.queue, self.name, self.lease)
-                for job_id, attempt, payload in jobs:
-                    self.work((job_id, self.name, attempt), payload, leased_at)
+                for job_id, claim_number, payload in jobs:
+                    self.work((job_id, self.name, claim_number), payload, leased_at)
                 if not jobs:
                     self.wait()
         self.report(has_stopped=True)
@@ -145,7 +145,7 @@ class Worker:
             if not futures.wait([handler], min(self.lease_seconds / 3, 10)).done:
                 with self.surviving_outages():
                     sent_at = time.monotonic()
-                    [[state]] = self.database.query("SELECT skein_heartbeat(?, ?, ?, ?)", *fence, self.lease)
+                    [[state]] = self.database.query("SELECT skein_extend(?, ?, ?, ?)", *fence, self.lease)
                     leased_at = sent_at
                     if state != "extended":
                         self.stop.set()

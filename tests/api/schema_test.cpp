@@ -185,7 +185,8 @@ TEST_F(Schema, PlainWorkInstallsNoOptionalTriggers)
     EXPECT_TRUE(database.run(database.run(jobs.claim()).ack()));
     database.run(database.database().stream("s").publish("1"));
     database.run(database.database().channel("c").notify("1"));
-    EXPECT_THAT(skeins_.sql("SELECT name FROM _skein_meta"), ElementsAre("main"));
+    EXPECT_THAT(skeins_.sql("SELECT name FROM _skein_meta ORDER BY name"),
+                ElementsAre("main", "notifications", "revision of workers"));
 
     const std::string of_keys = "type = 'trigger' AND name GLOB '*unique*'";
     EXPECT_THAT(definitions(skeins_, of_keys), IsEmpty());

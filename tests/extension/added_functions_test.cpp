@@ -1,4 +1,4 @@
-// The functions outside the contract: all that begin with skein_.
+// What the SQL interface stores in a file, and how it works with honker's functions.
 
 #include "extension/contract_fixture.hpp"
 
@@ -8,94 +8,7 @@ using skein::support::contract_fixture;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
-class DeadLetterFunctions : public contract_fixture {
-protected:
-    /// Jobs 1 to 4 die, a second apart.
-    DeadLetterFunctions()
-    {
-        for (int i = 0; i < 4; ++i) {
-            enqueue("q", "2, 3, NULL");
-        }
-        claim("q", 4);
-        for (int i = 1; i <= 4; ++i) {
-            call("honker_fail(" + std::to_string(i) + ", 'w', 'e" + std::to_string(i) + "')");
-            ++now_;
-        }
-    }
-};
-
 using AddedFunctions = contract_fixture;
-
-TEST_F(DeadLetterFunctions, ListOldestFirst)
-{
-    EXPECT_EQ(
-        call("skein_dead_letters('q', 1)"),
-        "[{\"attempts\":1,\"created_at\":1000,\"died_at\":1000,\"id\":1,\"last_error\":\"e1\","
-        "\"max_attempts\":3,\"payload\":\"{}\",\"priority\":2,\"queue\":\"q\","
-        "\"run_at\":1000}]");
-    EXPECT_THAT(each(call("skein_dead_letters('q', -1)"), "id"), ElementsAre("1", "2", "3", "4"));
-    EXPECT_EQ(call("skein_dead_letters('q', 0)"), "[]");
-    EXPECT_EQ(call("skein_dead_letters('none', -1)"), "[]");
-    sql("UPDATE _honker_dead SET last_error = NULL WHERE id = 1");
-    EXPECT_EQ(call("skein_dead_letters('q', 1) ->> '$[0].last_error'"), "NULL");
-}
-
-TEST_F(DeadLetterFunctions, RedriveUnderTheSameId)
-{
-    EXPECT_EQ(call("skein_dead_letter_redrive('other', 1)"), "NULL");
-    EXPECT_EQ(call("skein_dead_letter_redrive('q', 99)"), "NULL");
-    EXPECT_EQ(call("skein_dead_letter_redrive('q', 1)"), "1");
-    EXPECT_EQ(value("SELECT state, attempts, priority, run_at FROM _honker_live"),
-              "pending|1|2|1004");
-    EXPECT_EQ(call("skein_dead_letter_redrive_all('q')"), "3");
-    EXPECT_EQ(call("skein_dead_letter_redrive_all('q')"), "0");
-    EXPECT_EQ(value("SELECT count(*) FROM _honker_dead"), "0");
-}
-
-TEST_F(DeadLetterFunctions, RedriveAMessageIntoItsGroup)
-{
-    call("skein_transport_bootstrap()");
-    sql("INSERT INTO _skein_message_letters (id, transport, group_id, priority)"
-        " VALUES (1, 'harel', 'g', 0)");
-    EXPECT_EQ(call("skein_dead_letters('q', 1) ->> '$[0].group'"), "g");
-    EXPECT_EQ(call("skein_dead_letter_redrive('q', 1)"), "1");
-    EXPECT_EQ(value("SELECT group_id, event FROM harel_transport_messages"), "g|{}");
-    EXPECT_EQ(value("SELECT count(*) FROM _honker_live"), "0");
-    EXPECT_EQ(value("SELECT count(*) FROM _skein_message_letters"), "0");
-}
-
-TEST_F(DeadLetterFunctions, PruneRemovesDeadLetters)
-{
-    EXPECT_EQ(call("skein_dead_letter_prune('q', 3, NULL)"), "1");
-    EXPECT_EQ(call("skein_dead_letter_prune('q', NULL, 2)"), "1");
-    EXPECT_EQ(value("SELECT group_concat(id) FROM _honker_dead"), "3,4");
-    EXPECT_EQ(call("skein_dead_letter_prune('q', NULL, 0)"), "2");
-    EXPECT_THAT(refusal_of("skein_dead_letter_prune('q', NULL, NULL)"), HasSubstr("both NULL"));
-    EXPECT_THAT(refusal_of("skein_dead_letter_prune('q', 1, -1)"),
-                HasSubstr("must not be negative"));
-}
-
-TEST_F(AddedFunctions, CountJobs)
-{
-    EXPECT_EQ(call("skein_queues()"), "{}");
-    enqueue("a");
-    enqueue("a");
-    call("honker_enqueue('a', '1', NULL, 50, 0, 3, NULL)");
-    call("honker_enqueue('a', '1', NULL, 90, 0, 3, NULL)");
-    claim("a");
-    now_ = 1061;
-    EXPECT_EQ(call("skein_queue_counts('a')"),
-              "{\"dead\":0,\"finished\":0,\"held\":0,\"lapsed\":1,\"next_due\":1090,"
-              "\"oldest_ready\":1000,\"pending\":2,"
-              "\"processing\":1,\"scheduled\":1}");
-    enqueue("b");
-    EXPECT_THAT(sql("SELECT key, value ->> 'pending' FROM json_each(skein_queues())"),
-                ElementsAre("a|2", "b|1"));
-    EXPECT_EQ(call("skein_queue_counts('none')"),
-              "{\"dead\":0,\"finished\":0,\"held\":0,\"lapsed\":0,\"next_due\":null,"
-              "\"oldest_ready\":null,\"pending\":0,"
-              "\"processing\":0,\"scheduled\":0}");
-}
 
 TEST_F(AddedFunctions, GiveJobsBackWithoutAnAttempt)
 {
@@ -112,84 +25,41 @@ TEST_F(AddedFunctions, GiveJobsBackWithoutAnAttempt)
     EXPECT_EQ(call("skein_snooze(1, 'w', 2, '{\"delay_s\":30}')"), "0");
 }
 
+TEST_F(AddedFunctions, ExtendALeaseByFiveMinutesByDefault)
+{
+    enqueue("q");
+    claim("q");
+    EXPECT_EQ(call("skein_extend(1, 'w', 1)"), "extended");
+    EXPECT_EQ(value("SELECT claim_expires_at FROM _honker_live"), "1300");
+}
+
 TEST_F(AddedFunctions, AddSchedulesWithOptions)
 {
-    EXPECT_EQ(call("skein_scheduler_find('s')"), "NULL");
+    EXPECT_EQ(call("skein_scheduler_next_due('s')"), "NULL");
     EXPECT_EQ(call("skein_scheduler_add('s', 'q', '@every 10s', '{}', '{\"priority\":2,"
                    "\"expires_s\":5,\"max_attempts\":4,\"ends_at\":1025,\"runs\":9,"
                    "\"missed\":\"once\",\"grace_s\":7,\"overlap\":\"skip\"}')"),
               "1");
-    EXPECT_EQ(call("skein_scheduler_find('s')"),
-              "{\"cron_expr\":\"@every 10s\",\"enabled\":true,\"ends_at\":1025,\"expires_s\":5,"
-              "\"grace_s\":7,\"last_job\":null,\"last_job_at\":null,\"last_job_error\":null,"
-              "\"last_job_outcome\":null,\"max_attempts\":4,\"missed\":\"once\","
-              "\"name\":\"s\",\"next_fire_at\":1010,\"overlap\":\"skip\",\"payload\":\"{}\","
-              "\"priority\":2,\"queue\":\"q\",\"runs_left\":9}");
+    EXPECT_EQ(value("SELECT priority, expires_s, max_attempts, ends_at, runs_left, missed, grace_s,"
+                    " overlap, next_fire_at FROM _skein_schedules"),
+              "2|5|4|1025|9|once|7|skip|1010");
     EXPECT_EQ(value("SELECT count(*) FROM _honker_scheduler_tasks"), "0");
-    EXPECT_EQ(call("skein_scheduler_change('s', NULL, '1', '{\"ends_at\":null,\"runs\":null,"
-                   "\"missed\":\"all\",\"overlap\":\"allow\",\"expires_s\":null}')"),
-              "1");
+    EXPECT_EQ(call("skein_scheduler_add('s', 'q', '@every 10s', '1')"), "1");
     EXPECT_EQ(value("SELECT payload, expires_s FROM _honker_scheduler_tasks"), "1|NULL");
     EXPECT_EQ(value("SELECT count(*) FROM _skein_schedules"), "0");
-    EXPECT_EQ(call("skein_scheduler_change('none', NULL, NULL, '{\"priority\":1}')"), "0");
-    EXPECT_EQ(call("skein_scheduler_change('s', NULL, NULL, '{}')"), "0");
-}
-
-TEST_F(AddedFunctions, RunSchedulesNow)
-{
-    EXPECT_EQ(call("skein_scheduler_run_now('s')"), "NULL");
-    call("honker_scheduler_register('s', 'q', '@every 1h', '{\"a\":1}', 5, NULL)");
-    EXPECT_EQ(call("skein_scheduler_run_now('s')"), "{\"id\":1,\"outcome\":\"created\"}");
-    EXPECT_EQ(value("SELECT queue, payload, priority, run_at FROM _honker_live"),
-              "q|{\"a\":1}|5|1000");
-    EXPECT_EQ(call("honker_scheduler_soonest()"), "4600");
-    call("skein_scheduler_change('s', NULL, NULL, '{\"overlap\":\"skip\"}')");
-    EXPECT_EQ(call("skein_scheduler_run_now('s')"), "{\"id\":1,\"outcome\":\"skipped\"}");
-}
-
-TEST_F(AddedFunctions, ReportHowTheLastJobsOfSchedulesAreDoing)
-{
-    EXPECT_EQ(call("skein_scheduler_list()"), "[]");
-    call("honker_scheduler_register('s', 'q', '@every 10s', '{}', 0, NULL)");
-    call("skein_scheduler_add('t', 'other', '@every 1h', '{}', '{\"runs\":9}')");
-    now_ = 1010;
-    call("honker_scheduler_tick(1010)");
-    const auto last = [&](const std::string& member) {
-        return call("skein_scheduler_list() ->> '$[0].last_job" + member + "'");
-    };
-    EXPECT_EQ(last(""), "1");
-    EXPECT_EQ(last("_at"), "1010");
-    EXPECT_EQ(last("_outcome"), "waiting");
-    claim("q");
-    EXPECT_EQ(last("_outcome"), "running");
-    call("honker_fail(1, 'w', 'no paper')");
-    EXPECT_EQ(last("_outcome"), "dead");
-    EXPECT_EQ(last("_error"), "no paper");
-    EXPECT_EQ(call("skein_scheduler_list() ->> '$[1].name'"), "t");
-    EXPECT_EQ(call("skein_scheduler_list() ->> '$[1].last_job'"), "NULL");
-    EXPECT_EQ(call("honker_scheduler_list() ->> '$[0].last_job'"), "NULL")
-        << "the format fixes its members";
 }
 
 TEST_F(AddedFunctions, GiveKeysToScheduledJobs)
 {
     EXPECT_EQ(call("skein_scheduler_add('s', 'q', '@every 10s', '{}', '{\"unique_key\":\"u\","
-                   "\"unique_scope\":\"waiting_or_running\",\"concurrency_key\":\"c\"}')"),
+                   "\"unique_holds_while_running\":true,\"concurrency_key\":\"c\"}')"),
               "1");
     EXPECT_THAT(each(call("honker_scheduler_tick(1030)"), "fire_at"), ElementsAre("1010"));
     claim("q");
     EXPECT_EQ(call("honker_scheduler_tick(1040)"), "[]");
-    EXPECT_EQ(call("skein_scheduler_run_now('s') ->> 'outcome'"), "skipped");
-    EXPECT_EQ(call("skein_scheduler_find('s') ->> 'unique_scope'"), "waiting_or_running");
-    EXPECT_EQ(call("skein_scheduler_find('s') ->> 'concurrency_limit'"), "1");
-    EXPECT_EQ(call("skein_scheduler_change('s', NULL, NULL, '{\"unique_key\":null}')"), "1");
-    call("skein_scheduler_change('s', NULL, NULL, '{\"headers\":{\"tenant\":\"7\"}}')");
-    EXPECT_EQ(call("skein_scheduler_find('s') ->> '$.headers.tenant'"), "7");
-    EXPECT_EQ(call("skein_scheduler_change('s', NULL, NULL, '{\"headers\":null}')"), "1");
-    EXPECT_EQ(call("skein_scheduler_find('s') ->> '$.headers'"), "NULL");
-    EXPECT_EQ(call("skein_scheduler_find('s') ->> 'unique_key'"), "NULL");
-    EXPECT_EQ(call("skein_scheduler_find('s') ->> 'concurrency_key'"), "c");
-    EXPECT_THAT(refusal_of("skein_scheduler_change('s', NULL, NULL, '{\"on_conflict\":\"skip\"}')"),
+    EXPECT_EQ(value("SELECT key, slot_count FROM _skein_job_limits"), "c|1");
+    EXPECT_THAT(refusal_of("skein_scheduler_add('t', 'q', '@every 10s', '{}',"
+                           " '{\"unique_replaces_payload\":true}')"),
                 HasSubstr("needs a \"unique_key\""));
     EXPECT_THAT(refusal_of("skein_scheduler_add('t', 'q', '@every 10s', '{}',"
                            " '{\"overlap\":\"skip\",\"unique_key\":\"u\"}')"),
@@ -202,7 +72,7 @@ TEST_F(AddedFunctions, EndSchedules)
     EXPECT_THAT(each(call("honker_scheduler_tick(1100)"), "fire_at"), ElementsAre("1010", "1020"));
     EXPECT_EQ(call("honker_scheduler_tick(1200)"), "[]");
     EXPECT_EQ(call("honker_scheduler_soonest()"), "0");
-    EXPECT_EQ(call("skein_scheduler_find('s') ->> 'next_fire_at'"), "NULL");
+    EXPECT_EQ(call("skein_scheduler_next_due('s')"), "NULL");
     EXPECT_EQ(call("honker_scheduler_unregister('s')"), "1");
 }
 

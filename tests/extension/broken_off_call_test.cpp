@@ -40,9 +40,9 @@ const std::vector<std::string> broken_off_calls{
     "honker_scheduler_pause('s')",
     "honker_lock_acquire('l', 'o', 9)",
     "honker_stream_publish('t', 'k', '1')",
-    "skein_job_change('q', 1, '2', NULL)",
-    "skein_job_request_stop('running', 4)",
-    "skein_queue_pause('q')",
+    "skein_cancel_job(4)",
+    "skein_enqueue('q', '5', json_object('unique_key', 'u'))",
+    "skein_enqueue('q', '5', json_object('concurrency_key', 'c'))",
 };
 
 /// The suite tries only some places; `SKEIN_EVERY_ALLOCATION=1` tries all, which takes minutes.

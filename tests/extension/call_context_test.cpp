@@ -213,7 +213,6 @@ TEST_F(CallContext, ScheduleFunctionsAreAtomic)
     sql("CREATE TRIGGER no BEFORE DELETE ON _honker_scheduler_tasks BEGIN"
         " SELECT raise(ABORT, 'not this'); END");
     const auto before = all_rows();
-    EXPECT_EQ(refusal_of("skein_scheduler_change('s', NULL, NULL, '{\"runs\":3}')"), "not this");
     EXPECT_EQ(refusal_of("skein_scheduler_add('s', 'q', '@every 1s', '{}', '{\"runs\":3}')"),
               "not this");
     EXPECT_FALSE(in_transaction());

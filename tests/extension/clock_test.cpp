@@ -68,8 +68,6 @@ TEST_F(Clock, IsReadOnceForACall)
           "notify('c', '1')",
           "honker_stream_publish('t', NULL, '1')",
           "honker_scheduler_register('u', 'q', '@every 1s', '1', 0, 1)",
-          "skein_queues()",
-          "skein_dead_letter_redrive_all('q')",
           "is_taken FROM skein_rate_limit_try('r', 1, 1, json_object('burst', 1))"}) {
         clock_reads_ = 0;
         call(expression);
@@ -269,7 +267,7 @@ TEST_F(ClockUnderALock, GivesAJobToOneWorker)
     EXPECT_EQ(claim("q"), "[]");
     EXPECT_EQ(call_late("honker_heartbeat(1, 'w', 3, 1)"), "1");
     EXPECT_EQ(claim("q"), "[]");
-    EXPECT_EQ(call_late("skein_heartbeat(1, 'w', 1, '{\"visibility_s\":3}')"), "extended");
+    EXPECT_EQ(call_late("skein_extend(1, 'w', 1, '{\"visibility_s\":3}')"), "extended");
     EXPECT_EQ(claim("q"), "[]");
 }
 

@@ -2,6 +2,10 @@
 
 #include "extension/contract_fixture.hpp"
 #include "support/older_queue_program.hpp"
+#include "support/paths.hpp"
+
+#include <fstream>
+#include <sstream>
 
 namespace {
 
@@ -176,12 +180,12 @@ TEST_F(Files, TablesMadeByAnotherProgramGetTheAdditionsAtTheFirstWrite)
     sql(plain_tables);
     sql("INSERT INTO _honker_locks VALUES ('old', 'me', unixepoch() + 99)");
     const auto definitions = sql("SELECT sql FROM sqlite_schema");
-    EXPECT_EQ(value("SELECT skein_lock_holder('old') ->> 'fence'"), "NULL");
+    EXPECT_EQ(value("SELECT skein_scheduler_next_due('s')"), "NULL");
     EXPECT_EQ(value("SELECT honker_scheduler_list()"), "[]");
     EXPECT_EQ(sql("SELECT sql FROM sqlite_schema"), definitions) << "reads change nothing";
 
     expect_to_work(connection_);
-    EXPECT_NE(value("SELECT skein_lock_holder('old') ->> 'fence'"), "NULL");
+    EXPECT_EQ(value("SELECT count(fence) FROM _skein_lock_fences WHERE name = 'old'"), "1");
     EXPECT_EQ(refusal("SELECT skein_scheduler_add('s', 'q', '@every 1s', '{}', '{\"runs\":1}')"),
               "");
 }
@@ -242,6 +246,52 @@ TEST_F(Files, TablesOfOlderProgramsAreUpgraded)
     }
 }
 
+/// A file of skein 0.4, in which some columns have other names.
+class ReleasedFile : public ::testing::Test {
+protected:
+    ReleasedFile()
+    {
+        std::ostringstream dump;
+        dump << std::ifstream(std::string(paths::stored_databases) + "/0.4.0/sqlite.sql").rdbuf();
+        file_.sql(dump.str());
+    }
+
+    void expect_upgrade_by(const std::string& statement) const
+    {
+        const std::string held_jobs =
+            "SELECT * FROM _skein_limited_jobs; SELECT * FROM _skein_job_limits;"
+            "SELECT * FROM _skein_limited_letters; SELECT * FROM _skein_paused_jobs;"
+            "SELECT * FROM _skein_holds; SELECT * FROM _honker_live";
+        const std::vector<std::string> before = file_.sql(held_jobs);
+        const extension_connection program(directory_ / "test.db");
+        program.sql(statement);
+        EXPECT_EQ(file_.sql(held_jobs), before);
+        EXPECT_EQ(file_.value("SELECT max(slot_state) FROM _skein_limited_jobs"), "2");
+        EXPECT_EQ(program.value("PRAGMA writable_schema"), "0");
+    }
+
+    temporary_directory directory_;
+    plain_connection file_{directory_ / "test.db"};
+};
+
+TEST_F(ReleasedFile, KeepsItsHeldJobsWhenAClaimUpgradesIt)
+{
+    expect_upgrade_by("SELECT * FROM skein_claim('empty', 'w')");
+}
+
+TEST_F(ReleasedFile, IsUpgradedByACallInATrigger)
+{
+    file_.sql("CREATE TABLE own (v); CREATE TRIGGER own_trigger AFTER INSERT ON own BEGIN"
+              " SELECT skein_publish_event('t', NEW.v); END");
+    expect_upgrade_by("INSERT INTO own VALUES ('1'), ('2')");
+}
+
+TEST_F(ReleasedFile, IsUpgradedBesideAViewThatNeedsAnotherExtension)
+{
+    file_.sql("CREATE VIEW own AS SELECT * FROM function_of_another_extension(1)");
+    expect_upgrade_by("SELECT honker_bootstrap()");
+}
+
 TEST_F(Files, UpgradeByAWriteRefusesLongNamesOfAnEarlierSkein)
 {
     sql("SELECT honker_bootstrap(); DROP TABLE _skein_job_notes;"
@@ -271,14 +321,14 @@ TEST_F(Files, FailedUpgradeLeavesNothingInATransactionThatHasTheWriteLock)
 TEST_F(Files, MayBeReadOnly)
 {
     sql("SELECT honker_bootstrap(); SELECT honker_enqueue('q', '{}', 1, NULL, 0, 3, NULL);"
-        "SELECT honker_lock_acquire('l', 'me', 60); SELECT honker_result_save(1, '7', 0)");
+        "SELECT honker_result_save(1, '7', 0)");
     const extension_connection reading("file:" + path_.string() + "?mode=ro");
     EXPECT_EQ(reading.value("SELECT honker_bootstrap()"), "1");
     EXPECT_EQ(reading.value("SELECT honker_get_job(1) ->> 'state'"), "pending");
     EXPECT_NE(reading.value("SELECT honker_queue_next_claim_at('q')"), "0");
     EXPECT_EQ(reading.value("SELECT honker_result_get(1)"), "7");
     EXPECT_EQ(reading.value("SELECT honker_scheduler_list()"), "[]");
-    EXPECT_EQ(reading.value("SELECT skein_lock_holder('l') ->> 'owner'"), "me");
+    EXPECT_EQ(reading.value("SELECT outcome FROM skein_result(2)"), "unknown");
     for (const char* const writing :
          {"honker_claim_batch('q', 'w', 1, 60)", "notify('c', '{}')", "honker_cancel(1)",
           "honker_scheduler_tick(1)", "honker_lock_acquire('l', 'o', 1)"}) {

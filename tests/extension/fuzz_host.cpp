@@ -41,18 +41,19 @@ constexpr std::array violations{
 constexpr std::array held_violations{
     "SELECT 'held by nothing', id FROM _honker_live WHERE state = 'scheduled' AND run_at ="
     " 253402300797 AND id NOT IN (SELECT id FROM _skein_paused_jobs) AND id NOT IN (SELECT id FROM"
-    " _skein_limited_jobs WHERE place = 2)",
+    " _skein_limited_jobs WHERE slot_state = 2)",
     "SELECT 'not held', id FROM _honker_live WHERE (state <> 'scheduled' OR run_at <>"
     " 253402300797) AND (id IN (SELECT id FROM _skein_paused_jobs) OR id IN (SELECT id FROM"
-    " _skein_limited_jobs WHERE place = 2))",
+    " _skein_limited_jobs WHERE slot_state = 2))",
     "SELECT 'paused and gone', id FROM _skein_paused_jobs WHERE id NOT IN (SELECT id FROM"
     " _honker_live)",
     "SELECT 'limited and gone', id FROM _skein_limited_jobs WHERE id NOT IN (SELECT id FROM"
     " _honker_live)",
-    "SELECT 'undecided', id FROM _skein_limited_jobs WHERE place NOT IN (0, 1, 2)",
+    "SELECT 'undecided', id FROM _skein_limited_jobs WHERE slot_state NOT IN (0, 1, 2)",
     "SELECT 'stuck', l.id FROM _skein_limited_jobs AS l JOIN _skein_job_limits AS k USING (queue,"
-    " key) WHERE place = 2 AND most > (SELECT count(*) FROM _skein_limited_jobs AS other WHERE"
-    " other.queue = l.queue AND other.key = l.key AND other.place = 1)",
+    " key) WHERE slot_state = 2 AND slot_count > (SELECT count(*) FROM _skein_limited_jobs AS "
+    "other WHERE"
+    " other.queue = l.queue AND other.key = l.key AND other.slot_state = 1)",
     "SELECT 'key of nobody', key FROM _skein_job_limits WHERE (queue, key) NOT IN (SELECT queue,"
     " key FROM _skein_limited_jobs)",
 };

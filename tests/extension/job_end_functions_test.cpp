@@ -34,7 +34,7 @@ TEST_F(JobEndFunctions, AckOnlyAJobWhoseClaimMatches)
     EXPECT_EQ(call("honker_ack(3, 'w', 0)"), "0"); // nobody has claimed it
 }
 
-TEST_F(JobEndFunctions, RetryAndRedriveKeepErrorsInAFileWithoutHeaders)
+TEST_F(JobEndFunctions, RetryKeepsErrorsInAFileWithoutHeaders)
 {
     const auto errors = [&](const std::string& id) {
         return each(value("SELECT errors FROM _skein_job_notes WHERE id = " + id), "text");
@@ -45,12 +45,7 @@ TEST_F(JobEndFunctions, RetryAndRedriveKeepErrorsInAFileWithoutHeaders)
     EXPECT_THAT(errors(first), ::testing::ElementsAre("timeout"));
 
     claim("q");
-    EXPECT_EQ(call("honker_fail(" + first + ", 'w', 'rejected')"), "1");
-    const std::string second = call("skein_dead_letter_redrive('q', " + first + ")");
-    EXPECT_THAT(errors(second), ::testing::ElementsAre("timeout", "rejected"));
-
-    claim("q");
-    EXPECT_EQ(call("honker_ack(" + second + ", 'w')"), "1");
+    EXPECT_EQ(call("honker_ack(" + first + ", 'w')"), "1");
     EXPECT_EQ(value("SELECT count(*) FROM _skein_job_notes"), "0");
 }
 
@@ -65,16 +60,6 @@ TEST_F(JobEndFunctions, RetryKeepsItsErrorInsideAWritingStatement)
     EXPECT_THAT(sql("SELECT v FROM outcomes"), ::testing::ElementsAre("1", "1"));
     EXPECT_THAT(sql("SELECT errors ->> '$[0].text' FROM _skein_job_notes"),
                 ::testing::ElementsAre("timeout", "timeout"));
-}
-
-TEST_F(JobEndFunctions, RedriveKeepsTheOnlyErrorInAFileWithoutHeaders)
-{
-    const std::string first = enqueue("q");
-    claim("q");
-    EXPECT_EQ(call("honker_fail(" + first + ", 'w', 'rejected')"), "1");
-    const std::string second = call("skein_dead_letter_redrive('q', " + first + ")");
-    EXPECT_EQ(value("SELECT id, errors ->> '$[0].text' FROM _skein_job_notes"),
-              second + "|rejected");
 }
 
 TEST_F(JobEndFunctions, AckAListOfJobs)

@@ -182,9 +182,7 @@ TEST_F(JobFunctions, ReportBrokenTables)
     enqueue("q");
     claim("q");
     sql("ALTER TABLE _honker_dead RENAME TO gone");
-    for (const char* const expression : {"honker_fail(1, 'w', '')", "skein_dead_letters('q', 1)"}) {
-        EXPECT_EQ(refusal_of(expression), "no such table: _honker_dead");
-    }
+    EXPECT_EQ(refusal_of("honker_fail(1, 'w', '')"), "no such table: _honker_dead");
     EXPECT_EQ(value("SELECT state FROM _honker_live"), "processing");
     sql("ALTER TABLE gone RENAME TO _honker_dead");
     EXPECT_EQ(call("honker_fail(1, 'w', '')"), "1");

@@ -9,7 +9,13 @@ class JobKeyFunctions : public contract_fixture {
 protected:
     std::string add(const std::string& options, const std::string& payload = "{}")
     {
-        return call("skein_enqueue('q', '" + payload + "', '" + options + "')");
+        return value("SELECT id, outcome FROM skein_enqueue_many('q', '[" + payload + "]', '" +
+                     options + "')");
+    }
+
+    std::string count_held()
+    {
+        return value("SELECT count(*) FROM _honker_live WHERE run_at = 253402300797");
     }
 
     std::string refused(const std::string& options)
@@ -20,9 +26,8 @@ protected:
 
 TEST_F(JobKeyFunctions, EnqueueWithOptions)
 {
-    EXPECT_EQ(add("{}"), R"({"id":1,"outcome":"created"})");
-    EXPECT_EQ(add(R"({"delay_s":5,"priority":2,"max_attempts":7,"expires_s":60})"),
-              R"({"id":2,"outcome":"created"})");
+    EXPECT_EQ(add("{}"), "1|created");
+    EXPECT_EQ(add(R"({"delay_s":5,"priority":2,"max_attempts":7,"expires_s":60})"), "2|created");
     EXPECT_EQ(value("SELECT state, run_at, priority, max_attempts, expires_at FROM _honker_live"
                     " WHERE id = 2"),
               "scheduled|1005|2|7|1060");
@@ -35,20 +40,22 @@ TEST_F(JobKeyFunctions, EnqueueWithOptions)
 
 TEST_F(JobKeyFunctions, LetOneJobHaveAKey)
 {
-    EXPECT_EQ(add(R"({"unique_key":"u"})"), R"({"id":1,"outcome":"created"})");
-    EXPECT_EQ(add(R"({"unique_key":"u"})"), R"({"id":1,"outcome":"skipped"})");
-    EXPECT_EQ(add(R"({"unique_key":"u","on_conflict":"replace_and_move","delay_s":9})", "[1]"),
-              R"({"id":1,"outcome":"changed"})");
+    EXPECT_EQ(add(R"({"unique_key":"u"})"), "1|created");
+    EXPECT_EQ(add(R"({"unique_key":"u"})"), "1|skipped");
+    EXPECT_EQ(add(R"({"unique_key":"u","unique_replaces_payload":true,)"
+                  R"("unique_moves_due_time":true,"delay_s":9})",
+                  "[1]"),
+              "1|changed");
     EXPECT_EQ(value("SELECT payload, run_at FROM _honker_live"), "[1]|1009");
     now_ = 1010;
     claim("q");
-    EXPECT_EQ(add(R"({"unique_key":"u"})"), R"({"id":2,"outcome":"created"})");
+    EXPECT_EQ(add(R"({"unique_key":"u"})"), "2|created");
 }
 
 TEST_F(JobKeyFunctions, KeepAKeyWhileItsJobRunsAndForAPeriod)
 {
     const std::string options =
-        R"({"unique_key":"u","unique_scope":"waiting_or_running","unique_period_s":30})";
+        R"({"unique_key":"u","unique_holds_while_running":true,"unique_period_s":30})";
     add(options);
     claim("q");
     EXPECT_THAT(add(options), HasSubstr("skipped"));
@@ -61,19 +68,17 @@ TEST_F(JobKeyFunctions, KeepAKeyWhileItsJobRunsAndForAPeriod)
 TEST_F(JobKeyFunctions, ObeyStoredSettingsAndTakeTurns)
 {
     call("honker_bootstrap()");
-    sql("INSERT INTO _skein_queue_features (queue) VALUES ('q');"
-        "INSERT INTO _skein_queue_settings (queue, concurrency, key_concurrency, permits, per, "
         "burst)"
         " VALUES ('q', 3, 2, 1, 10000000, 4)");
-    for (const std::string key : {"a", "a", "a", "b", "b"}) {
-        add(R"({"concurrency_key":")" + key + "\"}");
-    }
-    EXPECT_THAT(each(claim("q", 10), "id"), ::testing::ElementsAre("1", "2", "4"));
-    call("honker_ack(1, 'w', 1)");
-    call("honker_ack(2, 'w', 1)");
-    EXPECT_THAT(each(claim("q", 10), "id"), ::testing::ElementsAre("5"));
-    now_ = 1010;
-    EXPECT_THAT(each(claim("q", 10), "id"), ::testing::ElementsAre("3"));
+        for (const std::string key : {"a", "a", "a", "b", "b"}) {
+            add(R"({"concurrency_key":")" + key + "\"}");
+        }
+        EXPECT_THAT(each(claim("q", 10), "id"), ::testing::ElementsAre("1", "2", "4"));
+        call("honker_ack(1, 'w', 1)");
+        call("honker_ack(2, 'w', 1)");
+        EXPECT_THAT(each(claim("q", 10), "id"), ::testing::ElementsAre("5"));
+        now_ = 1010;
+        EXPECT_THAT(each(claim("q", 10), "id"), ::testing::ElementsAre("3"));
 }
 
 TEST_F(JobKeyFunctions, LimitTheRunningJobsOfAKey)
@@ -83,7 +88,7 @@ TEST_F(JobKeyFunctions, LimitTheRunningJobsOfAKey)
     }
     add(R"({"concurrency_key":"d"})");
     EXPECT_THAT(each(claim("q", 10), "id"), ::testing::ElementsAre("1", "2", "4"));
-    EXPECT_EQ(call("skein_queue_counts('q') ->> 'held'"), "1");
+    EXPECT_EQ(count_held(), "1");
     EXPECT_EQ(call("honker_ack(2, 'w', 1)"), "1");
     EXPECT_THAT(each(claim("q", 10), "id"), ::testing::ElementsAre("3"));
 }
@@ -99,11 +104,6 @@ TEST_F(JobKeyFunctions, TakeHeadersAndShowThemWhereThereAreSome)
     EXPECT_EQ(call("honker_retry(1, 'w', 0, 'why', 1)"), "1");
     EXPECT_EQ(value("SELECT errors FROM _skein_job_notes"),
               R"([{"attempt":1,"at":1000,"text":"why"}])");
-    claim("q", 1);
-    EXPECT_EQ(call("honker_fail(1, 'w', 'no', 2)"), "1");
-    EXPECT_EQ(call("skein_dead_letters('q', 9) ->> '$[0].headers.tenant'"), "7");
-    EXPECT_EQ(call("skein_dead_letter_redrive('q', 1)"), "1");
-    EXPECT_EQ(call("honker_get_job(1) ->> '$.headers.tenant'"), "7");
 }
 
 TEST_F(JobKeyFunctions, RefuseHeadersThatAreNotStrings)
@@ -126,14 +126,14 @@ TEST_F(JobKeyFunctions, RefuseUnknownOrInvalidOptions)
                 HasSubstr("option \"run_at\" cannot be combined with \"delay_s\""));
     EXPECT_THAT(refused(R"({"unique_key":7})"),
                 HasSubstr("option \"unique_key\" must be a string"));
-    EXPECT_THAT(refused(R"({"unique_key":"u","unique_scope":"forever"})"),
-                HasSubstr("must be \"waiting\" or \"waiting_or_running\""));
+    EXPECT_THAT(refused(R"({"unique_key":"u","unique_holds_while_running":"forever"})"),
+                HasSubstr("must be true or false"));
     EXPECT_THAT(refused(R"({"unique_key":"u","unique_period_s":0})"),
                 HasSubstr("\"unique_period_s\" must be more than zero"));
     EXPECT_THAT(refused(R"({"concurrency_key":"c","concurrency_limit":0})"),
                 HasSubstr("\"concurrency_limit\" must be at least 1"));
-    EXPECT_THAT(refused(R"({"on_conflict":"skip"})"),
-                HasSubstr("option \"on_conflict\" needs a \"unique_key\""));
+    EXPECT_THAT(refused(R"({"unique_moves_due_time":true})"),
+                HasSubstr("option \"unique_moves_due_time\" needs a \"unique_key\""));
     EXPECT_THAT(refused(R"({"concurrency_limit":2})"),
                 HasSubstr("option \"concurrency_limit\" needs a \"concurrency_key\""));
     EXPECT_EQ(value("SELECT count(*) FROM _honker_live"), "0");
@@ -143,15 +143,13 @@ TEST_F(JobKeyFunctions, TakeNoDueTimeForAJobThatIsHeld)
 {
     for (const std::string never : {"253402300797", "253402300799"}) {
         sql("DELETE FROM _honker_live");
-        const std::string first =
-            call("skein_enqueue('q', '1', '{\"concurrency_key\":\"k\"}') ->> 'id'");
+        add(R"({"concurrency_key":"k","unique_key":"u"})", "1");
         add(R"({"concurrency_key":"k"})", "2");
-        EXPECT_EQ(call("skein_job_change('q', " + first + ", NULL, '{\"run_at\":" + never + "}')"),
-                  "1");
+        EXPECT_THAT(
+            add(R"({"unique_key":"u","unique_moves_due_time":true,"run_at":)" + never + "}"),
+            HasSubstr("changed"));
         EXPECT_THAT(each(claim("q", 10), "payload"), ::testing::ElementsAre("2")) << never;
-        call("skein_queue_pause('q')");
-        call("skein_queue_resume('q')");
-        EXPECT_EQ(call("skein_queue_counts('q') ->> 'held'"), "0") << never;
+        EXPECT_EQ(count_held(), "0") << never;
         EXPECT_EQ(claim("q", 10), "[]") << never;
     }
 }
@@ -164,8 +162,7 @@ TEST_F(JobKeyFunctions, RollbackRemovesTheTriggersOfKeys)
     EXPECT_EQ(value("SELECT count(*) FROM sqlite_schema WHERE type = 'trigger'"
                     " AND sql LIKE '%_skein_unique%'"),
               "0");
-    EXPECT_EQ(add(R"({"unique_key":"u","concurrency_key":"c"})"),
-              R"({"id":1,"outcome":"created"})");
+    EXPECT_EQ(add(R"({"unique_key":"u","concurrency_key":"c"})"), "1|created");
 }
 
 } // namespace

@@ -46,17 +46,6 @@ TEST_F(LockFunctions, RenewALockOnlyForItsOwnerEvenAfterItHasExpired)
     }
 }
 
-TEST_F(LockFunctions, ReportTheHolder)
-{
-    EXPECT_EQ(call("skein_lock_holder('l')"), "NULL");
-    call("honker_lock_acquire('l', 'a', 10)");
-    EXPECT_EQ(call("skein_lock_holder('l')"), "{\"expires_at\":1010,\"fence\":1,\"owner\":\"a\"}");
-    now_ = 1010;
-    EXPECT_EQ(call("skein_lock_holder('l')"), "NULL");
-    call("honker_lock_acquire('l', 'b', 10)");
-    EXPECT_EQ(call("skein_lock_holder('l') ->> 'fence'"), "2");
-}
-
 TEST_F(RateLimitFunctions, CountInWindowsOfTheEpoch)
 {
     now_ = 1019;

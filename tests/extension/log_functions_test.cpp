@@ -21,22 +21,6 @@ TEST_F(NotificationFunctions, ReturnRisingNotificationIds)
     EXPECT_EQ(call("notify('a', '{}')"), "3");
 }
 
-TEST_F(NotificationFunctions, PruneByAgeOrByCount)
-{
-    for (now_ = 1000; now_ < 1010; ++now_) {
-        call("notify('a', '1')");
-    }
-    now_ = 1010;
-    EXPECT_EQ(call("skein_notification_prune(8, NULL)"), "2"); // before 1002
-    EXPECT_EQ(call("skein_notification_prune(NULL, 5)"), "3");
-    EXPECT_EQ(call("skein_notification_prune(4, 4)"), "1"); // either is enough
-    EXPECT_EQ(value("SELECT group_concat(id) FROM _honker_notifications"), "7,8,9,10");
-    EXPECT_EQ(call("skein_notification_prune(NULL, 0)"), "4");
-    EXPECT_THAT(refusal_of("skein_notification_prune(NULL, NULL)"), HasSubstr("both NULL"));
-    EXPECT_THAT(refusal_of("skein_notification_prune(-1, NULL)"),
-                HasSubstr("must not be negative"));
-}
-
 TEST_F(StreamFunctions, PublishAndRead)
 {
     EXPECT_EQ(call("honker_stream_publish('t', 'k', '{\"a\":1}')"), "1");
@@ -78,27 +62,6 @@ TEST_F(StreamFunctions, DoNotTreatAnInvalidOffsetAsTheBeginning)
     EXPECT_EQ(sqlite3_extended_errcode(connection_.handle()), SQLITE_ERROR);
 }
 
-TEST_F(StreamFunctions, ForgetConsumersAndTrim)
-{
-    for (now_ = 1000; now_ < 1010; ++now_) {
-        call("honker_stream_publish('t', NULL, '1')");
-    }
-    call("honker_stream_save_offset('slow', 't', 2)");
-    call("honker_stream_save_offset('fast', 't', 6)");
-    EXPECT_EQ(call("skein_stream_consumers('t')"), "{\"fast\":6,\"slow\":2}");
-    EXPECT_EQ(call("skein_stream_trim_passed('t')"), "2");
-    EXPECT_EQ(call("skein_stream_forget_consumer('slow', 't')"), "1");
-    EXPECT_EQ(call("skein_stream_forget_consumer('slow', 't')"), "0");
-    EXPECT_EQ(call("skein_stream_trim_passed('t')"), "4");
-    EXPECT_EQ(call("skein_stream_trim_passed('none')"), "0");
-    now_ = 1010;
-    EXPECT_EQ(call("skein_stream_trim('t', 3, NULL)"), "1");
-    EXPECT_EQ(call("skein_stream_trim('t', NULL, 1)"), "2");
-    EXPECT_EQ(value("SELECT group_concat(offset) FROM _honker_stream"), "10");
-    EXPECT_THAT(refusal_of("skein_stream_trim('t', NULL, NULL)"), HasSubstr("both NULL"));
-    EXPECT_EQ(call("skein_stream_consumers('none')"), "{}");
-}
-
 TEST_F(ResultFunctions, KeepOneResultForEachJob)
 {
     EXPECT_EQ(call("honker_result_get(7)"), "NULL");
@@ -122,17 +85,6 @@ TEST_F(ResultFunctions, ReturnStringsOrNullAndRefuseBlobs)
     EXPECT_THAT(refusal_of("honker_result_get(1)"), HasSubstr("Invalid column type blob"));
     EXPECT_EQ(call("honker_result_get(2)"), "NULL");
     EXPECT_EQ(call("honker_result_get(3)"), "7"); // of a column that converts numbers to text
-}
-
-TEST_F(ResultFunctions, PruneByAgeOrByCount)
-{
-    for (now_ = 1000; now_ < 1005; ++now_) {
-        call("honker_result_save(" + std::to_string(now_) + ", '1', 0)");
-    }
-    now_ = 1005;
-    EXPECT_EQ(call("skein_result_prune(4, NULL)"), "1");
-    EXPECT_EQ(call("skein_result_prune(NULL, 3)"), "1");
-    EXPECT_EQ(value("SELECT group_concat(job_id) FROM _honker_results"), "1002,1003,1004");
 }
 
 } // namespace

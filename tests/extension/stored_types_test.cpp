@@ -15,13 +15,9 @@ protected:
     StoredTypes()
     {
         enqueue("q");
-        enqueue("dead");
-        claim("dead");
-        call("honker_fail(2, 'w', 'e')");
         call("honker_stream_publish('t', 'k', '1')");
         call("honker_stream_save_offset('c', 't', 1)");
         call("honker_result_save(1, '1', 0)");
-        call("honker_lock_acquire('l', 'o', 60)");
         call("honker_scheduler_register('s', 'q', '@every 1m', '{}', 0, 60)");
     }
 
@@ -47,22 +43,12 @@ TEST_F(StoredTypes, WrongTypeInANumericColumnIsRefused)
                         {"priority", "run_at", "claim_expires_at", "claimed_at", "attempts",
                          "max_attempts", "created_at", "expires_at"},
                         odd);
-        expect_refusals("skein_dead_letters('dead', -1)", "_honker_dead",
-                        {"priority", "run_at", "attempts", "max_attempts", "created_at", "died_at"},
-                        odd);
         expect_refusals("honker_stream_read_since('t', 0, -1)", "_honker_stream", {"created_at"},
                         odd);
-        for (const char* const expression :
-             {"honker_stream_get_offset('c', 't')", "skein_stream_consumers('t')"}) {
-            expect_refusals(expression, "_honker_stream_consumers", {"offset"}, odd);
-        }
-        expect_refusals("skein_lock_holder('l')", "_honker_locks", {"expires_at"}, odd);
-        for (const char* const expression :
-             {"honker_scheduler_list()", "skein_scheduler_find('s')"}) {
-            expect_refusals(expression, "_honker_scheduler_tasks",
-                            {"priority", "expires_s", "max_attempts", "enabled", "next_fire_at"},
-                            odd);
-        }
+        expect_refusals("honker_stream_get_offset('c', 't')", "_honker_stream_consumers",
+                        {"offset"}, odd);
+        expect_refusals("honker_scheduler_list()", "_honker_scheduler_tasks",
+                        {"priority", "expires_s", "max_attempts", "enabled", "next_fire_at"}, odd);
     }
 }
 
@@ -71,13 +57,9 @@ TEST_F(StoredTypes, BlobInATextColumnIsRefused)
     const std::string odd = "x'7b7d'";
     expect_refusals("honker_get_job(1)", "_honker_live", {"queue", "payload", "state", "worker_id"},
                     odd);
-    expect_refusals("skein_dead_letters('dead', 1)", "_honker_dead", {"payload", "last_error"},
-                    odd);
     expect_refusals("honker_stream_read_since('t', 0, 1)", "_honker_stream", {"key", "payload"},
                     odd);
     expect_refusals("honker_result_get(1)", "_honker_results", {"value"}, odd);
-    expect_refusals("skein_lock_holder('l')", "_honker_locks", {"owner"}, odd);
-    expect_refusals("skein_stream_consumers('t')", "_honker_stream_consumers", {"name"}, odd);
     expect_refusals("honker_scheduler_list()", "_honker_scheduler_tasks",
                     {"name", "queue", "cron_expr", "payload"}, odd);
 }
@@ -89,11 +71,9 @@ TEST_F(StoredTypes, ForecastFailsIfTheOnlyTimeIsNotANumber)
         for (const std::string state : {"pending", "scheduled", "processing"}) {
             sql("UPDATE _honker_live SET state = '" + state + "', run_at = " + odd +
                 ", claim_expires_at = " + odd);
-            for (const char* const expression :
-                 {"honker_queue_next_claim_at('q')", "skein_queue_counts('q')", "skein_queues()"}) {
-                EXPECT_THAT(refusal_of(expression), HasSubstr("Invalid column type "))
-                    << state << expression;
-            }
+            EXPECT_THAT(refusal_of("honker_queue_next_claim_at('q')"),
+                        HasSubstr("Invalid column type "))
+                << state;
             EXPECT_EQ(call("honker_queue_next_claim_at('another')"), "0");
         }
         sql("UPDATE _honker_scheduler_tasks SET next_fire_at = " + odd);
@@ -109,7 +89,7 @@ TEST_F(StoredTypes, MalformedTimesDoNotHideDueWork)
     enqueue("q");
     sql("UPDATE _honker_live SET run_at = 'soon' WHERE id = 1");
     EXPECT_EQ(call("honker_queue_next_claim_at('q')"), "1000");
-    EXPECT_THAT(claim("q", 9), HasSubstr("\"id\":3"));
+    EXPECT_THAT(claim("q", 9), HasSubstr("\"id\":2"));
     call("honker_scheduler_register('good', 'q', '@every 1m', '{}', 0, NULL)");
     sql("UPDATE _honker_scheduler_tasks SET next_fire_at = 'soon' WHERE name = 's'");
     EXPECT_EQ(call("honker_scheduler_soonest()"), "1060");

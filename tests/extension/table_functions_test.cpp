@@ -43,12 +43,12 @@ TEST_F(TableFunctions, ExplainThatTheTemporaryTablesAreGoneUntilTheNextLoad)
 TEST_F(TableFunctions, RunOnceInAJoinUnlessTheirArgumentsComeFromItsRows)
 {
     sql("CREATE TABLE orders (queue); INSERT INTO orders VALUES ('q'), ('q'), ('q')");
-    EXPECT_THAT(sql("SELECT id FROM orders, skein_enqueue(queue, '1', '{}')"),
+    EXPECT_THAT(sql("SELECT id FROM orders, skein_enqueue_many(queue, '[1]')"),
                 ElementsAre("1", "2", "3"));
-    EXPECT_THAT(
-        sql("SELECT id FROM orders, skein_claim('q', 'w') WHERE id = 1 OR id = 2 OR attempt = 1"),
-        ElementsAre("1", "1", "1"));
-    EXPECT_EQ(call("skein_queue_counts('q') ->> 'processing'"), "1");
+    EXPECT_THAT(sql("SELECT id FROM orders, skein_claim('q', 'w') WHERE id = 1 OR id = 2"
+                    " OR claim_number = 1"),
+                ElementsAre("1", "1", "1"));
+    EXPECT_EQ(value("SELECT count(*) FROM _honker_live WHERE state = 'processing'"), "1");
 }
 
 TEST_F(TableFunctions, NameAMissingArgument)

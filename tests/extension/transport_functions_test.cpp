@@ -84,10 +84,6 @@ TEST_F(TransportFunctions, GiveMessagesBack)
     EXPECT_EQ(nack(claim(), "0"), "1");
     EXPECT_EQ(nack(claim(), "5"), "1");
     EXPECT_EQ(claim(), "NULL");
-    EXPECT_EQ(call("skein_transport_unpark('other')"), "0");
-    EXPECT_EQ(call("skein_transport_unpark('g')"), "1");
-    EXPECT_EQ(call("skein_transport_unpark('g')"), "0");
-    EXPECT_EQ(nack(claim(), "5"), "1");
     now_ = 1006;
     EXPECT_THAT(claimed(1), ElementsAre("g|m"));
 }
@@ -115,37 +111,6 @@ TEST_F(TransportFunctions, ReportWhenToClaimNext)
     EXPECT_EQ(call("round(skein_next_claim_in(), 3)"), "1.501");
 }
 
-TEST_F(TransportFunctions, ReportTheContentsOfATransport)
-{
-    EXPECT_EQ(call("skein_transport_groups()"), "[]");
-    publish("a", "1", R"({"priority":2,"routing_key":"k"})");
-    publish("a", "2");
-    publish("b", "3");
-    publish("c", "4");
-    claim();
-    nack(claim(), "9");
-    EXPECT_EQ(call("skein_transport_counts()"),
-              R"({"ghosts":0,"groups":3,"in_flight":1,"messages":4,"oldest_waiting":)"
-              R"({"group":"a","seq":2},"orphans":0,"parked":1,"waiting":2})");
-    EXPECT_EQ(call("skein_transport_groups('{\"limit\":1}')"),
-              R"([{"group":"a","last_claimed_at":1000.0,"messages":2,"priority":2,)"
-              R"("routing_key":"k","state":"in_flight","until":1060.0,"worker":"w"}])");
-    EXPECT_THAT(sql("SELECT value ->> 'group', value ->> 'state', value ->> 'until',"
-                    " value ->> 'worker' FROM json_each(skein_transport_groups("
-                    "'{\"after\":\"a\"}'))"),
-                ElementsAre("b|parked|1009.0|NULL", "c|free|NULL|NULL"));
-    EXPECT_THAT(refusal_of("skein_transport_groups('{\"limit\":0}')"),
-                HasSubstr("option \"limit\" must be at least 1"));
-}
-
-TEST_F(TransportFunctions, RepairOrphanedMessagesAndEmptyGroups)
-{
-    sql("INSERT INTO harel_transport_messages (group_id, event) VALUES ('orphan', 'm');"
-        "INSERT INTO harel_transport_groups (group_id) VALUES ('ghost')");
-    EXPECT_EQ(call("skein_transport_repair()"), R"({"ghosts_removed":1,"orphans_healed":1})");
-    EXPECT_THAT(claimed(9), ElementsAre("orphan|m"));
-}
-
 /// The store stops after some hundred groups, to let others write.
 TEST_F(TransportFunctions, ClaimBehindManyGroupsThatNeedRepair)
 {
@@ -162,7 +127,7 @@ TEST_F(TransportFunctions, KeepTransportsApart)
     publish("g", "orders", R"({"prefix":"orders"})");
     EXPECT_EQ(ack(claim(R"({"prefix":"orders"})")), "1");
     EXPECT_THAT(claimed(9), ElementsAre("g|harel"));
-    EXPECT_THAT(refusal_of("skein_transport_counts('{\"prefix\":\"none\"}')"),
+    EXPECT_THAT(refusal_of("skein_publish_message('g', 'm', '{\"prefix\":\"none\"}')"),
                 AllOf(HasSubstr("no tables of \"none\""), HasSubstr("skein_transport_bootstrap")));
     EXPECT_THAT(refusal_of("skein_transport_bootstrap('no prefix')"),
                 HasSubstr("\"no prefix\" is not accepted; expected a letter or underscore"));
@@ -252,7 +217,6 @@ TEST_F(TransportFunctions, LeaveUpgradesThatDropAnIndexToTheBootstrap)
     sql("DROP INDEX _skein_harel_free_groups;"
         "CREATE INDEX _skein_harel_free_groups ON harel_transport_groups (priority)");
     const extension_connection later(path_);
-    EXPECT_EQ(later.value("SELECT skein_transport_counts() IS NOT NULL"), "1");
     EXPECT_THAT([&] { later.sql("SELECT skein_publish_message('g', 'n')"); },
                 ::testing::ThrowsMessage<std::exception>(HasSubstr("skein_transport_bootstrap")));
     later.sql("SELECT skein_transport_bootstrap()");

@@ -211,12 +211,12 @@ TEST_F(PostgresRoles, RolesThatMayOnlyEnqueueCanPassAConcurrencyKey)
 
 TEST_F(PostgresRoles, RolesThatMayOnlyCallAWrapperCanClaimAndFinishJobsWithKeys)
 {
-    run_as_owner(
-        postgres::schema_text() + support::guide_sql("enqueue_only.sql", owner_, role_) +
-        "CREATE FUNCTION finish_one() RETURNS TEXT LANGUAGE sql SECURITY DEFINER AS $$"
-        " SELECT payload FROM skein_claim('emails', 'w') WHERE skein_ack(id, 'w', attempt) $$;"
-        "GRANT EXECUTE ON FUNCTION finish_one TO " +
-        role_ + "; INSERT INTO skein_job_limits VALUES ('emails', 'unused', 1, 0)");
+    run_as_owner(postgres::schema_text() + support::guide_sql("enqueue_only.sql", owner_, role_) +
+                 "CREATE FUNCTION finish_one() RETURNS TEXT LANGUAGE sql SECURITY DEFINER AS $$"
+                 " SELECT payload FROM skein_claim('emails', 'w')"
+                 " WHERE skein_ack(id, 'w', claim_number) $$;"
+                 "GRANT EXECUTE ON FUNCTION finish_one TO " +
+                 role_ + "; INSERT INTO skein_job_limits VALUES ('emails', 'unused', 1, 0)");
     const support::plain_server_connection worker(connection_of(role_));
     worker.sql("SELECT enqueue_email('1', 'ann'), enqueue_email('2', 'ann')");
     EXPECT_EQ(worker.sql("SELECT finish_one()"), "1");

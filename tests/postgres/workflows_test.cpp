@@ -218,8 +218,8 @@ TEST_F(PostgresWorkflows, AreServedByClaimsInSql)
     const std::array second{outbox_.enqueue("parents", "2", {.after = first}).id};
     const std::int64_t third = outbox_.enqueue("parents", "3", {.after = second}).id;
     EXPECT_EQ(other_.sql("SELECT count(*) FROM skein_claim('parents', 'w')"), "0");
-    other_.sql("SELECT skein_ack(id, 'w', attempt) FROM skein_claim('children', 'w')");
-    EXPECT_EQ(other_.sql("SELECT skein_fail(id, 'w', attempt, 'no')"
+    other_.sql("SELECT skein_ack(id, 'w', claim_number) FROM skein_claim('children', 'w')");
+    EXPECT_EQ(other_.sql("SELECT skein_fail(id, 'w', claim_number, 'no')"
                          " FROM skein_claim('parents', 'w', 5)"),
               "t");
     EXPECT_EQ(other_.sql("SELECT error FROM skein_result(" + std::to_string(third) + ')'),

@@ -89,17 +89,16 @@ skein::new_job job_of(const std::string& payload, json& given)
 {
     const auto headers = value_or<skein::headers>(given["headers"]);
     const auto after = value_or<std::vector<std::int64_t>>(given["after"]);
-    const auto conflict = value_or<std::string>(given["on_conflict"]);
     skein::enqueue_options options{
         .due = length(given["delay_s"]),
         .priority = number(given["priority"]),
         .expires_in = length(given["expires_s"]),
         .max_attempts = number(given["max_attempts"]),
         .unique = {.key = optional_text(given["unique_key"]),
-                   .holds_while_running = given["unique_scope"] == "waiting_or_running",
+                   .holds_while_running = given["unique_holds_while_running"] == true,
                    .period = length(given["unique_period_s"]),
-                   .replaces_payload = conflict.starts_with("replace"),
-                   .moves_due_time = conflict.find("move") != std::string::npos,
+                   .replaces_payload = given["unique_replaces_payload"] == true,
+                   .moves_due_time = given["unique_moves_due_time"] == true,
                    .max_wait = length(given["unique_max_wait_s"])},
         .concurrency = {.key = optional_text(given["concurrency_key"]),
                         .limit = value_or(given["concurrency_limit"], 1)},
@@ -117,7 +116,7 @@ void add_producers(function_table& table, const skein::database& db)
     table["enqueue"] = [&](json& call) {
         const skein::new_job job = job_of(text(call[1]), call[2]);
         const auto added = sync_wait(db.queue(text(call[0])).enqueue(job.payload(), job.options()));
-        return json::array({{added.id, to_string(added.outcome)}});
+        return single(added.id);
     };
     table["enqueue_many"] = [&](json& call) {
         std::vector<skein::new_job> jobs;
@@ -182,7 +181,7 @@ void add_leases(function_table& table, const skein::database& db)
         }
         return rows;
     };
-    add_verb(table, db, "heartbeat", "stale", [](skein::job& job, json& call) {
+    add_verb(table, db, "extend", "stale", [](skein::job& job, json& call) {
         const bool is_held =
             sync_wait(job.extend(duration(value_or(call[3]["visibility_s"], 300))));
         const char* const state = job.stop_requested() ? "stop_requested" : "extended";

@@ -12,6 +12,7 @@ import unittest
 from pathlib import Path
 
 from fixture import ENGINE, LIBRARY_WAY, ROOT, Fixture
+from intended_breaks import LOST_FACTS, REFUSED_CALLS, REFUSED_RELEASES, REFUSED_SERVER_CALLS
 from newer_release import SCRIPTS, column_of, revision_name
 
 FILE_NAME = f"{ENGINE}_interface.json"
@@ -63,6 +64,11 @@ def digest_of(sql):
     return hashlib.sha256("".join(re.sub(r"--.*", "", sql).split()).encode()).hexdigest()[:16]
 
 
+def text_of_script(script):
+    """A script continues in the folder of the same name."""
+    return "".join(file.read_text() for file in [script, *sorted(script.with_suffix("").glob("*.sql"))])
+
+
 def members_of(value):
     """The path and the type of each member, such as "holds.name is a string"."""
     if isinstance(value, list):
@@ -106,7 +112,7 @@ class ReleasedInterface(Fixture):
     def parts(self):
         """The revision and the digest of each script or module. A new one counts as a change of the first."""
         if ENGINE == "sqlite":
-            sources = {revision_name(script): script.read_text() for script in SCRIPTS}
+            sources = {revision_name(script): text_of_script(script) for script in SCRIPTS}
             first, table = "revision of versions", "_skein_meta"
         else:
             sources = dict(re.findall(r'-- The module "(.*?)"(.*?)INSERT INTO skein_parts', self.skein("schema"), re.DOTALL))
@@ -160,8 +166,8 @@ class ReleasedInterface(Fixture):
 
     def test_nothing_that_a_release_needs_or_offers_has_changed(self):
         facts, parts = self.facts(), self.parts()
+        queries = {name: [query, self.prepared(query)] for name, query in queries_of_build()}
         if folder := os.environ.get("SKEIN_STORE_RELEASE"):
-            queries = {name: [query, self.prepared(query)] for name, query in queries_of_build()}
             interface = {"facts": sorted(facts), "parts": parts, "queries": queries}
             Path(folder, FILE_NAME).write_text(json.dumps(interface, indent=1) + "\n")
         not_built = tuple(name for name in ("skein move:", "skein web:") if f"{name} exists" not in facts)
@@ -169,8 +175,12 @@ class ReleasedInterface(Fixture):
         self.assertTrue(files)
         for file in files:
             stored, release = json.loads(file.read_text()), file.parent.name
+            lost = [fact for fact in stored["facts"] if fact not in facts and not fact.startswith(not_built)]
+            if release in REFUSED_RELEASES:
+                lost = [fact for fact in lost if not re.match("|".join(LOST_FACTS), fact)]
+                stored |= {"parts": {}, "queries": {}}
             with self.subTest("these no longer hold", release=release):
-                self.assertEqual([fact for fact in stored["facts"] if fact not in facts and not fact.startswith(not_built)], [])
+                self.assertEqual(lost, [])
             for name, (version, digest) in stored["parts"].items():
                 with self.subTest(name, release=release):
                     self.assertTrue(parts[name][1] == digest or parts[name][0] > version,
@@ -178,6 +188,20 @@ class ReleasedInterface(Fixture):
             for name, (query, types) in stored["queries"].items():
                 with self.subTest(name, release=release):
                     self.assertEqual(self.prepared(query), types)
+
+    def test_calls_whose_form_has_changed_fail_and_change_nothing(self):
+        job = self.value("skein_enqueue('q', '0')")
+        for call, error in (REFUSED_CALLS | (REFUSED_SERVER_CALLS if ENGINE == "postgres" else {})).items():
+            with self.subTest(call):
+                self.assertRaisesRegex(Exception, error, self.rows, call)
+        self.assertEqual(self.rows("id, claim_number FROM skein_claim('q', 'w', 9)"), [(job, 1)])
+
+    def test_a_worker_that_reads_columns_by_position_keeps_its_fence_and_its_attempts(self):
+        self.value("skein_enqueue('q', '1')")
+        for function in "skein_release", "skein_ack":
+            [(job, _payload, attempt, max_attempts, _headers)] = self.rows("* FROM skein_claim('q', 'w')")
+            self.assertEqual(max_attempts - attempt, 2)
+            self.assertTrue(self.value(f"{function}(?, 'w', ?)", job, attempt))
 
 
 unittest.main()

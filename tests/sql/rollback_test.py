@@ -1,4 +1,4 @@
-"""A release uses a database that a newer one has upgraded; see fixture.py.
+"""A release uses a database that a newer one has upgraded, or refuses it; see fixture.py.
 
 `./cmake/dev rollback` sets SKEIN_PREVIOUS_BUILD to the build folder of a real earlier release.
 """
@@ -10,13 +10,24 @@ import tempfile
 import unittest
 
 from fixture import ENGINE, ENGINE_FILE, SKEIN, Fixture
-from newer_release import imitate_newer_release, schema_of
+from intended_breaks import REFUSED_RELEASES
+from newer_release import column_of, imitate_newer_release, schema_of
 
 PREVIOUS_BUILD = os.environ.get("SKEIN_PREVIOUS_BUILD")
+PREVIOUS = f"{PREVIOUS_BUILD}/src/command/skein"
+PREVIOUS_EXTENSION = f"{PREVIOUS_BUILD}/src/extension/skein.so"
+IS_PREVIOUS_REFUSED = PREVIOUS_BUILD and not REFUSED_RELEASES.isdisjoint(
+    subprocess.check_output([PREVIOUS, "--version"], text=True).split())
+
+USES_OF_EVERY_FEATURE = [
+    "init", "enqueue q 1", "claim q", "work q --until-empty -- true", "pause q", "configure q --concurrency 1",
+    "signal s", "dead redrive q --all", "publish g 1", "publish g 1 --transport another", "stream publish t 1",
+    "notify c 1", "schedule add s q @daily", "lock run l -- true", "prune",
+    "ls", "find q", "group ls", "stream read t", "schedule ls", "workers"]
 
 
 class Releases(Fixture):
-    """Uses only the commands that every release since 0.3 has."""
+    """Uses only commands that the previous release has too."""
 
     def call(self, program, line, codes=(0,)):
         done = subprocess.run([program, "--db", self.address[0], "--timeout=2min", *line.split()],
@@ -52,6 +63,21 @@ class Releases(Fixture):
             [[job]] = db.execute("SELECT honker_enqueue('sql', '1', NULL, NULL, 0, 3, NULL)")
             db.execute("SELECT honker_claim_batch('sql', 'w', 1, 600)").fetchall()
             self.assertEqual(db.execute("SELECT honker_ack(?, 'w')", [job]).fetchall(), [(1,)])
+
+    def contents(self):
+        tables = column_of(self.db, "SELECT name FROM sqlite_schema WHERE type = 'table'" if ENGINE == "sqlite" else
+                           "SELECT tablename FROM pg_tables WHERE schemaname = current_schema()")
+        return schema_of(self.db) | {f"{table} {row}" for table in tables for row in self.rows(f"* FROM {table}")}
+
+    def expect_refusals(self):
+        before = self.contents()
+        for line in USES_OF_EVERY_FEATURE:
+            with self.subTest(line):
+                self.assertIn("Install that version of skein", self.call(PREVIOUS, line, codes=[3]))
+        if ENGINE == "sqlite":
+            self.assertRaisesRegex(sqlite3.Error, "initialization.*version", self.pass_job_through_extension,
+                                   PREVIOUS_EXTENSION)
+        self.assertEqual(before ^ self.contents(), set())
 
 
 class ImitatedNewerRelease(Releases):
@@ -96,22 +122,43 @@ class ImitatedNewerRelease(Releases):
         self.skein("enqueue", "q", "1")
 
 
+@unittest.skipUnless(IS_PREVIOUS_REFUSED, "./cmake/dev rollback runs it for a major release")
+class NewDatabase(Releases):
+    def create_tables(self):
+        """Each test does that."""
+
+    def test_refuses_the_previous_release(self):
+        self.skein("init")
+        self.expect_refusals()
+
+    @unittest.skipUnless(ENGINE == "sqlite", "it needs a file")
+    def test_refuses_it_even_with_only_a_transport(self):
+        self.skein("publish", "g", "1")
+        self.expect_refusals()
+
+
 @unittest.skipUnless(PREVIOUS_BUILD, "./cmake/dev rollback runs it")
 class PreviousRelease(Releases):
-    previous = f"{PREVIOUS_BUILD}/src/command/skein"
-
     def create_tables(self):
-        self.call(self.previous, "init")
+        self.call(PREVIOUS, "init")
 
+    @unittest.skipUnless(IS_PREVIOUS_REFUSED, "it has the same major version")
+    def test_is_refused_after_the_upgrade_and_its_work_is_finished(self):
+        self.leave_work(PREVIOUS)
+        self.skein("init")
+        self.expect_refusals()
+        self.finish_work(SKEIN)
+
+    @unittest.skipIf(IS_PREVIOUS_REFUSED, "it has another major version")
     def test_each_release_finishes_the_work_of_the_other(self):
-        self.leave_work(self.previous)
+        self.leave_work(PREVIOUS)
         self.finish_work(SKEIN)
         self.leave_work(SKEIN)
         upgraded = schema_of(self.db)
-        self.finish_work(self.previous)
+        self.finish_work(PREVIOUS)
         if ENGINE == "sqlite":
-            self.pass_job_through_extension(f"{PREVIOUS_BUILD}/src/extension/skein.so")
-        self.leave_work(self.previous)
+            self.pass_job_through_extension(PREVIOUS_EXTENSION)
+        self.leave_work(PREVIOUS)
         self.assertEqual(upgraded - schema_of(self.db), set())
         self.finish_work(SKEIN)
 

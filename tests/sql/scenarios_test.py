@@ -13,15 +13,11 @@ RETURN_ROWS = {"claim", "claim_messages", "enqueue_many", "rate_limit_try", "rea
                "read_notifications", "result", "settings", "settings_of_key"}
 
 
-def returns_rows(function, arguments):
-    return function in RETURN_ROWS or function == "enqueue" and len(arguments) == 3
-
-
 def statement_of(function, arguments):
     """The text is the same for every engine and language."""
     call = f"skein_{function}({', '.join('?' * len(arguments))})"
     values = [json.dumps(value) if isinstance(value, dict) else value for value in arguments]
-    return [f"SELECT * FROM {call}" if returns_rows(function, arguments) else f"SELECT {call}", *values]
+    return [f"SELECT * FROM {call}" if function in RETURN_ROWS else f"SELECT {call}", *values]
 
 
 def ask(process, request):
@@ -86,7 +82,7 @@ class Scenarios(Fixture):
             rows = way(function, arguments)
             if isinstance(rows, str):
                 return Refusal(rows)
-            return list(map(tuple, rows)) if returns_rows(function, arguments) else rows[0][0]
+            return list(map(tuple, rows)) if function in RETURN_ROWS else rows[0][0]
 
         if marker == "soon: ":
             wait_until(lambda: eval(expected, {}, names) == call())

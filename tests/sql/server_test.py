@@ -47,8 +47,8 @@ class Server(Fixture):
         self.enqueue(3, "run_at => now() - interval '1 day'")
         self.enqueue(4, "delay => '1 hour'")
         self.enqueue(5, "expires_in => '0'")
-        first = self.enqueue(6, "unique_key => 'k', unique_while_running => true")
-        self.assertEqual(self.enqueue(7, "unique_key => 'k', on_conflict => 'replace_payload'"), first)
+        first = self.enqueue(6, "unique_key => 'k', unique_holds_while_running => true")
+        self.assertEqual(self.enqueue(7, "unique_key => 'k', unique_replaces_payload => true"), first)
         self.assertEqual(self.claim(), [2, 3, 1, 7])
         self.assertEqual(self.enqueue(8, "unique_key => 'k'"), first)
         for option in ["priority => NULL", "max_attempts => 0", "run_at => 'infinity'", "headers => '[]'",
@@ -152,7 +152,7 @@ class Server(Fixture):
                     self.assertGreaterEqual(self.value("expires_at FROM skein_locks"), end_of_wait + 3600)
 
     def test_a_debounce_that_has_waited_for_its_key_does_not_shorten_the_delay(self):
-        debounce = "skein_enqueue('q', '1', delay => '1 hour', unique_key => 'k', on_conflict => 'move_due_time')"
+        debounce = "skein_enqueue('q', '1', delay => '1 hour', unique_key => 'k', unique_moves_due_time => true)"
         with self.blocking(debounce, "SELECT " + debounce) as (holder, job):
             holder.execute("SELECT " + debounce)
             due_at, = holder.execute("SELECT due_at FROM skein_jobs").fetchone()

@@ -15,7 +15,7 @@ class Workers(Fixture):
         return self.start(*COMMANDS[LANGUAGE], *self.address, env=os.environ | {"LEASE_SECONDS": str(lease_seconds)})
 
     def enqueue(self, payload, **options):
-        return self.value("id FROM skein_enqueue('emails', ?, ?)", json.dumps(payload), json.dumps(options))
+        return self.value("skein_enqueue('emails', ?, ?)", json.dumps(payload), json.dumps(options))
 
     def end_of(self, job):
         return wait_until(lambda: self.rows("* FROM skein_result(?) WHERE outcome IS NOT NULL", job))[0]
@@ -42,7 +42,7 @@ class Workers(Fixture):
         job, worker = self.start_long_job(600)
         worker.terminate()
         self.assertEqual(worker.wait(), 0)
-        self.assertEqual(self.rows("id, attempt, max_attempts FROM skein_claim('emails', 'next')"), [(job, 2, 2)])
+        self.assertEqual(self.rows("id, claim_number, max_claims FROM skein_claim('emails', 'next')"), [(job, 2, 2)])
 
     def test_extend_their_lease_and_stop_when_it_is_lost(self):
         job, worker = self.start_long_job(6)

@@ -69,12 +69,12 @@ public:
     void remove_long_name() override { sql("DELETE FROM _honker_live WHERE queue LIKE 'nnn%'"); }
 
     /// Leaves out the versions that 0.2 and 0.3 record for parts of the main schema. An upgrade
-    /// keeps those rows for programs of these releases, and a new file does not get them.
+    /// keeps those rows, and a new file does not get them.
     [[nodiscard]] std::vector<std::string> schema() const override
     {
         return normalized(sql("SELECT sql FROM sqlite_schema WHERE sql IS NOT NULL;"
                               "SELECT * FROM _skein_meta WHERE name NOT IN ('queue',"
-                              " 'finished_jobs', 'streams', 'notifications', 'locks',"
+                              " 'finished_jobs', 'streams', 'locks',"
                               " 'rate_limits', 'schedules', 'scheduled_jobs', 'workers')"));
     }
 

@@ -158,7 +158,7 @@ TEST_P(QueueMigrationAcrossProcesses, ConcurrentMigrationsGiveTheSameResultAsOne
     let_go(start_openers(other_path, 1));
     const std::string schema = "SELECT type, name, tbl_name, sql FROM sqlite_schema";
     EXPECT_EQ(together.sql(schema), alone.sql(schema));
-    EXPECT_EQ(together.value("SELECT * FROM _skein_meta"), "main|1");
+    EXPECT_EQ(together.value("SELECT version FROM _skein_meta WHERE name = 'main'"), "2");
     // It counts changes of the schema.
     EXPECT_EQ(together.value("PRAGMA schema_version"), alone.value("PRAGMA schema_version"));
 }

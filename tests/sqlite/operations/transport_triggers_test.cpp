@@ -50,6 +50,7 @@ protected:
         db_.run(db_.database().transport().publish("g", "2"));
         current_schema_ = schema();
         other_.sql(triggers_of_0_2);
+        other_.sql("UPDATE _skein_meta SET version = 2 WHERE name = 'transport harel'");
         outdated_schema_ = schema();
         db_.reopen();
     }
@@ -81,10 +82,10 @@ TEST_F(OutdatedTriggers, AreReplacedByTheFirstWriteAndByNoRead)
                 ElementsAre("NULL"));
 }
 
-TEST_F(OutdatedTriggers, UpgradeKeepsASchemaVersionThatTheOlderReleaseAccepts)
+TEST_F(OutdatedTriggers, UpgradeRecordsASchemaVersionThatTheOlderReleaseRefuses)
 {
     db_.run(db_.database().transport().publish("g", "3"));
-    EXPECT_THAT(other_.sql("SELECT * FROM _skein_meta"), ElementsAre("transport harel|2"));
+    EXPECT_THAT(other_.sql("SELECT * FROM _skein_meta"), ::testing::Contains("transport harel|3"));
 }
 
 TEST_F(OutdatedTriggers, AreReplacedByTheBootstrapOfTheExtension)

@@ -286,7 +286,10 @@ TEST_F(WorkflowInFile, TriggersAreInstalledAtFirstUse)
     EXPECT_FALSE(has_triggers_for("_skein_dependencies"));
     enqueue_after(first);
     EXPECT_TRUE(has_triggers_for("_skein_dependencies"));
-    EXPECT_TRUE(has_triggers_for("_skein_paused_jobs")) << "or skein 0.3 would release the job";
+    EXPECT_FALSE(has_triggers_for("_skein_paused_jobs"));
+    EXPECT_TRUE(db_.run(db_.database().queue("unrelated").pause()));
+    EXPECT_THAT(other_.sql("SELECT is_released FROM _skein_holds"), ::testing::ElementsAre("0"))
+        << "installing the triggers of pauses releases no job that waits";
 }
 
 TEST_F(WorkflowInFile, WaitingJobsCauseNoStatement)

@@ -27,11 +27,13 @@ using namespace skein::sqlite::store;
 /// The live jobs with the state and due time that they would have if nothing held them.
 constexpr const char* real_jobs_view = R"sql(
 CREATE TEMP VIEW real_jobs AS
-SELECT live.id, live.queue, live.priority, limited.key, place IS 2 AS is_blocked,
+SELECT live.id, live.queue, live.priority, limited.key, slot_state IS 2 AS is_blocked,
     paused.id IS NOT NULL AS is_paused,
     live.state = 'scheduled' AND live.run_at = 253402300797 AS is_held,
-    iif(place = 2 OR turn IS NOT NULL, 'pending', coalesce(paused.state, live.state)) AS state,
-    iif(place = 2 OR turn IS NOT NULL, limited.run_at, coalesce(paused.run_at, live.run_at)) AS run_at,
+    iif(slot_state = 2 OR turn IS NOT NULL, 'pending',
+        coalesce(paused.state, live.state)) AS state,
+    iif(slot_state = 2 OR turn IS NOT NULL, limited.run_at,
+        coalesce(paused.run_at, live.run_at)) AS run_at,
     turn IS NOT NULL AS has_turn, coalesce(paused.run_at, live.run_at) = -62135596801 AS awaits_turn
 FROM _honker_live AS live
 LEFT JOIN _skein_paused_jobs AS paused ON paused.id = live.id
@@ -47,12 +49,12 @@ WHERE run_at IN (253402300797, -62135596801)
 UNION ALL SELECT 'has a turn that it does not await, or the reverse: ' || id FROM real_jobs
 WHERE has_turn <> awaits_turn
 UNION ALL SELECT 'is blocked out of turn, or not in its turn: ' || id FROM (
-    SELECT id, state, is_blocked, most, row_number() OVER (PARTITION BY queue, key
+    SELECT id, state, is_blocked, slot_count, row_number() OVER (PARTITION BY queue, key
         ORDER BY state = 'pending', priority DESC, run_at, id) AS turn
     FROM real_jobs LEFT JOIN _skein_job_limits USING (queue, key)
     WHERE key IS NOT NULL AND state <> 'scheduled')
-WHERE is_blocked IS NOT (state = 'pending' AND turn > most) OR most IS NULL
-UNION ALL SELECT 'is still a candidate: ' || id FROM _skein_limited_jobs WHERE place = 3
+WHERE is_blocked IS NOT (state = 'pending' AND turn > slot_count) OR slot_count IS NULL
+UNION ALL SELECT 'is still a candidate: ' || id FROM _skein_limited_jobs WHERE slot_state = 3
 UNION ALL SELECT 'a limit outlives its jobs: ' || key FROM _skein_job_limits
 WHERE (queue, key) NOT IN (SELECT queue, key FROM _skein_limited_jobs)
 UNION ALL SELECT 'has ended, but is still ' || what || ': ' || id FROM (

@@ -67,7 +67,7 @@ TEST_F(ScheduleSchema, UpgradesATableThatKnewNoAttempts)
 TEST_F(ScheduleSchema, RefusesTheVersionOfANewerSkein)
 {
     create();
-    file_.sql("UPDATE _skein_meta SET version = 2");
+    file_.sql("UPDATE _skein_meta SET version = version + 1");
     EXPECT_THROW(static_cast<void>(is_current()), schema_too_new);
     EXPECT_THROW(create(), schema_too_new);
 }

@@ -1,7 +1,6 @@
 // Creating, upgrading and repairing a schema, and reading a file whose schema is not current.
 
 #include "sqlite/sql/locks.hpp"
-#include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/schema_fixture.hpp"
 #include "support/test_name.hpp"
 
@@ -40,7 +39,9 @@ TEST_P(EachSchema, IsCurrentOnlyAfterUpgrade)
     upgrade(file_, target_);
     EXPECT_TRUE(is_current(target_));
     EXPECT_TRUE(is_current(worker_schema()));
-    EXPECT_EQ(file_.value("SELECT name FROM _skein_meta"), target_.record.name);
+    EXPECT_THAT(file_.sql("SELECT name FROM _skein_meta"),
+                ::testing::UnorderedElementsAre(target_.record.name, file_version().name,
+                                                "revision of workers"));
 }
 
 TEST_P(EachSchema, SecondUpgradeWritesNothing)
@@ -73,7 +74,8 @@ TEST_P(EachSchema, UpgradeRestoresAnyDroppedObject)
 TEST_P(EachSchema, NewerVersionOfAnyPartIsRefused)
 {
     create_with_all_triggers();
-    for (const std::string& name : file_.sql("SELECT name FROM _skein_meta")) {
+    for (const std::string& name :
+         file_.sql("SELECT name FROM _skein_meta WHERE name NOT GLOB 'revision *'")) {
         file_.sql("BEGIN; UPDATE _skein_meta SET version = version + 1 WHERE name = '" + name +
                   "'");
         file_tables tables(connection());
@@ -219,6 +221,20 @@ TEST_F(MainSchema, MissingColumnReadsAsDefaultUntilUpgradeAddsIt)
     EXPECT_EQ(file_.value(query), "s|3");
 }
 
+TEST_F(MainSchema, ColumnWithFormerNameIsReadAndThenRenamedWithoutRebuildingItsIndex)
+{
+    const std::vector<std::string> complete = definitions();
+    file_.sql("ALTER TABLE _skein_limited_jobs RENAME COLUMN slot_state TO place;"
+              "INSERT INTO _skein_limited_jobs (id, queue, key, place, priority, run_at)"
+              " VALUES (1, 'q', 'k', 2, 0, 0)");
+    const std::string query = "SELECT slot_state FROM _skein_limited_jobs";
+    EXPECT_EQ(first_value(tables_.to_read(), query), "2");
+    EXPECT_THAT(tables_.plan().altered_indexes, IsEmpty());
+    upgrade(file_);
+    EXPECT_EQ(definitions(), complete);
+    EXPECT_EQ(file_.value(query), "2");
+}
+
 TEST_F(MainSchema, MissingTableReadsAsEmpty)
 {
     file_.sql("INSERT INTO _honker_locks VALUES ('l', 'me', 5); DROP TABLE _skein_lock_fences");
@@ -275,19 +291,6 @@ TEST_F(MainSchema, InstallingTriggersRemovesNotesOrphanedWithoutThem)
               "INSERT INTO _skein_job_notes (id) VALUES (1), (2)");
     install_triggers(tables_.to_write(), optional_triggers::job_notes);
     EXPECT_THAT(file_.sql("SELECT id FROM _skein_job_notes"), ElementsAre("2"));
-}
-
-TEST_F(MainSchema, LimitStoredWithoutTriggersGetsThemAndFreesOrphanedKeySlot)
-{
-    file_.sql("INSERT INTO _skein_job_limits (queue, key, most) VALUES ('q', 'k', 1);"
-              "INSERT INTO _skein_limited_jobs (id, queue, key, place, priority, run_at)"
-              " VALUES (1, 'q', 'k', 1, 0, 0)");
-    limited_job job;
-    job.queue = "q";
-    job.limit.key = "k";
-    job.limit.max_concurrent = 1;
-    EXPECT_NE(admit_limited_job(tables_.to_write(), job, 0), slot_state::blocked);
-    EXPECT_THAT(triggers_of_every_job(), ::testing::Contains("_skein_forget_job"));
 }
 
 TEST_F(MainSchema, RepairOfOtherTablesKeepsLockFences)
