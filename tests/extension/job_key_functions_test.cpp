@@ -68,17 +68,19 @@ TEST_F(JobKeyFunctions, KeepAKeyWhileItsJobRunsAndForAPeriod)
 TEST_F(JobKeyFunctions, ObeyStoredSettingsAndTakeTurns)
 {
     call("honker_bootstrap()");
+    sql("INSERT INTO _skein_queue_features (queue) VALUES ('q');"
+        "INSERT INTO _skein_queue_settings (queue, concurrency, key_concurrency, permits, per, "
         "burst)"
         " VALUES ('q', 3, 2, 1, 10000000, 4)");
-        for (const std::string key : {"a", "a", "a", "b", "b"}) {
-            add(R"({"concurrency_key":")" + key + "\"}");
-        }
-        EXPECT_THAT(each(claim("q", 10), "id"), ::testing::ElementsAre("1", "2", "4"));
-        call("honker_ack(1, 'w', 1)");
-        call("honker_ack(2, 'w', 1)");
-        EXPECT_THAT(each(claim("q", 10), "id"), ::testing::ElementsAre("5"));
-        now_ = 1010;
-        EXPECT_THAT(each(claim("q", 10), "id"), ::testing::ElementsAre("3"));
+    for (const std::string key : {"a", "a", "a", "b", "b"}) {
+        add(R"({"concurrency_key":")" + key + "\"}");
+    }
+    EXPECT_THAT(each(claim("q", 10), "id"), ::testing::ElementsAre("1", "2", "4"));
+    call("honker_ack(1, 'w', 1)");
+    call("honker_ack(2, 'w', 1)");
+    EXPECT_THAT(each(claim("q", 10), "id"), ::testing::ElementsAre("5"));
+    now_ = 1010;
+    EXPECT_THAT(each(claim("q", 10), "id"), ::testing::ElementsAre("3"));
 }
 
 TEST_F(JobKeyFunctions, LimitTheRunningJobsOfAKey)

@@ -215,7 +215,8 @@ TEST_F(TransportSchema, Version01IsUpgradedToTheSchemaOfANewFile)
         "SELECT name, sql FROM sqlite_schema WHERE name LIKE '%skein_harel%'"
         " ORDER BY name";
     EXPECT_EQ(file.sql(additions), fresh.file().sql(additions));
-    EXPECT_EQ(file.sql("SELECT * FROM _skein_meta"), fresh.file().sql("SELECT * FROM _skein_meta"));
+    EXPECT_EQ(file.sql("SELECT * FROM _skein_meta ORDER BY name"),
+              fresh.file().sql("SELECT * FROM _skein_meta ORDER BY name"));
 }
 
 TEST_F(TransportSchema, NewerVersionIsRefusedByName)
@@ -228,7 +229,7 @@ TEST_F(TransportSchema, NewerVersionIsRefusedByName)
             ADD_FAILURE() << "a newer schema was used";
         } catch (const schema_too_new& refusal) {
             EXPECT_THAT(refusal.what(), HasSubstr("transport harel"));
-            EXPECT_THAT(refusal.what(), HasSubstr("version 3"));
+            EXPECT_THAT(refusal.what(), HasSubstr("version 4"));
         }
     }
 }
@@ -236,7 +237,7 @@ TEST_F(TransportSchema, NewerVersionIsRefusedByName)
 TEST_F(TransportSchema, NewerVersionDoesNotAffectOtherPrefixes)
 {
     const store_client one(path_, schema_owner::skein, "one");
-    one.file().sql("UPDATE _skein_meta SET version = version + 1");
+    one.file().sql("UPDATE _skein_meta SET version = version + 1 WHERE name = 'transport one'");
     store_client two(path_, schema_owner::skein, "two");
     two.publish("g", "m");
     EXPECT_EQ(two.claim_payload(100), "m");
