@@ -4,6 +4,7 @@
 #include "core/saturating.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <string>
 
 namespace skein::sqlite::store {
@@ -48,7 +49,8 @@ permit_attempt take_window_permit(session& db, const window_limit& limit, std::i
         return {.is_taken = true};
     }
     const std::int64_t free_at = next_window_permit(db, limit, now);
-    if (free_at == now) {
+    // At the largest time, even a full window has no later one.
+    if (free_at == now && now != std::numeric_limits<std::int64_t>::max()) {
         // A waiter would retry forever.
         throw sqlite::api_error(SQLITE_CONSTRAINT_TRIGGER,
                                 "a trigger on _honker_rate_limits ignores the permit");
