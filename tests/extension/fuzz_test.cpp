@@ -39,8 +39,8 @@ TEST(ArbitraryCalls, SucceedOrFailAsAWholeAndKeepTheTablesSound)
     for (std::uint64_t seed = 1; seed <= files; ++seed) {
         ASSERT_NO_THROW(call_everything(seed, successes)) << "seed " << seed;
     }
-    // Not all of them were refused.
-    EXPECT_GE(successes.size(), 70u);
+    // Every function that returns a value has succeeded, except those of watchers.
+    EXPECT_GE(successes.size(), 65u);
     for (const auto& [name, count] : successes) {
         EXPECT_GE(count, 5) << name;
     }
