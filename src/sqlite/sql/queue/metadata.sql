@@ -24,7 +24,8 @@ SELECT json_insert(
     iif(json_array_length(errors) >= :max_errors, json_remove(errors, '$[0]'), errors),
     '$[#]', json_object('attempt', :attempt, 'at', :time, 'text', :text))
 FROM (
-    SELECT iif(iif(json_valid(:errors), json_type(:errors), '') = 'array', :errors, '[]') AS errors);
+    SELECT iif(iif(json_valid(:errors), json_type(:errors), '') = 'array', :errors, '[]')
+        AS errors);
 
 -- name: find_errors(id: int) -> one (claims: int, errors: text?)
 SELECT attempts AS claims, errors FROM _honker_live LEFT JOIN _skein_job_notes USING (id)
