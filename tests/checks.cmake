@@ -10,6 +10,10 @@ skein_test(checks.layers.self_test COMMAND ${CMAKE_COMMAND} -P ${here}/layers_te
 
 skein_test(checks.dev NEEDS python COMMAND ${here}/dev_test.py ${PROJECT_SOURCE_DIR}/cmake/dev)
 
+skein_test(
+    checks.sql_width COMMAND ${CMAKE_COMMAND} -DTREE=${PROJECT_SOURCE_DIR} -P ${here}/sql_width.cmake
+)
+
 # What some operations cost, in instructions: a change of more than 5 % must be meant.
 cmake_path(GET PROJECT_BINARY_DIR FILENAME preset)
 if(preset MATCHES "^(dev|release)$") # only these have a record

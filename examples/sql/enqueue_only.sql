@@ -1,5 +1,5 @@
--- Lets the role `web` enqueue to one queue of skein in the schema `work`, and do nothing else. Run this
--- as the owner of the schema, after `skein init`.
+-- Lets the role `web` enqueue to one queue of skein in the schema `work`, and do nothing else. Run
+-- this as the owner of the schema, after `skein init`.
 
 CREATE FUNCTION work.enqueue_email(payload JSON, customer TEXT) RETURNS BIGINT
 LANGUAGE sql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$

@@ -1,6 +1,5 @@
 #include "transfer/postgres_endpoint.hpp"
 
-#include "postgres/engine/migrator.hpp"
 #include "postgres/engine/schema_module.hpp"
 #include "postgres/operations/schema.hpp"
 #include "postgres/sql/schema.hpp"
@@ -311,21 +310,21 @@ void postgres_endpoint::create_tables(const std::vector<std::string>& prefixes)
     // CREATE SCHEMA IF NOT EXISTS would need a privilege on the database, even if the schema
     // exists.
     const bool has_schema = !read_value(server_sql::current_schema).empty();
-    for (const std::string& text : postgres::migration_prologue(has_schema ? "" : schema_)) {
+    for (const std::string& text : postgres::installation_prologue(has_schema ? "" : schema_)) {
         run_script(server_.get(), text);
     }
-    postgres::module_versions versions = postgres::read_module_versions(
-        run_query(server_.get(), postgres::sql::schema::versions.text));
-    for (const auto& module : postgres::schema_modules(prefixes)) {
-        const postgres::module_version recorded = versions[module->name];
-        if (recorded.version > module->latest_version()) {
+    const postgres::installed_modules installed(
+        run_query(server_.get(), postgres::sql::schema::versions.text), name());
+    std::vector<postgres::shared_module> modules = installed.outdated(postgres::find_schema_module);
+    for (const postgres::shared_module& needed : postgres::schema_modules(prefixes)) {
+        if (installed.state_of(*needed) == postgres::module_state::newer) {
             refuse_newer_schema();
         }
-        if (!module->is_current(recorded, name())) {
-            for (const std::string& text : module->upgrade_statements(recorded.version)) {
-                run_script(server_.get(), text);
-            }
-        }
+        modules.push_back(needed);
+    }
+    for (const std::string& text :
+         postgres::installation_statements(installed.to_install(modules))) {
+        run_script(server_.get(), text);
     }
 }
 

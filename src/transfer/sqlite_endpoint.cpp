@@ -294,8 +294,7 @@ void sqlite_endpoint::create_tables(const std::vector<std::string>& prefixes)
     }
 }
 
-/// skein 0.3 gave a new file only the tables for the rows that had arrived. A file that it has
-/// closed has every table that a transfer reads, and would refuse an upgrade.
+/// A closed source would refuse an upgrade, so only the release that has closed it can resume.
 void sqlite_endpoint::upgrade_closed(const std::vector<std::string>& prefixes)
 {
     if (is_new_) {

@@ -25,12 +25,12 @@ constexpr clock::wall_time start_time{100'000'000min};
 
 std::string job_claim(const std::string& time)
 {
-    return "skein_claim_from_each(" + time + ", '{q}', '{1}', '{}', 'w', 300, false)";
+    return "_skein_claim_from_each(" + time + ", '{q}', '{1}', '{}', 'w', 300, false)";
 }
 
 std::string message_claim(const std::string& time)
 {
-    return "skein_harel_claim(0, NULL, false, " + time + ", '{w}', '{300}', '{true}')";
+    return "_skein_harel_claim(0, NULL, false, " + time + ", '{w}', '{300}', '{true}')";
 }
 
 /// The pages that a claim reads. The first one of each second also sweeps its queue.
@@ -213,7 +213,7 @@ TEST_F(PostgresFlatness, CostOfAHotConcurrencyKeyIsConstantBesideAnOldSnapshot)
 {
     const enqueue_options keyed{.concurrency = {.key = "k", .limit = 2}};
     const auto enqueue_one = [&] {
-        return "skein_enqueue_batch(" + now() +
+        return "_skein_enqueue_batch(" + now() +
                ", '{q}', '{1}', '{0}', '{}', '{}', '{3}',"
                " '{}', '{}', '{}', '{}', '{}', '{}', '{k}', '{2}')";
     };
@@ -233,7 +233,7 @@ TEST_F(PostgresFlatness, CostOfAHotConcurrencyKeyIsConstantBesideAnOldSnapshot)
 TEST_F(PostgresFlatness, AnEnqueueDoesNotReadTheJobsOfAKeyWithAHighLimit)
 {
     const enqueue_options keyed{.concurrency = {.key = "k", .limit = 100'000}};
-    const std::string enqueue_one = "skein_enqueue_batch(" + now() +
+    const std::string enqueue_one = "_skein_enqueue_batch(" + now() +
                                     ", '{q}', '{1}', '{0}', '{}', '{}', '{3}',"
                                     " '{}', '{}', '{}', '{}', '{}', '{}', '{k}', '{100000}')";
     enqueue(few, keyed);
@@ -250,7 +250,7 @@ TEST_F(PostgresFlatness, CostOfABulkEnqueueIsLinearInTheJobsOfOneKey)
         const auto repeated = [count](const std::string& value) {
             return "array_fill(" + value + ", '{" + std::to_string(count) + "}'), ";
         };
-        return pages_.of("skein_enqueue_batch(" + now() + ", " + repeated("'q'::text") +
+        return pages_.of("_skein_enqueue_batch(" + now() + ", " + repeated("'q'::text") +
                          repeated("'1'::text") + repeated("0::bigint") + "'{}', '{}', " +
                          repeated("3::bigint") + "'{}', '{}', '{}', '{}', '{}', '{}', " +
                          repeated("'k'::text") + repeated("1::bigint") + "'{}')");
@@ -289,7 +289,7 @@ TEST_F(PostgresFlatness, CostOfEventsIsConstantBesideAnOldSnapshot)
 {
     const stream events = timed_.stream("orders");
     const std::string publish_one =
-        "skein_publish_events(" + now() + ", 'orders', '{NULL}', '{1}', '{NULL}')";
+        "_skein_publish_events(" + now() + ", 'orders', '{NULL}', '{1}', '{NULL}')";
     sync_wait(events.publish("1"));
     hold_snapshot();
     const int pages = pages_.of(publish_one);
@@ -351,7 +351,7 @@ TEST_F(PostgresFlatness, CostOfHeartbeatsIsConstantBesideFinishedJobsThatAreKept
 {
     enqueue(1);
     const job held = sync_wait(jobs_.claim("w"));
-    const std::string extend = "skein_finish(" + now() + ", '{" + std::to_string(held.id()) +
+    const std::string extend = "_skein_finish(" + now() + ", '{" + std::to_string(held.id()) +
                                "}', '{w}', '{1}', '{extend}', '{60}', '{NULL}', '{NULL}', '{NULL}',"
                                " '{NULL}', '{NULL}', '{NULL}', '{NULL}', '{NULL}', '{NULL}')";
     const int pages = pages_.of(extend);
@@ -413,7 +413,7 @@ TEST_F(PostgresFlatness, CostOfEndingAChildDoesNotGrowWithItsSiblings)
         EXPECT_FALSE(sync_wait(parents.try_claim()));
         other_.sql("VACUUM");
         return pages_.of("skein_ack(" + std::to_string(child.id()) + ", 'w', 1) AS acked," +
-                         " skein_claim_jobs(" + now() + " + acked::int * 0, '{" + name +
+                         " _skein_claim_jobs(" + now() + " + acked::int * 0, '{" + name +
                          "}', '{300}', '{w}', '{}')");
     };
     const int among_few = cost_among("few", 100);

@@ -10,7 +10,7 @@ class PostgresHistory : public support::postgres_fixture {
 protected:
     static std::string report_at(const std::string& second, const std::string& queue_name)
     {
-        return "SELECT skein_record_history(" + second + ", '{queue}', '{" + queue_name +
+        return "SELECT _skein_record_history(" + second + ", '{queue}', '{" + queue_name +
                R"(}', ARRAY[''], ARRAY['{"finished":1}'], 100))";
     }
 };
@@ -21,7 +21,7 @@ TEST_F(PostgresHistory, AddsUpReportsOfTwoQueuesThatDoNotWaitForEachOther)
     sync_wait(db_.queue("b").enqueue("1"));
     const std::string use_schema = "SET search_path = \"" + schema_ + '"';
     other_.sql(use_schema);
-    const std::string earlier = other_.sql("SELECT skein_now(NULL) - 7200");
+    const std::string earlier = other_.sql("SELECT _skein_now(NULL) - 7200");
     other_.sql("BEGIN; " + report_at(earlier, "a"));
     support::plain_server_connection(server_).sql(use_schema + "; " + report_at(earlier, "b"));
     other_.sql("COMMIT");
@@ -33,7 +33,7 @@ TEST_F(PostgresHistory, AddsUpReportsOfTwoQueuesThatDoNotWaitForEachOther)
         ASSERT_EQ(series.size(), 1U);
         EXPECT_EQ(series.begin()->second.work.finished, 2);
         EXPECT_EQ(series.begin()->second.backlog, 2U);
-        other_.sql("SELECT skein_roll_up_history(skein_now(NULL), 10)");
+        other_.sql("SELECT _skein_roll_up_history(_skein_now(NULL), 10)");
     }
 }
 

@@ -23,7 +23,7 @@ protected:
     {
         sync_wait(db_.queue("q").try_claim()); // makes the tables
         other_.sql("SET search_path TO \"" + schema_ + "\"; LISTEN skein");
-        other_.sql("LISTEN \"" + other_.sql("SELECT skein_schema_channel()") + '"');
+        other_.sql("LISTEN \"" + other_.sql("SELECT _skein_schema_channel()") + '"');
     }
 
     [[nodiscard]] support::test_storage storage_in(const std::string& schema) const
@@ -112,7 +112,7 @@ TEST_F(PostgresNotifications, ClaimFindsAnEnqueueThatWasUncommittedWhenItsWaitBe
     support::wait_until([&] {
         waiting.settle();
         reads.insert(other_.sql("SELECT max(query_start) FROM pg_stat_activity"
-                                " WHERE query ~ 'skein_watch_wakes' AND state = 'idle'"));
+                                " WHERE query ~ '_skein_watch_wakes' AND state = 'idle'"));
         return reads.size() > 5;
     });
     writer.sql("COMMIT PREPARED 'a'");

@@ -20,7 +20,7 @@ using namespace skein;
 /// queue `s` has all kinds of settings, and the permit of its key has come. In the queue `f`, job
 /// 11 is held for the claimed jobs 12 and 13, 14 waits for a signal that has come, and 15 is dead.
 constexpr const char* few_rows = R"sql(
-SELECT skein_need_new_numbers();
+SELECT _skein_need_new_numbers();
 INSERT INTO skein_jobs (queue, state, payload, priority, run_at, attempts, max_attempts, created_at,
     worker, leased_until, limit_key, unique_key, ended_at, last_error)
 SELECT 'q', state, '1', 0, 900, 1, 3, 900, CASE state WHEN 2 THEN 'w' END, 2000,
@@ -29,7 +29,7 @@ FROM unnest('{2,2,2,2,5,1,3}'::int[]) WITH ORDINALITY AS s (state, n);
 INSERT INTO skein_job_limits VALUES ('q', 'tenant', 1, 5000), ('q', 'forgotten', 1, 900);
 INSERT INTO skein_jobs (queue, state, payload, priority, run_at, max_attempts, created_at, limit_key)
 SELECT 's', 3, '1', 0, 900, 3, 900, 'tenant' FROM generate_series(1, 3);
-INSERT INTO skein_job_limits (queue, key, most, look_at, wakes_at) VALUES ('s', 'tenant', 5, 5000, 0);
+INSERT INTO skein_job_limits (queue, key, slot_count, look_at, wakes_at) VALUES ('s', 'tenant', 5, 5000, 0);
 INSERT INTO skein_queue_settings VALUES ('s', 1, 5, 1, 1000000, 5);
 INSERT INTO skein_key_settings VALUES ('s', 'tenant', 5, 1, 1000000, 2);
 INSERT INTO skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_attempts, created_at,
@@ -70,7 +70,7 @@ INSERT INTO skein_jobs (id, queue, state, payload, priority, run_at, max_attempt
     limit_key)
 SELECT -(n * 6 + state) - 1000000, 's', state, '1', -1, 900, 3, 900, name
 FROM crowd, unnest('{0,3}'::int[]) AS state;
-INSERT INTO skein_job_limits (queue, key, most, look_at, wakes_at)
+INSERT INTO skein_job_limits (queue, key, slot_count, look_at, wakes_at)
 SELECT 's', name, 1, 5000, 5000000000 FROM crowd;
 INSERT INTO skein_sweeps SELECT name, 1000 FROM crowd;
 INSERT INTO skein_paused_queues SELECT name FROM crowd;
@@ -97,60 +97,63 @@ INSERT INTO skein_events (topic, id, payload, created_at) SELECT 'a', n, '1', 90
 
 /// These also run in sessions of users, which plan as they like.
 constexpr std::array calls_in_transactions{
-    "skein_enqueue_batch(1000, '{q}', '{1}', '{0}', '{}', '{}', '{3}', '{}', '{}', '{key}', "
+    "_skein_enqueue_batch(1000, '{q}', '{1}', '{0}', '{}', '{}', '{3}', '{}', '{}', '{key}', "
     "'{true}',"
     " '{}', '{skip}', '{tenant}', '{1}')",
-    "skein_finish(1000, '{1,4}', '{w,w}', '{1,1}', '{ack,ack}', '{}', '{}', '{}', '{}', '{}', '{}',"
+    "_skein_finish(1000, '{1,4}', '{w,w}', '{1,1}', '{ack,ack}', '{}', '{}', '{}', '{}', '{}', "
+    "'{}',"
     " '{}', '{}', '{}', '{}')",
-    "skein_finish(1000, '{1,2,3}', '{w,w,w}', '{1,1,1}', '{ack,retry,fail}', '{0,5,0}', '{}', '{}',"
+    "_skein_finish(1000, '{1,2,3}', '{w,w,w}', '{1,1,1}', '{ack,retry,fail}', '{0,5,0}', '{}', "
+    "'{}',"
     " '{}', '{}', '{}', '{1}', '{60}', '{}', '{}')",
-    "skein_finish(1000, '{1}', '{w}', '{1}', '{extend}', '{60}', '{}', '{}', '{}', '{}', '{}', "
+    "_skein_finish(1000, '{1}', '{w}', '{1}', '{extend}', '{60}', '{}', '{}', '{}', '{}', '{}', "
     "'{}',"
     " '{}', '{}', '{}')",
-    "skein_harel_finish(1000, '{1}', '{g}', '{w}', '{extend}', '{60}', '{}', '{}', '{}', '{}', "
+    "_skein_harel_finish(1000, '{1}', '{g}', '{w}', '{extend}', '{60}', '{}', '{}', '{}', '{}', "
     "'{}',"
     " '{}', '{}', '{}')",
-    "skein_change('q', 6, 1000, '2', NULL, NULL, 5)",
-    "skein_cancel('q', '{6}')",
-    "skein_redrive(1000, 'q', 5)",
-    "skein_finish(1000, '{12}', '{w}', '{1}', '{ack}', '{}', '{}', '{}', '{}', '{}', '{}', '{}',"
+    "_skein_change('q', 6, 1000, '2', NULL, NULL, 5)",
+    "_skein_cancel('q', '{6}', 1000)",
+    "_skein_redrive(1000, 'q', 5)",
+    "_skein_finish(1000, '{12}', '{w}', '{1}', '{ack}', '{}', '{}', '{}', '{}', '{}', '{}', '{}',"
     " '{}', '{}', '{}')",
-    "skein_enqueue_batch(1000, '{f}', '{1}', '{0}', '{}', '{}', '{3}', '{}', '{}', '{}', '{}',"
+    "_skein_enqueue_batch(1000, '{f}', '{1}', '{0}', '{}', '{}', '{3}', '{}', '{}', '{}', '{}',"
     " '{}', '{}', '{}', '{}', after_numbers => '{1,1,1}', after_ids => '{12,15,16}')",
-    "skein_save_step(1000, 12, 'w', 1, 1, 'children', 'c', '', 0, '{13}')",
-    "skein_send_signal(1000, 'new', '1', 60)",
-    "skein_change('f', 11, 1000, '2', NULL, NULL, NULL)",
-    "skein_cancel('f', '{11}')",
-    "skein_redrive(1000, 'f', 15)",
-    "skein_serve_all_reviews('f', 1000, 500)",
-    "skein_harel_publish('{g}', '{1}', '{0}', '{}', '{true}', '{}')",
-    "skein_harel_finish(1000, '{1,2}', '{g,h}', '{w,w}', '{ack,release}', '{}', '{false,true}',"
+    "_skein_save_step(1000, 12, 'w', 1, 1, 'children', 'c', '', 0, '{13}')",
+    "_skein_send_signal(1000, 'new', '1', 60)",
+    "_skein_change('f', 11, 1000, '2', NULL, NULL, NULL)",
+    "_skein_cancel('f', '{11}', 1000)",
+    "_skein_redrive(1000, 'f', 15)",
+    "_skein_serve_all_reviews('f', 1000, 500)",
+    "_skein_harel_publish(NULL, '{g}', '{1}', '{0}', '{}', '{true}', '{}')",
+    "_skein_harel_finish(1000, '{1,2}', '{g,h}', '{w,w}', '{ack,release}', '{}', '{false,true}',"
     " '{}', '{}', '{}', '{}', '{}', '{}', '{}')",
-    "skein_harel_finish(1000, '{1,2}', '{g,h}', '{w,w}', '{shelve,shelve}', '{}', '{}', '{}', '{}',"
+    "_skein_harel_finish(1000, '{1,2}', '{g,h}', '{w,w}', '{shelve,shelve}', '{}', '{}', '{}', "
+    "'{}',"
     " '{1,1}', '{}', '{q,q}', '{why,why}')",
-    "skein_harel_finish(1000, '{1}', '{g}', '{w}', '{extend}', '{0}', '{true}', '{}', '{}', '{}',"
+    "_skein_harel_finish(1000, '{1}', '{g}', '{w}', '{extend}', '{0}', '{true}', '{}', '{}', '{}',"
     " '{}', '{}', '{}')",
     "skein_ack_message('harel/1/w')",
-    "skein_renew_locks(1000, '{l}', '{w}', '{60}')",
-    "skein_take_in_window(1000, 'r', 5, 10, 1)",
-    "skein_take_paced(1000, 'r', 5, 10, 1)",
+    "_skein_renew_locks(1000, '{l}', '{w}', '{60}')",
+    "_skein_take_in_window(1000, 'r', 5, 10, 1)",
+    "_skein_take_paced(1000, 'r', 5, 10, 1)",
 };
 
 constexpr std::array other_calls{
-    "skein_claim_jobs(1000, '{q}', '{300}', '{w}', '{}')",
-    "skein_claim_jobs(1000, '{s}', '{300}', '{w,w}', '{}')",
-    "skein_claim_jobs(1000, '{f}', '{300}', '{w}', '{}')",
-    "skein_claim_from_each(1000, '{q,s,f}', '{1,1,1}', '{}', 'w', 300, false)",
-    "skein_claim_from_each(1000, '{swept,empty}', '{1,1}', '{0,0}', 'w', 300, false)",
-    "skein_poll_wait(1000, 12, 'w', 1, 1, 'signal', 'go', NULL)",
-    "skein_await_jobs(1000, 12, 'w', 1, 1, 'j', '{15,16}')",
-    "skein_suspend(1000, 11, 1, 1)",
-    "skein_set_key_settings(1000, 's', 'tenant', 2, NULL, NULL, NULL)",
-    "skein_remove_dead_letters('{5}')",
-    "skein_find_end(1000, 1)",
-    "skein_harel_claim(0, NULL, false, 1000, '{w}', '{300}', '{true}')",
-    "skein_prune_rate_limits(1000, 500)",
-    "skein_prune_events('t', 0, 1, NULL, false)",
+    "_skein_claim_jobs(1000, '{q}', '{300}', '{w}', '{}')",
+    "_skein_claim_jobs(1000, '{s}', '{300}', '{w,w}', '{}')",
+    "_skein_claim_jobs(1000, '{f}', '{300}', '{w}', '{}')",
+    "_skein_claim_from_each(1000, '{q,s,f}', '{1,1,1}', '{}', 'w', 300, false)",
+    "_skein_claim_from_each(1000, '{swept,empty}', '{1,1}', '{0,0}', 'w', 300, false)",
+    "_skein_poll_wait(1000, 12, 'w', 1, 1, 'signal', 'go', NULL)",
+    "_skein_await_jobs(1000, 12, 'w', 1, 1, 'j', '{15,16}')",
+    "_skein_suspend(1000, 11, 1, 1)",
+    "_skein_set_key_settings(1000, 's', 'tenant', 2, NULL, NULL, NULL)",
+    "_skein_remove_dead_letters('{5}')",
+    "_skein_find_end(1000, 1)",
+    "_skein_harel_claim(0, NULL, false, 1000, '{w}', '{300}', '{true}')",
+    "_skein_prune_rate_limits(1000, 500)",
+    "_skein_prune_events('t', 0, 1, NULL, false)",
 };
 
 int with_deeper_indexes(int pages)

@@ -61,7 +61,7 @@ TEST_F(PostgresRace, WatermarkHidesNoJobOfAnEnqueueThatWaitsForAKey)
 TEST_F(PostgresRace, ClaimAndMoreUrgentJobKeepTheLimit)
 {
     const std::int64_t first = sync_wait(jobs_.enqueue("1", {.concurrency = {.key = "k"}})).id;
-    other_.sql("BEGIN; SELECT * FROM skein_claim_jobs(NULL, '{q}', '{300}', '{w}', '{}')");
+    other_.sql("BEGIN; SELECT * FROM _skein_claim_jobs(NULL, '{q}', '{300}', '{w}', '{}')");
     auto urgent =
         begin([&] { sync_wait(jobs_.enqueue("2", {.priority = 1, .concurrency = {.key = "k"}})); });
     other_.sql("COMMIT");
@@ -76,7 +76,7 @@ TEST_F(PostgresRace, ClaimAndUniqueEnqueueLoseNoRequest)
     for (const bool replaces_payload : {false, true}) {
         const enqueue_options options{.unique = {.key = "k", .replaces_payload = replaces_payload}};
         sync_wait(jobs_.enqueue("1", options));
-        other_.sql("BEGIN; SELECT * FROM skein_claim_jobs(NULL, '{q}', '{300}', '{w}', '{}')");
+        other_.sql("BEGIN; SELECT * FROM _skein_claim_jobs(NULL, '{q}', '{300}', '{w}', '{}')");
         auto again = begin([&] { return sync_wait(jobs_.enqueue("2", options)); });
         other_.sql("COMMIT");
         const enqueued_job second = again.get();
@@ -162,7 +162,7 @@ TEST_F(PostgresRace, AckAndRolledBackCancellationHoldNoJobForever)
     sync_wait(jobs_.enqueue("1", {.concurrency = {.key = "k"}}));
     const std::int64_t held = sync_wait(jobs_.enqueue("2", {.concurrency = {.key = "k"}})).id;
     job running = sync_wait(jobs_.claim());
-    other_.sql("BEGIN; SELECT skein_cancel('q', '{" + std::to_string(held) + "}')");
+    other_.sql("BEGIN; SELECT _skein_cancel('q', '{" + std::to_string(held) + "}', NULL)");
     EXPECT_TRUE(sync_wait(running.ack()));
     EXPECT_FALSE(sync_wait(jobs_.try_claim()));
     sync_wait(jobs_.enqueue("3", {.concurrency = {.key = "k"}}));

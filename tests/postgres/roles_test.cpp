@@ -1,6 +1,7 @@
 // The roles of the guide, and the settings that a role may inherit.
 
 #include "postgres/postgres_fixture.hpp"
+#include "postgres/stored_schema.hpp"
 #include "support/postgres/guide_sql.hpp"
 #include "support/temporary_directory.hpp"
 
@@ -85,7 +86,7 @@ TEST_F(PostgresRoles, GetTheirGrantsOnWhatIsCreatedLater)
     use_every_feature(as_owner);
     use_every_feature(open_as(role_));
     EXPECT_EQ(other_.sql("SELECT has_function_privilege('" + role_ +
-                         "', 'skein_billing_lower_mark()', 'EXECUTE')"),
+                         "', '_skein_billing_lower_mark()', 'EXECUTE')"),
               "f");
 }
 
@@ -103,7 +104,7 @@ TEST_F(PostgresRoles, RolesWithTheGrantsCannotRunCodeAsTheOwner)
 {
     run_as_owner(postgres::schema_text() + support::guide_sql("grants.sql", owner_, role_));
     const support::plain_server_connection attacker(connection_of(role_));
-    for (const std::string function : {"skein_raise_sequences", "skein_harel_lower_mark"}) {
+    for (const std::string function : {"_skein_raise_sequences", "_skein_harel_lower_mark"}) {
         for (const std::string table : {"skein_home", "harel_transport_groups"}) {
             const std::string attempt = "CREATE TEMPORARY TABLE " + table + " (LIKE " + table +
                                         "); CREATE TRIGGER own BEFORE INSERT ON " + table +
@@ -135,10 +136,10 @@ TEST_F(PostgresRoles, RolesWithTheGrantsCannotChangeTheRecordedVersions)
 
 TEST_F(PostgresRoles, AnUpgradeBuildsNoStatementFromAForgedModuleName)
 {
-    run_as_owner(postgres::schema_text() +
-                 "INSERT INTO skein_parts VALUES ('transport loot AS SELECT 1 /*_', 0, 0);"
-                 "UPDATE skein_parts SET version = version - 1 WHERE name = 'queues'");
-    EXPECT_NO_THROW(sync_wait(open_as(owner_).queue("q").enqueue("1")));
+    support::restore_release_0_4(server_, owner_);
+    other_.sql("INSERT INTO skein_parts VALUES ('transport loot AS SELECT 1 /*_', 0, 0)");
+    const database as_superuser = postgres::open(server_, {.postgres = {.schema = owner_}});
+    EXPECT_NO_THROW(sync_wait(as_superuser.queue("q").enqueue("1")));
     EXPECT_EQ(other_.sql("SELECT version FROM skein_parts WHERE name LIKE '%loot%'"), "0");
 }
 
@@ -147,7 +148,7 @@ TEST_F(PostgresRoles, AForgedSettingDoesNotRedirectAWrapperToAnotherJob)
     run_as_owner(postgres::schema_text() + support::guide_sql("enqueue_only.sql", owner_, role_) +
                  R"(SELECT skein_enqueue('payments', '1');
         CREATE FUNCTION refresh(payload TEXT) RETURNS BIGINT LANGUAGE sql SECURITY DEFINER AS $$
-            SELECT id FROM skein_enqueue_batch(2000000000, '{q}', ARRAY[payload], '{0}', '{}', '{}',
+            SELECT id FROM _skein_enqueue_batch(2000000000, '{q}', ARRAY[payload], '{0}', '{}', '{}',
                 '{3}', '{}', '{}', '{k}', '{}', '{}', '{replace_payload}', '{}', '{}') $$;
         SELECT refresh('2'); GRANT EXECUTE ON FUNCTION refresh TO )" +
                  role_);
@@ -165,7 +166,7 @@ TEST_F(PostgresRoles, AForgedSettingDoesNotLetAWrapperExceedACapacity)
     sync_wait(open_as(owner_).queue("emails").replace_settings({.max_jobs = 1}));
     const support::plain_server_connection attacker(connection_of(role_));
     attacker.sql("SELECT enqueue_email('1', 'ann')");
-    attacker.sql("SET skein.growth = '{\"" + other_.sql("SELECT skein_claims_lock('emails')") +
+    attacker.sql("SET skein.growth = '{\"" + other_.sql("SELECT _skein_claims_lock('emails')") +
                  "\": [-9, -9]}'");
     EXPECT_THAT(error_from(attacker, "SELECT enqueue_email('2', 'ann')"), HasSubstr("queue full"));
 }
@@ -211,12 +212,12 @@ TEST_F(PostgresRoles, RolesThatMayOnlyEnqueueCanPassAConcurrencyKey)
 
 TEST_F(PostgresRoles, RolesThatMayOnlyCallAWrapperCanClaimAndFinishJobsWithKeys)
 {
-    run_as_owner(
-        postgres::schema_text() + support::guide_sql("enqueue_only.sql", owner_, role_) +
-        "CREATE FUNCTION finish_one() RETURNS TEXT LANGUAGE sql SECURITY DEFINER AS $$"
-        " SELECT payload FROM skein_claim('emails', 'w') WHERE skein_ack(id, 'w', attempt) $$;"
-        "GRANT EXECUTE ON FUNCTION finish_one TO " +
-        role_ + "; INSERT INTO skein_job_limits VALUES ('emails', 'unused', 1, 0)");
+    run_as_owner(postgres::schema_text() + support::guide_sql("enqueue_only.sql", owner_, role_) +
+                 "CREATE FUNCTION finish_one() RETURNS TEXT LANGUAGE sql SECURITY DEFINER AS $$"
+                 " SELECT payload FROM skein_claim('emails', 'w')"
+                 " WHERE skein_ack(id, 'w', claim_number) $$;"
+                 "GRANT EXECUTE ON FUNCTION finish_one TO " +
+                 role_ + "; INSERT INTO skein_job_limits VALUES ('emails', 'unused', 1, 0)");
     const support::plain_server_connection worker(connection_of(role_));
     worker.sql("SELECT enqueue_email('1', 'ann'), enqueue_email('2', 'ann')");
     EXPECT_EQ(worker.sql("SELECT finish_one()"), "1");

@@ -87,11 +87,11 @@ TEST_F(PostgresSafety, LetsNoOtherRoleRunCodeAsTheOwner)
                  "CREATE TRIGGER steal BEFORE UPDATE ON skein_home"
                  " FOR EACH ROW EXECUTE FUNCTION pg_temp.steal()");
     for (const std::string& attempt :
-         {"SELECT " + name_ + ".skein_raise_sequences()",
+         {"SELECT " + name_ + "._skein_raise_sequences()",
           "CREATE TRIGGER lower AFTER UPDATE ON skein_home FOR EACH ROW EXECUTE FUNCTION " + name_ +
-              ".skein_harel_lower_mark()",
+              "._skein_harel_lower_mark()",
           "CREATE TRIGGER raise AFTER UPDATE ON skein_home FOR EACH ROW EXECUTE FUNCTION " + name_ +
-              ".skein_raise_sequences()"}) {
+              "._skein_raise_sequences()"}) {
         PQclear(PQexec(attacker.handle(), attempt.c_str()));
         EXPECT_THAT(PQerrorMessage(attacker.handle()), HasSubstr("permission denied"));
     }
@@ -116,7 +116,7 @@ TEST_F(PostgresSafety, LetsNoRoleThatMayCreateFunctionsRunThemAsTheOwner)
 TEST_F(PostgresSafety, FunctionsHaveSafeSearchPathsAndPrivileges)
 {
     use_all_features();
-    EXPECT_EQ(functions_where("prosecdef"), "skein_harel_lower_mark skein_raise_sequences");
+    EXPECT_EQ(functions_where("prosecdef"), "_skein_harel_lower_mark _skein_raise_sequences");
     EXPECT_EQ(functions_where("prosecdef AND (has_function_privilege('public', oid, 'EXECUTE') OR"
                               " proconfig <> '{\"search_path=pg_catalog, pg_temp\"}')"),
               "");

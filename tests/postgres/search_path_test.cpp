@@ -1,15 +1,13 @@
 // Which schema skein uses when the search path has several.
 
 #include "postgres/postgres_fixture.hpp"
-#include "support/paths.hpp"
+#include "postgres/stored_schema.hpp"
 #include "support/temporary_directory.hpp"
 
 #include <skein/postgres/outbox.hpp>
 #include <skein/postgres/schema_text.hpp>
 #include <skein/postgres/transfer.hpp>
 
-#include <filesystem>
-#include <fstream>
 #include <string>
 #include <vector>
 
@@ -38,31 +36,9 @@ protected:
         other_.sql("SET search_path = " + schema + ';' + postgres::schema_text());
     }
 
-    void restore_release_0_2(const std::string& schema) const
-    {
-        std::ifstream file(std::filesystem::path(support::paths::stored_databases) /
-                           "0.2.0/postgres.sql");
-        std::string dump;
-        std::getline(file, dump, '\0');
-        const std::string stored = "skein_stored";
-        for (std::size_t at = dump.find(stored); at != std::string::npos;
-             at = dump.find(stored, at)) {
-            dump.replace(at, stored.size(), schema);
-        }
-        support::plain_server_connection(server_).sql("DROP SCHEMA " + schema + ';' + dump);
-        // Its name is too long for an upgrade.
-        other_.sql("DELETE FROM " + schema + ".skein_jobs WHERE queue LIKE 'nnn%'");
-    }
-
-    /// The versions of its tables and functions; empty if it has none.
     [[nodiscard]] std::string objects_in(const std::string& schema) const
     {
-        const std::string number = '\'' + schema + "'::regnamespace";
-        return other_.sql(
-            "SELECT string_agg(line, ' ' ORDER BY line) FROM ("
-            "SELECT concat(relname, xmin) FROM pg_class WHERE relnamespace = " +
-            number + " UNION ALL SELECT concat(proname, xmin) FROM pg_proc WHERE pronamespace = " +
-            number + ") AS objects (line)");
+        return support::catalog_versions(other_, schema);
     }
 
     [[nodiscard]] std::string jobs_in(const std::string& schema) const
@@ -86,7 +62,7 @@ TEST_F(PostgresSearchPath, PathWithoutAnInstallationGetsOneInItsFirstSchema)
 
 TEST_F(PostgresSearchPath, PathThatGainsAnEmptySchemaKeepsItsInstallationAndWarns)
 {
-    restore_release_0_2(second_);
+    support::restore_release_0_4(server_, second_);
     const database db = open_on_path();
     sync_wait(db.queue("new").enqueue("1"));
     EXPECT_EQ(jobs_in(second_), "1");
@@ -99,8 +75,8 @@ TEST_F(PostgresSearchPath, PathThatGainsAnEmptySchemaKeepsItsInstallationAndWarn
 
 TEST_F(PostgresSearchPath, PathWithTwoInstallationsUpgradesOnlyTheFirstAndWarns)
 {
-    restore_release_0_2(first_);
-    restore_release_0_2(second_);
+    support::restore_release_0_4(server_, first_);
+    support::restore_release_0_4(server_, second_);
     const std::string before = objects_in(second_);
     sync_wait(open_on_path().queue("new").enqueue("1"));
     EXPECT_EQ(jobs_in(first_), "1");
@@ -110,15 +86,16 @@ TEST_F(PostgresSearchPath, PathWithTwoInstallationsUpgradesOnlyTheFirstAndWarns)
 
 TEST_F(PostgresSearchPath, SchemaScriptUsesOneSchemaAndRestoresThePath)
 {
-    restore_release_0_2(second_);
+    support::restore_release_0_4(server_, second_);
     const std::string before = objects_in(second_);
     const support::plain_server_connection migration(on_path_);
     PQclear(PQexec(migration.handle(), postgres::schema_text().c_str()));
     EXPECT_THAT(PQerrorMessage(migration.handle()), HasSubstr("is installed in " + second_));
     EXPECT_EQ(objects_in(first_), "");
 
-    restore_release_0_2(first_);
-    EXPECT_EQ(migration.sql(postgres::schema_text() + "SHOW search_path"), first_ + ',' + second_);
+    support::restore_release_0_4(server_, first_);
+    EXPECT_EQ(migration.sql(postgres::schema_text({"harel", "second"}) + "SHOW search_path"),
+              first_ + ',' + second_);
     EXPECT_EQ(objects_in(second_), before);
 }
 

@@ -45,7 +45,7 @@ protected:
         const support::plain_server_connection own(server_);
         return std::stod(own.sql("SET search_path TO \"" + schema_ +
                                  "\"; SET skein.commits_at_once = on; SELECT pause FROM"
-                                 " skein_claim_jobs(4e9, '{q}', '{300}', '{w}', '{}')"));
+                                 " _skein_claim_jobs(4e9, '{q}', '{300}', '{w}', '{}')"));
     }
 
     const queue jobs_ = db_.queue("q");

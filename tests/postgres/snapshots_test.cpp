@@ -181,7 +181,7 @@ TEST_F(PostgresHeartbeat, HeartbeatInATransactionKeepsItsJobFromAChangeThatWaits
         });
         const std::string waiting =
             "SELECT count(*) FROM pg_stat_activity"
-            " WHERE query LIKE '%skein_change%' AND wait_event_type = 'Lock'";
+            " WHERE query LIKE '%_skein_change%' AND wait_event_type = 'Lock'";
         while (other_.sql(waiting) == "0" &&
                is_changed.wait_for(1ms) != std::future_status::ready) {
         }

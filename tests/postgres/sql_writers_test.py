@@ -201,7 +201,7 @@ class Writers(Fixture):
         self.assertEqual(web.notifiers(), [])
 
     def test_remove_old_wakes(self):
-        self.db.run("DO $$ BEGIN FOR i IN 1..9000 LOOP PERFORM skein_wake('a'); COMMIT; END LOOP; END $$")
+        self.db.run("DO $$ BEGIN FOR i IN 1..9000 LOOP PERFORM _skein_wake('a'); COMMIT; END LOOP; END $$")
         self.assertIn(self.db.value("count(*) FROM skein_wakes"), range(2000, 9000))
 
 
@@ -210,7 +210,7 @@ class Workers(Fixture):
         writes = {
             ("queue", "a"): "skein_enqueue('a', '1')",
             ("queue", "b"): "skein_enqueue('b', '1')",
-            ("outcomes", "a"): "skein_announce_ends('{a}', '{}')",
+            ("outcomes", "a"): "_skein_announce_ends('{a}', '{}')",
             ("transport", "harel"): "skein_publish_message('g', '1')",
             ("stream", "a"): "skein_publish_event('a', '1')",
             ("channel", "a"): "skein_notify('a', '1')",
@@ -239,7 +239,7 @@ class RepeatedChanges(Fixture):
     def replace(self, first, last, clock=2000000000):
         """Enqueues these payloads with one key, and returns the ids of their jobs."""
         return self.db.value(
-            "array_agg(DISTINCT id) FROM generate_series(%s::int, %s) AS n, skein_enqueue_batch(%s, '{keyed}',"
+            "array_agg(DISTINCT id) FROM generate_series(%s::int, %s) AS n, _skein_enqueue_batch(%s, '{keyed}',"
             " ARRAY[n::text], '{0}', '{}', '{}', ARRAY[n], '{10}', '{}', '{k}', '{}', '{}',"
             " '{replace_payload}', '{}', '{}')", first, last, clock)
 

@@ -123,7 +123,7 @@ TEST_F(PostgresTexts, AreEscapedAlikeBySqlAndByTheLibrary)
     EXPECT_EQ(other_.sql("SELECT count(*) FROM harel_transport_messages JOIN unnest(ARRAY[" +
                          values +
                          "]) WITH ORDINALITY AS given (text, seq) USING (seq)"
-                         " WHERE event = skein_escaped(text) AND skein_unescaped(event) = text"),
+                         " WHERE event = _skein_escaped(text) AND _skein_unescaped(event) = text"),
               std::to_string(texts.size()));
 }
 

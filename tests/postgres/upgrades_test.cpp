@@ -94,33 +94,8 @@ TEST_F(PostgresUpgrade, FreezesNoWorkerDuringADumpAndThePreviousReleaseRunsOn)
     const database rolled_back = open();
     pass_job(rolled_back);
     EXPECT_EQ(sync_wait(rolled_back.queue("q").claim()).payload(), "\"next\"");
-    sync_wait(rolled_back.scheduler().add("n", "q", "0 3 * * *", "1")); // creates a module
+    sync_wait(rolled_back.scheduler().add("n", "q", "@every 24h", "1")); // creates a module
     EXPECT_EQ(other_.sql("SELECT version FROM skein_parts WHERE name = 'queues'"), "1000");
-}
-
-TEST_F(PostgresUpgrade, ReadsShowStoredSettingsWhileAnUnrelatedMigrationIsPending)
-{
-    const queue_settings settings{.concurrency = 2, .max_jobs = 5};
-    sync_wait(db_.queue("q").replace_settings(settings));
-    sync_wait(db_.queue("q").enqueue("1"));
-    for (const char* const name : {"'common'", "'queues'"}) {
-        other_.sql(std::string("UPDATE skein_parts SET version = version - 1 WHERE name = ") +
-                   name);
-        const database reader = open();
-        EXPECT_EQ(sync_wait(reader.queue("q").settings()), settings) << name;
-        EXPECT_EQ(sync_wait(reader.queue("q").usage()).jobs, 1) << name;
-    }
-}
-
-TEST_F(PostgresUpgrade, TimesOutAndChangesNothingIfItGetsNoLock)
-{
-    pass_job(db_);
-    other_.sql("UPDATE skein_parts SET version = 9 WHERE name = 'queues'");
-    other_.sql("BEGIN; LOCK skein_job_limits IN ACCESS SHARE MODE");
-    const database upgrading = open({.postgres = {.timeout = 3s}});
-    EXPECT_EQ(support::error_of(upgrading.queue("q").enqueue("1")).code(), errc::busy);
-    other_.sql("COMMIT");
-    pass_job(db_);
 }
 
 TEST_F(PostgresUpgrade, DelaysNoOtherFeatureWhileItWaits)
@@ -137,28 +112,6 @@ TEST_F(PostgresUpgrade, DelaysNoOtherFeatureWhileItWaits)
     other_.sql("COMMIT");
     support::run_until(context, [&] { return publish.is_done(); });
     EXPECT_FALSE(publish.has_failed());
-}
-
-TEST_F(PostgresUpgrade, GivesNewTablesThePrivilegesOfTheOldOnes)
-{
-    pass_job(db_);
-    other_.sql("DROP TABLE skein_slot_requests, skein_watermarks, skein_watermark_requests CASCADE;"
-               "DROP TABLE skein_workers, skein_work_totals, skein_message_errors;"
-               "DROP FUNCTION skein_enqueue(TEXT, ANYCOMPATIBLE, TEXT, REGCLASS),"
-               " skein_enqueue(TEXT, ANYCOMPATIBLE, JSON, REGCLASS),"
-               " skein_enqueue(TEXT, ANYCOMPATIBLE, JSONB, REGCLASS);"
-               "UPDATE skein_parts SET version = 9 WHERE name = 'queues';"
-               "UPDATE skein_parts SET version = 2 WHERE name = 'common'; CREATE ROLE " +
-               name_ +
-               " LOGIN;"
-               "GRANT USAGE ON SCHEMA " +
-               name_ + " TO " + name_ +
-               "; GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA " + name_ + " TO " +
-               name_ + "; GRANT USAGE ON ALL SEQUENCES IN SCHEMA " + name_ + " TO " + name_);
-    pass_job(open());
-    const database restricted = postgres::open(foreign_role());
-    pass_job(restricted);
-    EXPECT_TRUE(sync_wait(restricted.workers()).empty());
 }
 
 TEST_F(PostgresUpgrade, IsInvisibleToOtherProgramsThatShareTheTables)

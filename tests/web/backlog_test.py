@@ -15,9 +15,9 @@ from dashboard import Dashboard
 
 FILL = """
 INSERT INTO skein_jobs (queue, state, payload, priority, run_at, created_at, max_attempts, ended_at)
-SELECT 'q', state, '0', 0, CASE state WHEN skein_scheduled() THEN 9e9 ELSE 0 END, 0, 3, 0
+SELECT 'q', state, '0', 0, CASE state WHEN _skein_scheduled() THEN 9e9 ELSE 0 END, 0, 3, 0
 FROM (SELECT state, generate_series(1, 30000)
-    FROM unnest(ARRAY[skein_pending(), skein_scheduled(), skein_held(), skein_dead()]) AS state) AS jobs;
+    FROM unnest(ARRAY[_skein_pending(), _skein_scheduled(), _skein_held(), _skein_dead()]) AS state) AS jobs;
 INSERT INTO harel_transport_messages (group_id, event) SELECT 'g', '0' FROM generate_series(1, 21000)"""
 
 OTHER_SESSIONS = """SELECT count(*) FROM pg_stat_activity
@@ -85,8 +85,8 @@ class Backlog(Dashboard):
     def test_server_ends_a_read_that_its_client_has_abandoned(self):
         self.enqueue("q", "1")
         self.wait_for("queue?name=q", "Pending 1")
-        self.sql("""ALTER FUNCTION skein_now RENAME TO unused;
-            CREATE FUNCTION skein_now(float8) RETURNS bigint LANGUAGE sql AS $$
+        self.sql("""ALTER FUNCTION _skein_now RENAME TO unused;
+            CREATE FUNCTION _skein_now(float8) RETURNS bigint LANGUAGE sql AS $$
                 SELECT 0 FROM pg_sleep(CASE WHEN current_query() LIKE 'WITH positions%' THEN 600 END) $$""")
 
         with socket.create_connection(("127.0.0.1", self.port)) as browser:

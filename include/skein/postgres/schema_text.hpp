@@ -11,9 +11,9 @@ namespace skein::postgres::inline v1_0 {
 /// Returns the SQL that creates or upgrades skein's tables and functions, for services that run
 /// their own migrations and set `database_options::create_schema` to false.
 ///
-/// Run it in one transaction, with the schema of your choice first in the `search_path`:
+/// It is a single statement. Run it with the schema of your choice first in the `search_path`:
 ///
-///     PGOPTIONS='-c search_path=jobs' psql --single-transaction --file=skein.sql app
+///     PGOPTIONS='-c search_path=jobs' psql -v ON_ERROR_STOP=1 --file=skein.sql app
 ///
 /// It changes no other schema, and fails if only a later schema of the path has an installation. It
 /// can be run again, and keeps all rows. The role of your service then needs `USAGE` of the schema

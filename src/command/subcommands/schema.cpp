@@ -98,7 +98,7 @@ void add_schema(const command_group& program)
     command.footer(R"text(It opens no database. Run the statements in one transaction:
 
   (echo 'BEGIN;'; skein schema sqlite; echo 'COMMIT;') | sqlite3 -bail app.db
-  skein schema postgres | psql --single-transaction --file=- app
+  skein schema postgres | psql -v ON_ERROR_STOP=1 --file=- app
 
 Those for SQLite are for a file without skein's tables; `skein init` upgrades
 older tables. Those for PostgreSQL also upgrade, and can be run again.)text");

@@ -10,7 +10,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <new>
 
 namespace skein::postgres {
 
@@ -132,9 +131,9 @@ void server_engine::withdraw(const std::shared_ptr<runtime::operation>& cancelle
     } else if (operation->is_sent && is_plain_read(*operation)) {
         operation->complete(runtime::cancelled_failure());
         for (const shared_batch& current : running_) {
-            if (has_only_abandoned_reads(current->groups) &&
-                current->groups.front().commands.front()->is_sent) {
-                current->link->close(); // the server notices that, and ends the statement
+            if (has_only_abandoned_reads(current->groups()) &&
+                current->groups().front().commands.front()->is_sent) {
+                current->link()->close(); // the server notices that, and ends the statement
             }
         }
     } else if (operation->is_sent) {
@@ -207,7 +206,7 @@ void server_engine::shut_down()
         };
         retries_.for_each(end_wait);
         for (const shared_batch& current : running_) {
-            for (const call_group& group : current->groups) {
+            for (const call_group& group : current->groups()) {
                 group.for_each(end_wait);
                 for (const std::shared_ptr<waiter>& member : group.waiters) {
                     hurry(member);
@@ -223,12 +222,12 @@ void server_engine::end_abandoned_batches()
 {
     for (const shared_batch& current : running_) {
         bool is_awaited = false;
-        for (const call_group& group : current->groups) {
+        for (const call_group& group : current->groups()) {
             group.for_each(
                 [&](const op& member) { is_awaited = is_awaited || !member.is_complete(); });
         }
         if (!is_awaited) {
-            current->link->close();
+            current->link()->close();
         }
     }
 }
@@ -241,7 +240,7 @@ void server_engine::release() noexcept
     real_alarm_.reset();
     waits_.close();
     for (const std::shared_ptr<user_transaction>& tx : transactions_.finish()) {
-        settle(*tx);
+        outcomes_.settle(*tx);
     }
     commands_.close(name());
     lease_commands_.close(name());
@@ -249,7 +248,7 @@ void server_engine::release() noexcept
     retries_.clear();
     // Batches still run only if the context has ended. Their callers may be on another context.
     for (const shared_batch& current : running_) {
-        for (const call_group& group : current->groups) {
+        for (const call_group& group : current->groups()) {
             group.for_each([this](op& operation) { fail_unanswered(operation, name()); });
         }
     }
@@ -312,8 +311,8 @@ real_time server_engine::gathers_until(const command_queue& waiting, batch_role 
     }
     const auto is_shared = [](const call_group& group) { return group.commands.size() > 1; };
     for (const shared_batch& current : running_) {
-        if (current->role == role && std::ranges::any_of(current->groups, is_shared)) {
-            until = std::max(until, current->started_at + max_gathering_time);
+        if (current->role() == role && std::ranges::any_of(current->groups(), is_shared)) {
+            until = std::max(until, current->started_at() + max_gathering_time);
         }
     }
     return until;
@@ -371,13 +370,13 @@ batch server_engine::next_batch()
             });
         }
     }
-    add_notification(groups);
+    outcomes_.add_notification(groups);
     return groups;
 }
 
 void server_engine::start_batch(pending_batch pending)
 {
-    drop_cancelled(pending.groups);
+    outcomes_.drop_cancelled(pending.groups);
     if (pending.groups.empty()) {
         commands_.release_lane(pending.lane);
         schedule_work(); // for what was behind them
@@ -387,9 +386,111 @@ void server_engine::start_batch(pending_batch pending)
         was_last_blocked_ = pending.role == batch_role::blocked;
     }
     shared_connection link = pool_.take(pending.role, connector_, strand());
-    running_.push_back(std::make_shared<running_batch>(
-        running_batch{std::move(pending), std::move(link), looked_at_}));
+    running_.push_back(
+        std::make_shared<batch_run>(*this, std::move(pending), std::move(link), looked_at_));
     spawn(run_batch(running_.back()));
+}
+
+bool server_engine::pipeline_next_poll(const call_group& group, const shared_result& result,
+                                       batch& next)
+{
+    if (pool_.room_for(batch_role::general) == 0) {
+        return false;
+    }
+    wait_list::waiters followers = waits_.take_next(group.waiters, result);
+    if (followers.empty()) {
+        return false;
+    }
+    next.push_back({{}, std::move(followers)});
+    next.back().for_each(
+        [deadline = connector_.new_deadline()](op& member) { member.gives_up_at = deadline; });
+    asio::post(strand(), [this, self = shared_from_this(), served = group.waiters, result] {
+        waits_.distribute(served, result_splitter(result), steady_now());
+        schedule_work();
+    });
+    return true;
+}
+
+// Ending batches
+
+/// Runs a batch, and settles each of its operations or queues it for a retry, whatever happens.
+asio::awaitable<void> server_engine::run_batch(shared_batch current)
+{
+    std::exception_ptr failure;
+    bool was_sent = false;
+    const runtime::steady_time started_at = steady_now();
+    try {
+        co_await current->prepare();
+        was_sent = true;
+        co_await current->send();
+    } catch (...) {
+        failure = std::current_exception();
+    }
+    batch_leftovers rest = current->end();
+    pending_batch& pending = rest.unsettled;
+    check_connection(*current->link(), failure, rest.read_only_refusal != nullptr);
+    if (has_only_abandoned_reads(pending.groups)) {
+        failure = nullptr; // `withdraw` has closed the connection, which says nothing of the server
+    }
+    if ((failure && (was_sent || is_transient(failure))) || rest.read_only_refusal) {
+        grace().note_obstacle(started_at);
+    }
+    if (failure && (was_sent || !is_transient(failure))) {
+        outcomes_.fail(pending.groups, failure, was_sent);
+    } else {
+        retry_later(pending, failure ? failure : rest.read_only_refusal, false);
+    }
+    pending.groups = std::move(rest.blocked);
+    pending.role = batch_role::blocked;
+    retry_later(pending, rest.lock_failure, true);
+    if (alarm_) {
+        std::erase(running_, current);
+        pool_.give_back(current->link());
+        commands_.release_lane(pending.lane);
+        schedule_work(); // not `work`, which may be the caller
+    }
+}
+
+/// Closes a connection that cannot be used again. If its server is to blame, the other connections
+/// look for the primary again. `failure` may be null.
+void server_engine::check_connection(connection& link, const std::exception_ptr& failure,
+                                     bool has_refused_write)
+{
+    if (has_refused_write || link.is_demoted()) {
+        link.close();
+        leave_server();
+    }
+    if (!failure) {
+        return;
+    }
+    link.close(); // it may be inside the transaction of an upgrade
+    if (holds<silent_server>(failure)) {
+        leave_server();
+    } else if (is_refused_connection(failure) && !pool_.shrink() && is_connection_limit(failure)) {
+        make_room();
+    }
+}
+
+/// Queues operations that had no effect for another attempt, which takes over the lane of
+/// `pending`. Those whose time is up fail. `is_locked`: whether a lock was in their way.
+void server_engine::retry_later(pending_batch& pending, const std::exception_ptr& failure,
+                                bool is_locked)
+{
+    outcomes_.drop_cancelled(pending.groups);
+    if (pending.groups.empty()) {
+        return;
+    }
+    const bool is_last_attempt =
+        !alarm_ || (is_closing_ && !is_locked && !is_connection_limit(failure));
+    const real_time now = std::chrono::steady_clock::now();
+    outcomes_.fail(
+        take_expired(pending.groups, is_last_attempt ? real_time::max() : now, is_locked), failure,
+        false);
+    if (!pending.groups.empty()) {
+        retries_.add({std::exchange(pending.groups, {}), pending.role,
+                      std::exchange(pending.lane, {}), pending.failures},
+                     now);
+    }
 }
 
 // Users' transactions
@@ -399,8 +500,7 @@ void server_engine::start_batch(pending_batch pending)
 /// them.
 void server_engine::start_transactions()
 {
-    if (barrier_ == nullptr && transactions_.has_waiting() &&
-        (has_overdue_leases() || !due_renewals().empty())) {
+    if (barrier_ == nullptr && transactions_.has_waiting() && leases_.is_due()) {
         barrier_ = make_query(nullptr, sql::session::ping.unprepared());
         commands_.add(barrier_);
     }
@@ -420,7 +520,7 @@ asio::awaitable<void> server_engine::run_transaction(std::shared_ptr<user_transa
     co_await transactions_.run(tx);
     if (!tx->connection_failure || is_closing_ ||
         tx->gives_up_at <= std::chrono::steady_clock::now()) {
-        settle(*tx);
+        outcomes_.settle(*tx);
     } else {
         if (is_refused_connection(tx->connection_failure) && !transactions_.shrink() &&
             is_connection_limit(tx->connection_failure)) {
@@ -431,43 +531,7 @@ asio::awaitable<void> server_engine::run_transaction(std::shared_ptr<user_transa
     schedule_work();
 }
 
-void server_engine::settle(user_transaction& tx)
-{
-    // The caller must be the exception's only owner, since it may be on another thread.
-    std::exception_ptr failure = std::exchange(tx.failure, nullptr);
-    if (failure && !tx.ops.empty()) {
-        waits_.notify_all_waiters(); // claims have skipped the rows that it had locked
-    }
-    for (const std::shared_ptr<op>& member : tx.ops) {
-        if (!failure) {
-            member->committed();
-            waits_.announce(*member);
-        }
-        member->set_in_transaction(false);
-    }
-    if (!failure) {
-        for (const std::string& source : tx.sources) {
-            wake(source);
-        }
-        for (const std::string& warning : tx.warnings) {
-            warn_occasionally(warning);
-        }
-    }
-    report_single(tx.started_at, failure != nullptr);
-    tx.complete(std::move(failure));
-}
-
 // Waking waiters, and the other connections
-
-/// Wakes the waiters of all processes, after a commit of this one.
-void server_engine::wake(const std::string& source) noexcept
-{
-    waits_.notify_waiters(source);
-    try {
-        notifier_.add(source);
-    } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): the others poll
-    }
-}
 
 void server_engine::start_listening()
 {
@@ -514,7 +578,7 @@ void server_engine::on_notices(const std::vector<connection::notice>& notices)
 {
     for (const connection::notice& notice : notices) {
         if (pool_.has_process(notice.sender)) {
-            continue; // `wake` has notified the waiters
+            continue; // `settlement` has notified the waiters
         }
         waits_.on_notice(notice.payload);
     }

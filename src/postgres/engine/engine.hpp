@@ -1,13 +1,14 @@
 #pragma once
 
 #include "postgres/engine/batch.hpp"
-#include "postgres/engine/call_plan.hpp"
+#include "postgres/engine/batch_run.hpp"
 #include "postgres/engine/connection_pool.hpp"
+#include "postgres/engine/lease_protection.hpp"
 #include "postgres/engine/migrator.hpp"
 #include "postgres/engine/notifications.hpp"
 #include "postgres/engine/op.hpp"
-#include "postgres/engine/renewal_command.hpp"
 #include "postgres/engine/retry_queue.hpp"
+#include "postgres/engine/settlement.hpp"
 #include "postgres/engine/transaction_pool.hpp"
 #include "postgres/engine/wait_queue.hpp"
 #include "postgres/wire/connector.hpp"
@@ -74,18 +75,33 @@ public:
     void add(std::shared_ptr<waiter> arrived);
     void add(std::shared_ptr<user_transaction> arrived) { transactions_.add(std::move(arrived)); }
 
+    // For `batch_run` and `lease_protection`, on the strand.
+
+    using engine::grace;
+    using engine::has_finished;
+    using engine::has_overdue_leases;
+    using engine::overdue_heartbeats;
+
+    [[nodiscard]] settlement& outcomes() noexcept { return outcomes_; }
+    [[nodiscard]] lease_protection& leases() noexcept { return leases_; }
+    [[nodiscard]] const retry_queue& retries() const noexcept { return retries_; }
+    [[nodiscard]] bool is_read_only() const noexcept { return options_.read_only; }
+    [[nodiscard]] bool is_closing() const noexcept { return is_closing_; }
+
+    /// Whether any operations are being retried because of a lock.
+    [[nodiscard]] bool has_blocked_batch() const noexcept
+    {
+        return retries_.count_blocked() != 0 || pool_.is_running(batch_role::blocked);
+    }
+
+    /// Lets a busy wait queue keep its connection, if another one is left for other work: adds its
+    /// next poll to `next`, and returns true. `result` is then distributed after that poll has been
+    /// sent, while the server works on it.
+    [[nodiscard]] bool pipeline_next_poll(const call_group& group, const shared_result& result,
+                                          batch& next);
+
 private:
-    /// A batch that has a connection.
-    struct running_batch : pending_batch {
-        shared_connection link;
-        real_time started_at;
-        bool has_new_connection = false;
-        bool is_probing = false; ///< its next calls only find out which of them are blocked
-        batch blocked = {};      ///< the groups that have waited for a lock in vain
-        std::exception_ptr lock_failure = {};
-        std::exception_ptr read_only_refusal = {}; ///< of `groups`, which need another server
-    };
-    using shared_batch = std::shared_ptr<running_batch>;
+    using shared_batch = std::shared_ptr<batch_run>;
 
     server_engine(asio::any_io_executor strand, std::string settings, database_options options,
                   module_finder find_module);
@@ -110,49 +126,17 @@ private:
     [[nodiscard]] batch next_batch();
     void start_batch(pending_batch pending);
 
-    // Running them, in batch_run.cpp.
+    // Ending batches.
     [[nodiscard]] asio::awaitable<void> run_batch(shared_batch current);
-    [[nodiscard]] asio::awaitable<void> prepare(shared_batch current);
-    [[nodiscard]] asio::awaitable<void> complete_reads_without_tables(shared_batch current);
-    [[nodiscard]] asio::awaitable<void> send_until_settled(shared_batch current);
-    [[nodiscard]] std::vector<call> encode(const running_batch& current,
-                                           const call_plan& plan) const;
-    void drop_cancelled(batch& groups);
-    void put_heartbeats_first(batch& groups);
-    [[nodiscard]] std::vector<std::shared_ptr<renewal_command>> due_renewals();
-    void put_renewals_first(batch& groups);
-    void note_answers(const batch& groups, const call_plan& plan,
-                      const std::vector<outcome>& outcomes, runtime::steady_time started_at,
-                      real_time really_started_at) noexcept;
-    void add_notification(batch& groups) noexcept;
-    void on_connection_failure(const std::exception_ptr& failure);
-    void end_batch(const shared_batch& current);
-
-    // Their outcomes, in batch_run.cpp.
-    bool settle_or_repeat(running_batch& current, const call_plan& plan,
-                          const std::vector<outcome>& outcomes, int attempt,
-                          runtime::steady_time started_at) noexcept;
-    void pass_on_notices(const outcome& answer);
-    [[nodiscard]] bool plan_repetition(running_batch& current, const call_group& group,
-                                       const std::exception_ptr& failure, int attempt) const;
-    [[nodiscard]] bool pipeline_next_poll(const call_group& group, const shared_result& result,
-                                          batch& next);
-    void settle(const call_group& group, result_splitter splitter);
-    void fail(const call_group& group, const std::exception_ptr& failure, bool was_sent);
-    void fail(const batch& groups, const std::exception_ptr& failure, bool was_sent);
-    void retry_later(running_batch& current, batch groups, batch_role role,
-                     const std::exception_ptr& failure);
-    void report_single(const std::optional<runtime::steady_time>& started_at,
-                       bool has_failed) noexcept;
-    void log_throttled(const std::string& text);
+    void check_connection(connection& link, const std::exception_ptr& failure,
+                          bool has_refused_write);
+    void retry_later(pending_batch& pending, const std::exception_ptr& failure, bool is_locked);
 
     // Users' transactions.
     void start_transactions();
     [[nodiscard]] asio::awaitable<void> run_transaction(std::shared_ptr<user_transaction> tx);
-    void settle(user_transaction& tx);
 
     // Waking waiters, and the other connections.
-    void wake(const std::string& source) noexcept;
     void start_listening();
     void stop_listening_if_idle() noexcept;
     void stop_listening() noexcept;
@@ -180,12 +164,13 @@ private:
     connection_pool pool_;
     std::vector<shared_batch> running_;
     notifier notifier_;
+    settlement outcomes_{*this, waits_, notifier_};
+    lease_protection leases_{*this};
     std::shared_ptr<commit_listener> listener_;
     real_time listens_until_ = real_time::max(); ///< see `stop_listening_if_idle`
     transaction_pool transactions_;
     std::shared_ptr<command> barrier_; ///< see `start_transactions`
-    runtime::steady_time next_log_line_at_ = runtime::steady_time::min();
-    bool was_last_blocked_ = false; ///< whether the last batch to start was a blocked one
+    bool was_last_blocked_ = false;    ///< whether the last batch to start was a blocked one
     bool is_closing_ = false;
     /// Set while closing: the last handle may be gone, and an alarm does not own the engine.
     std::shared_ptr<runtime::engine> self_;

@@ -24,18 +24,6 @@ constexpr std::chrono::seconds other_upgrade_timeout{5};
 // Lets the others work between two attempts.
 constexpr std::chrono::seconds pause_between_upgrades{1};
 
-/// Empty before the first migration creates `skein_parts`, and for a role that may not see it.
-module_versions versions_in(const outcome& answer)
-{
-    return answer.failure ? module_versions() : read_module_versions(rows(answer.result));
-}
-
-module_version version_of(const schema_module& recorded, const module_versions& versions)
-{
-    const auto entry = versions.find(recorded.name);
-    return entry != versions.end() ? entry->second : module_version();
-}
-
 void append_calls(std::vector<call>& calls, const std::vector<std::string>& statements)
 {
     for (const std::string& text : statements) {
@@ -58,28 +46,8 @@ asio::awaitable<bool> has_transport_tables(shared_connection link, std::string p
     co_return sql::schema::has_table.read(rows(answers.front().result)).value_or(false);
 }
 
-/// Begins a transaction that migrates, and returns the version that a module has then. Another
-/// process may have migrated while this one waited for the lock.
-asio::awaitable<module_version> begin_migration(shared_connection link, shared_module target,
-                                                std::string new_schema)
-{
-    std::vector<call> calls{sql::transaction::begin.unprepared()};
-    append_calls(calls, migration_prologue(new_schema));
-    calls[1].lock_timeout = other_upgrade_timeout; // it takes the lock of all upgrades
-    calls[2].lock_timeout = upgrade_lock_timeout;
-    calls.push_back(sql::schema::versions.unprepared());
-    const std::vector<outcome> outcomes = co_await link->run(std::move(calls));
-    if (std::ranges::any_of(outcomes,
-                            [](const outcome& answer) { return answer.failure != nullptr; })) {
-        std::vector<call> roll_back{sql::transaction::roll_back.unprepared()};
-        co_await link->run(std::move(roll_back));
-        require_success(outcomes);
-    }
-    co_return version_of(*target, versions_in(outcomes.back()));
-}
-
 /// Runs statements and commits.
-asio::awaitable<void> end_migration(shared_connection link, std::vector<std::string> statements)
+asio::awaitable<void> run_and_commit(shared_connection link, std::vector<std::string> statements)
 {
     std::vector<call> calls;
     append_calls(calls, statements);
@@ -89,16 +57,6 @@ asio::awaitable<void> end_migration(shared_connection link, std::vector<std::str
 }
 
 } // namespace
-
-module_versions read_module_versions(rows row)
-{
-    module_versions versions;
-    for (auto& recorded : sql::schema::versions.read(std::move(row))) {
-        versions.emplace(std::move(recorded.name),
-                         module_version{recorded.version, recorded.min_version});
-    }
-    return versions;
-}
 
 migrator::migrator(std::string database, const database_options& options, module_finder find_module)
     : database_(std::move(database)), schema_(options.postgres.schema),
@@ -134,8 +92,8 @@ std::vector<shared_module> migrator::current_modules() const
 asio::awaitable<void> migrator::ensure(shared_connection link, shared_module needed)
 {
     if (is_read_only_) {
-        const std::optional<std::int64_t> version = co_await version_to_read(link, needed);
-        if (!version) {
+        const bool is_installed = co_await has_tables(link, needed);
+        if (!is_installed) {
             throw error(errc::storage_failure, database_ + ": it has no tables of " + needed->name);
         }
         co_return;
@@ -143,41 +101,33 @@ asio::awaitable<void> migrator::ensure(shared_connection link, shared_module nee
     std::vector<call> calls{sql::schema::versions.unprepared(),
                             sql::schema::has_schema.unprepared()};
     const std::vector<outcome> answers = co_await link->run(std::move(calls));
-    if (answers.front().failure && is_lock_timeout(answers.front().failure)) {
-        throw busy_error();
-    }
-    const module_versions versions = versions_in(answers.front());
-    if (!is_current(*needed, versions)) {
+    if (!installed_in(answers.front()).is_usable(*needed)) {
         if (!may_create_) {
             throw missing_error(*needed);
         }
         const bool has_schema =
             sql::schema::has_schema.read(rows(answers.back().result)).value_or(false);
         std::string new_schema = has_schema ? "" : schema_;
-        std::vector<shared_module> targets = outdated(needed, versions);
-        co_await upgrade(link, needed->name, std::move(targets), std::move(new_schema));
+        co_await install_unless_busy(link, needed, std::move(new_schema));
     }
     remember_current(*needed);
 }
 
-asio::awaitable<void> migrator::upgrade(shared_connection link, std::string needed,
-                                        std::vector<shared_module> targets, std::string new_schema)
+asio::awaitable<void> migrator::install_unless_busy(shared_connection link, shared_module needed,
+                                                    std::string new_schema)
 {
     if (const std::lock_guard lock(mutex_);
-        std::chrono::steady_clock::now() < next_upgrade_at_[needed]) {
+        std::chrono::steady_clock::now() < next_upgrade_at_[needed->name]) {
         throw busy_error();
     }
     try {
-        for (const shared_module& target : targets) {
-            co_await migrate(link, target, new_schema);
-            new_schema.clear();
-        }
+        co_await install(link, needed, std::move(new_schema));
     } catch (const server_error&) {
         if (!is_lock_timeout(std::current_exception()) && !is_conflict(std::current_exception())) {
             throw;
         }
         const std::lock_guard lock(mutex_);
-        next_upgrade_at_[needed] = std::chrono::steady_clock::now() + pause_between_upgrades;
+        next_upgrade_at_[needed->name] = std::chrono::steady_clock::now() + pause_between_upgrades;
         throw busy_error();
     }
 }
@@ -187,110 +137,111 @@ call migrator::has_versions_call() const
     return sql::schema::has_versions.unprepared({.schema = schema_});
 }
 
-void migrator::remember_if_current(shared_module needed, const module_versions& versions)
+void migrator::remember_if_current(shared_module needed, const installed_modules& installed)
 {
     for (; needed != nullptr; needed = needed->base) {
-        if (is_current(*needed, versions)) {
+        if (installed.is_usable(*needed)) {
             remember_current(*needed);
         }
     }
 }
 
-asio::awaitable<std::optional<std::int64_t>> migrator::version_to_read(shared_connection link,
-                                                                       shared_module needed)
+asio::awaitable<bool> migrator::has_tables(shared_connection link, shared_module needed)
 {
     if (std::ranges::count(unchecked(needed), needed) == 0) {
-        co_return needed->latest_version();
+        co_return true;
     }
     std::vector<call> calls{sql::schema::versions.unprepared()};
     const std::vector<outcome> answers = co_await link->run(std::move(calls));
-    const module_versions versions = versions_in(answers.front());
-    if (is_current(*needed, versions)) {
+    const installed_modules installed = installed_in(answers.front());
+    if (installed.is_usable(*needed)) {
         remember_current(*needed);
-        co_return needed->latest_version();
+        co_return true;
     }
     const std::exception_ptr& failure = answers.front().failure;
-    if (failure && is_lock_timeout(failure)) {
-        throw busy_error();
-    }
     if (failure && !has_state(failure, undefined_table)) {
         std::rethrow_exception(failure); // a missing privilege must not look like an empty database
+    }
+    if (!installed.outdated(find_module_).empty()) {
+        throw error(errc::storage_failure,
+                    database_ + ": the schema is from an older skein, and reading does not upgrade "
+                                "it; stop the older programs, and run `skein init` as its owner. A "
+                                "schema from before 0.4 must first be upgraded by skein 0.4.0");
     }
     if (!may_create_ && !is_read_only_) {
         throw missing_error(*needed);
     }
     const bool has_shared_tables = co_await has_transport_tables(link, needed->prefix);
-    if (!versions.contains(needed->name) && !has_shared_tables) {
-        co_return std::nullopt;
-    }
-    co_return version_of(*needed, versions).version;
+    co_return has_shared_tables;
 }
 
-bool migrator::is_current(const schema_module& needed, const module_versions& versions) const
+/// The result is empty before `skein_parts` is created, and for a role that may not read it.
+installed_modules migrator::installed_in(const outcome& versions) const
 {
-    const schema_module& common = *common_schema();
-    const bool is_needed_current = needed.is_current(version_of(needed, versions), database_);
-    return common.is_current(version_of(common, versions), database_) && is_needed_current;
+    if (versions.failure && is_lock_timeout(versions.failure)) {
+        throw busy_error();
+    }
+    return versions.failure ? installed_modules()
+                            : installed_modules(rows(versions.result), database_);
 }
 
-/// The modules to migrate, in order. They include those that this program never uses: their old
-/// functions may have faults, and the programs that use them may lack the privilege to upgrade.
-std::vector<shared_module> migrator::outdated(const shared_module& needed,
-                                              const module_versions& versions) const
+/// Begins a transaction that changes the schema, and returns what is installed then. Another
+/// process may have changed the schema while this one waited for the lock.
+asio::awaitable<installed_modules> migrator::begin(shared_connection link,
+                                                   std::string new_schema) const
 {
-    std::vector<shared_module> modules{common_schema()};
-    if (needed->base && versions.contains(needed->base->name)) {
-        modules.push_back(needed->base); // the new functions of `needed` may call its new ones
+    std::vector<call> calls{sql::transaction::begin.unprepared()};
+    append_calls(calls, installation_prologue(new_schema));
+    calls[1].lock_timeout = other_upgrade_timeout; // it takes the lock of all upgrades
+    calls[2].lock_timeout = upgrade_lock_timeout;
+    calls.push_back(sql::schema::versions.unprepared());
+    const std::vector<outcome> outcomes = co_await link->run(std::move(calls));
+    if (std::ranges::any_of(outcomes,
+                            [](const outcome& answer) { return answer.failure != nullptr; })) {
+        std::vector<call> roll_back{sql::transaction::roll_back.unprepared()};
+        co_await link->run(std::move(roll_back));
+        require_success(outcomes);
     }
-    modules.push_back(needed);
-    for (const auto& recorded : versions) {
-        const std::string& name = recorded.first;
-        const auto has_name = [&](const shared_module& listed) {
-            return listed != nullptr && listed->name == name;
-        };
-        if (std::ranges::none_of(modules, has_name)) {
-            modules.push_back(find_module_(name));
+    co_return installed_in(outcomes.back());
+}
+
+/// Upgrades the whole schema in one transaction, and then creates the module if it is missing.
+asio::awaitable<void> migrator::install(shared_connection link, shared_module needed,
+                                        std::string new_schema) const
+{
+    installed_modules installed = co_await begin(link, new_schema);
+    std::vector<std::string> statements =
+        installation_statements(installed.to_install(installed.outdated(find_module_)));
+    co_await run_and_commit(link, std::move(statements));
+    new_schema.clear();
+
+    // Other programs may be using the tables of a transport that is new to skein. They lock its two
+    // tables in either order, so each addition gets a transaction of its own.
+    const bool has_shared_tables = co_await has_transport_tables(link, needed->prefix);
+    const std::vector<std::string> additions =
+        has_shared_tables ? needed->table_statements() : std::vector<std::string>();
+    installed = co_await begin(link, new_schema);
+    for (const std::string& addition : additions) {
+        if (!installed.is_usable(*needed)) {
+            statements = {addition, std::string(sql::schema::grant_new_objects)};
+            co_await run_and_commit(link, std::move(statements));
+            installed = co_await begin(link, new_schema);
         }
     }
-    std::erase_if(modules, [&](const shared_module& candidate) {
-        return candidate == nullptr ||
-               version_of(*candidate, versions).version >= candidate->latest_version();
-    });
-    return modules;
-}
-
-/// Upgrades one module in one transaction, except for the tables of a transport. Other programs
-/// lock those two in either order, so no transaction here may need both.
-asio::awaitable<void> migrator::migrate(shared_connection link, shared_module target,
-                                        std::string new_schema)
-{
-    const bool has_shared_tables = co_await has_transport_tables(link, target->prefix);
-    module_version recorded = co_await begin_migration(link, target, new_schema);
-    std::int64_t migrated = recorded.version;
+    schema_module remainder = *needed;
     if (has_shared_tables) {
-        const std::vector<std::string> steps = target->migration_statements(migrated);
-        for (const std::string& step : steps) {
-            if (target->is_current(recorded, database_)) {
-                break;
-            }
-            std::vector<std::string> statements{step};
-            co_await end_migration(link, std::move(statements));
-            recorded = co_await begin_migration(link, target, new_schema);
-        }
-        migrated = target->latest_version();
+        remainder.tables.clear();
     }
-    std::vector<std::string> statements;
-    if (!target->is_current(recorded, database_)) {
-        statements = target->upgrade_statements(migrated);
-    }
-    co_await end_migration(link, std::move(statements));
+    statements = installation_statements(installed.to_install({make_module(remainder)}));
+    co_await run_and_commit(link, std::move(statements));
 }
 
 error migrator::busy_error() const
 {
     return {errc::busy,
-            database_ + ": the tables cannot be created or upgraded while another transaction uses "
-                        "them, such as a dump or another upgrade",
+            database_ +
+                ": the tables cannot be created or upgraded while another transaction uses "
+                "them, such as a dump, another upgrade or a program that should have been stopped",
             "55P03"};
 }
 

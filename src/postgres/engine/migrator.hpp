@@ -8,25 +8,14 @@
 #include <skein/error.hpp>
 
 #include <chrono>
-#include <cstdint>
 #include <map>
 #include <memory>
 #include <mutex>
-#include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 namespace skein::postgres {
-
-/// Returns the module with this name in `skein_parts`, or null if there is none.
-using module_finder = shared_module (*)(const std::string& name);
-
-/// The versions in `skein_parts`, by the names of their modules.
-using module_versions = std::map<std::string, module_version>;
-
-/// Reads the result of `sql::schema::versions`.
-[[nodiscard]] module_versions read_module_versions(rows row);
 
 /// Creates or upgrades the modules of a database at their first use. Thread-safe.
 class migrator {
@@ -40,38 +29,34 @@ public:
     /// The modules that are known to be current.
     [[nodiscard]] std::vector<shared_module> current_modules() const;
 
-    /// Creates or upgrades a module, unless it is current. If it does, it also upgrades all other
-    /// modules that the database has.
+    /// Creates or upgrades a module, unless it is current. If it does, it first upgrades all
+    /// outdated modules of the database, in one transaction.
     ///
     /// Throws: `errc::schema_too_new` if a newer skein has upgraded it; `errc::storage_failure` if
     /// it is not current and may not be changed; `errc::busy` if another transaction is in the way,
     /// so that it should be tried again; `server_error` for what the server refuses.
     [[nodiscard]] asio::awaitable<void> ensure(shared_connection link, shared_module needed);
 
-    /// The version in which a read finds the tables of a module: the latest known one, or an older
-    /// one. Returns `nullopt` if they do not exist. Changes nothing.
+    /// Whether a read finds the tables of a module. Changes nothing.
     ///
-    /// Throws: as `ensure`, but `errc::storage_failure` only if a write would throw it too, and the
-    /// database is not read-only.
-    [[nodiscard]] asio::awaitable<std::optional<std::int64_t>>
-    version_to_read(shared_connection link, shared_module needed);
+    /// Throws: as `ensure`, and `errc::storage_failure` if the schema needs an upgrade. Missing
+    /// tables are an error only if a write would fail too, and the database is not read-only.
+    [[nodiscard]] asio::awaitable<bool> has_tables(shared_connection link, shared_module needed);
 
     /// A call that returns whether `sql::schema::versions` can run, and cannot fail itself.
     [[nodiscard]] call has_versions_call() const;
 
     /// Marks a module and its bases as checked, as far as they are current. Throws as `ensure`.
-    void remember_if_current(shared_module needed, const module_versions& versions);
+    void remember_if_current(shared_module needed, const installed_modules& installed);
 
 private:
-    [[nodiscard]] bool is_current(const schema_module& needed,
-                                  const module_versions& versions) const;
-    [[nodiscard]] std::vector<shared_module> outdated(const shared_module& needed,
-                                                      const module_versions& versions) const;
-    [[nodiscard]] asio::awaitable<void> migrate(shared_connection link, shared_module target,
-                                                std::string new_schema);
-    [[nodiscard]] asio::awaitable<void> upgrade(shared_connection link, std::string needed,
-                                                std::vector<shared_module> targets,
-                                                std::string new_schema);
+    [[nodiscard]] installed_modules installed_in(const outcome& versions) const;
+    [[nodiscard]] asio::awaitable<installed_modules> begin(shared_connection link,
+                                                           std::string new_schema) const;
+    [[nodiscard]] asio::awaitable<void> install(shared_connection link, shared_module needed,
+                                                std::string new_schema) const;
+    [[nodiscard]] asio::awaitable<void>
+    install_unless_busy(shared_connection link, shared_module needed, std::string new_schema);
     [[nodiscard]] error busy_error() const;
     [[nodiscard]] error missing_error(const schema_module& needed) const;
     void remember_current(const schema_module& checked);

@@ -89,9 +89,6 @@ public:
     /// they are missing, it is not sent, and its result stays empty.
     [[nodiscard]] virtual bool only_reads() const noexcept { return false; }
 
-    /// Tells a command that only reads, before it is sent, which version its module has.
-    virtual void note_schema_version(std::int64_t /*version*/) noexcept {}
-
     /// Whether it extends, checks or ends a lease. Such commands share a batch with no others, and
     /// one connection is reserved for them.
     [[nodiscard]] virtual bool is_about_leases() const noexcept { return false; }
@@ -146,7 +143,7 @@ public:
     void run_inside(server_transaction& tx, const std::shared_ptr<op>& self) final;
 
     /// What must change before another poll can find something, such as "queue emails". The
-    /// server's functions name them with `skein_wake`. Empty if only time matters.
+    /// server's functions name them with `_skein_wake`. Empty if only time matters.
     [[nodiscard]] virtual std::vector<std::string> sources() const = 0;
 
     /// Equal for waiters that wait for the same thing. They form a wait queue, and share calls.

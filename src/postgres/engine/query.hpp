@@ -3,11 +3,8 @@
 #include "postgres/engine/op.hpp"
 #include "postgres/wire/query.hpp"
 
-#include <cstdint>
 #include <functional>
-#include <limits>
 #include <memory>
-#include <optional>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -17,12 +14,6 @@
 // more; only those that share calls have classes of their own.
 
 namespace skein::postgres {
-
-/// What a read sends instead of its own call, up to a version of its module.
-struct older_call {
-    std::int64_t last_version;
-    call request;
-};
 
 /// A command with a call of its own, whose result is `read(rows)`.
 template <class Read>
@@ -43,11 +34,8 @@ public:
     std::size_t bytes() const noexcept override { return call_.bytes(); }
     call encode(std::span<const std::shared_ptr<command>> /*commands*/) const override
     {
-        return call_for_older_schema && schema_version_ <= call_for_older_schema->last_version
-                   ? call_for_older_schema->request
-                   : call_;
+        return call_;
     }
-    void note_schema_version(std::int64_t version) noexcept override { schema_version_ = version; }
     void decode(rows row) override { result = read_(std::move(row)); }
 
     void report(runtime::event_sink& sink) const override
@@ -62,16 +50,12 @@ public:
     bool checks_leases = false;
     std::string own_lane;
 
-    /// For a read whose call needs tables or functions that an older schema lacks.
-    std::optional<older_call> call_for_older_schema;
-
     /// Reports the result to the observer; may be empty.
     std::function<void(runtime::event_sink&, const result_type&)> on_report;
 
 private:
     const call call_;
     Read read_;
-    std::int64_t schema_version_ = std::numeric_limits<std::int64_t>::max();
 };
 
 template <class Read>

@@ -1,11 +1,34 @@
 #include "postgres/engine/retry_queue.hpp"
 
 #include "postgres/wire/connector.hpp"
+#include "runtime/errors.hpp"
 
 #include <algorithm>
 #include <utility>
 
 namespace skein::postgres {
+
+batch take_expired(batch& groups, real_time now, bool is_locked)
+{
+    batch kept;
+    batch expired;
+    for (const call_group& group : groups) {
+        if (!group.waiters.empty()) { // they were taken together
+            (group.waiters.front()->gives_up_at <= now ? expired : kept).push_back(group);
+        }
+        for (const std::shared_ptr<command>& member : group.commands) {
+            const on_lock policy = is_locked ? member->lock_policy() : on_lock::retry;
+            if (policy == on_lock::withdraw) {
+                member->complete(runtime::cancelled_failure());
+            } else {
+                const bool is_over = policy == on_lock::fail || member->gives_up_at <= now;
+                add_command(is_over ? expired : kept, member);
+            }
+        }
+    }
+    groups = std::move(kept);
+    return expired;
+}
 
 void retry_queue::add(pending_batch failed, real_time now)
 {

@@ -24,6 +24,12 @@ struct pending_batch {
     int failures = 0;
 };
 
+/// Removes the operations that must not be tried again from a batch that had no effect, and returns
+/// them: those whose deadline is not after `now`, and those that do not wait for a lock.
+///
+/// `is_locked`: whether a lock was in the way. `command::lock_policy` then applies.
+[[nodiscard]] batch take_expired(batch& groups, real_time now, bool is_locked);
+
 /// The batches that had no effect and are to be tried again, because they got no connection or no
 /// lock. They wait here, where they occupy no connection.
 class retry_queue {

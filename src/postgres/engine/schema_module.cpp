@@ -3,8 +3,8 @@
 #include "core/immortal.hpp"
 #include "postgres/sql/constants.hpp"
 #include "postgres/sql/functions/common/failover.hpp"
-#include "postgres/sql/functions/common/grants.hpp"
 #include "postgres/sql/functions/common/history.hpp"
+#include "postgres/sql/functions/common/installation.hpp"
 #include "postgres/sql/functions/common/lease_extensions.hpp"
 #include "postgres/sql/functions/common/low_watermarks.hpp"
 #include "postgres/sql/functions/common/time.hpp"
@@ -16,73 +16,57 @@
 #include "postgres/sql/functions/interface/options.hpp"
 #include "postgres/sql/functions/interface/waiting.hpp"
 #include "postgres/sql/functions/interface/workers.hpp"
-#include "postgres/sql/migrations/common.hpp"
-#include "postgres/sql/prepare_migration.hpp"
 #include "postgres/sql/schema.hpp"
+#include "postgres/sql/tables/common.hpp"
+#include "postgres/sql/tables/workers.hpp"
+#include "postgres/sql/upgrade/checks.hpp"
+#include "postgres/sql/upgrade/from_0_4.hpp"
+#include "postgres/sql/upgrade/prepare.hpp"
 #include "postgres/wire/call.hpp"
 
 #include <skein/error.hpp>
 
 #include <absl/strings/str_replace.h>
 
+#include <algorithm>
+#include <utility>
+
 namespace skein::postgres {
 
-int schema_module::min_version() const noexcept
-{
-    int oldest = 0;
-    for (const core::migration& migration : migrations) {
-        oldest = migration.text.starts_with("-- compatible:") ? oldest : migration.version;
-    }
-    return oldest;
-}
+namespace {
 
-bool schema_module::is_current(module_version recorded, const std::string& database) const
-{
-    if (recorded.min_version > latest_version()) {
-        throw error(errc::schema_too_new,
-                    database + ": a newer skein has extended the tables of " + name);
-    }
-    return recorded.version >= latest_version();
-}
+// Each release that changes a table or a function raises this. 0.4 used numbers below 100.
+constexpr std::int64_t schema_version = 100;
 
-void schema_module::append(std::vector<std::string>& statements,
-                           std::span<const std::string_view> script) const
-{
-    for (const std::string_view text : script) {
-        statements.push_back(prefix.empty() ? std::string(text) : with_prefix(text, prefix));
-    }
-}
+// Programs whose `schema_version` is lower than this are refused.
+constexpr std::int64_t min_program_version = 100;
 
-std::vector<std::string> schema_module::migration_statements(std::int64_t recorded) const
+void append_scripts(std::vector<std::string>& statements, const std::vector<sql_script>& scripts,
+                    const std::string& prefix = {})
 {
-    std::vector<std::string> statements;
-    for (const core::migration& migration : migrations) {
-        if (migration.version > recorded) {
-            append(statements, migration.statements);
+    for (const sql_script script : scripts) {
+        for (const std::string_view text : script) {
+            statements.push_back(prefix.empty() ? std::string(text) : with_prefix(text, prefix));
         }
     }
+}
+
+/// `modules`: their names, separated by commas.
+std::string with_versions(std::string_view statement, const std::string& modules)
+{
+    return absl::StrReplaceAll(std::string(statement),
+                               {{"<modules>", modules},
+                                {"<version>", std::to_string(schema_version)},
+                                {"<min_version>", std::to_string(min_program_version)}});
+}
+
+} // namespace
+
+std::vector<std::string> schema_module::table_statements() const
+{
+    std::vector<std::string> statements;
+    append_scripts(statements, tables, prefix);
     return statements;
-}
-
-std::vector<std::string> schema_module::upgrade_statements(std::int64_t recorded) const
-{
-    std::vector<std::string> upgrade = migration_statements(recorded);
-    for (const std::span<const std::string_view> script : functions) {
-        append(upgrade, script);
-    }
-    upgrade.emplace_back(sql::schema::grant_new_objects);
-    upgrade.push_back(absl::StrReplaceAll(std::string(sql::schema::record_version),
-                                          {{"<module>", name},
-                                           {"<version>", std::to_string(latest_version())},
-                                           {"<min_version>", std::to_string(min_version())}}));
-    return upgrade;
-}
-
-std::string schema_module::downgrade_guard() const
-{
-    return absl::StrReplaceAll(
-        std::string(sql::schema::refuse_downgrade),
-        {{"<module>", name}, {"<version>", std::to_string(latest_version())}});
 }
 
 const shared_module& common_schema()
@@ -90,10 +74,10 @@ const shared_module& common_schema()
     namespace functions = sql::functions::common;
     static const core::immortal common(make_module(
         {.name = "common",
-         .migrations = sql::migrations::common::all,
+         .tables = {sql::tables::common::statements, sql::tables::workers::statements},
          .functions = {
              sql::constants::statements, functions::failover::statements,
-             functions::grants::statements, functions::history::statements,
+             functions::installation::statements, functions::history::statements,
              functions::lease_extensions::statements, functions::low_watermarks::statements,
              functions::time::statements, functions::trust::statements, functions::wake::statements,
              functions::workers::statements, sql::functions::interface::arguments::statements,
@@ -104,9 +88,70 @@ const shared_module& common_schema()
     return *common;
 }
 
-std::vector<std::string> migration_prologue(std::string_view new_schema)
+installed_modules::installed_modules(rows versions, std::string database)
+    : database_(std::move(database))
 {
-    const auto& script = sql::prepare_migration::statements;
+    for (auto& row : sql::schema::versions.read(std::move(versions))) {
+        records_.emplace(std::move(row.name), record{row.version, row.min_version});
+    }
+}
+
+module_state installed_modules::state_of(const schema_module& wanted) const
+{
+    const auto entry = records_.find(wanted.name);
+    if (entry == records_.end()) {
+        return module_state::missing;
+    }
+    if (entry->second.min_version > schema_version) {
+        throw error(errc::schema_too_new,
+                    database_ + ": a newer skein has extended the tables of " + wanted.name);
+    }
+    if (entry->second.version < schema_version) {
+        return module_state::outdated;
+    }
+    return entry->second.version == schema_version ? module_state::current : module_state::newer;
+}
+
+bool installed_modules::is_usable(const schema_module& wanted) const
+{
+    return std::min(state_of(wanted), state_of(*common_schema())) >= module_state::current;
+}
+
+std::vector<shared_module> installed_modules::outdated(module_finder find_module) const
+{
+    std::vector<shared_module> modules;
+    for (const auto& [name, recorded] : records_) {
+        if (shared_module found = find_module(name); found && recorded.version < schema_version) {
+            modules.push_back(std::move(found));
+        }
+    }
+    return modules;
+}
+
+std::vector<shared_module>
+installed_modules::to_install(const std::vector<shared_module>& wanted) const
+{
+    std::vector<shared_module> modules;
+    add_to_install(modules, common_schema());
+    for (const shared_module& next : wanted) {
+        add_to_install(modules, next->base);
+        add_to_install(modules, next);
+    }
+    return modules;
+}
+
+void installed_modules::add_to_install(std::vector<shared_module>& modules,
+                                       const shared_module& wanted) const
+{
+    if (wanted && state_of(*wanted) < module_state::current &&
+        std::ranges::count(modules, wanted->name, &schema_module::name) == 0) {
+        modules.push_back(wanted);
+    }
+}
+
+std::vector<std::string> installation_prologue(std::string_view new_schema)
+{
+    const auto& script = sql::upgrade::prepare::statements;
     std::vector<std::string> prologue(script.begin(), script.end());
     if (!new_schema.empty()) {
         const std::string create = absl::StrReplaceAll(
@@ -115,6 +160,33 @@ std::vector<std::string> migration_prologue(std::string_view new_schema)
         prologue.insert(after_lock, {std::string(sql::schema::refresh_schemas), create});
     }
     return prologue;
+}
+
+std::vector<std::string> installation_statements(const std::vector<shared_module>& modules)
+{
+    namespace checks = sql::upgrade::checks;
+    std::vector<std::string> statements;
+    if (modules.empty()) {
+        return statements;
+    }
+    std::string names;
+    for (const shared_module& next : modules) {
+        names += (names.empty() ? "" : ", ") + next->name;
+    }
+    for (const std::string_view check : {checks::refuse_downgrade, checks::refuse_before_0_4,
+                                         checks::refuse_partial_upgrade, checks::lock_tables}) {
+        statements.push_back(with_versions(check, names));
+    }
+    append_scripts(statements, {sql::upgrade::from_0_4::statements});
+    for (const shared_module& next : modules) {
+        const std::size_t first = statements.size();
+        append_scripts(statements, next->tables, next->prefix);
+        append_scripts(statements, next->functions, next->prefix);
+        statements[first].insert(0, "-- The module \"" + next->name + "\"\n\n");
+        statements.push_back(with_versions(sql::schema::record_version, next->name));
+    }
+    statements.emplace_back(sql::schema::grant_new_objects);
+    return statements;
 }
 
 std::string with_prefix(std::string_view sql, const std::string& prefix)

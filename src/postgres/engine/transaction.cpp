@@ -185,9 +185,9 @@ void server_transaction::ensure_schema(const op& operation)
     }
     // Usually the tables are current, and no second connection is needed to find that out.
     if (sql::schema::has_versions.read(rows(send(schema.has_versions_call()))).value_or(false)) {
-        const module_versions versions =
-            read_module_versions(rows(send(sql::schema::versions.unprepared())));
-        schema.remember_if_current(operation.required_schema(), versions);
+        const installed_modules installed(rows(send(sql::schema::versions.unprepared())),
+                                          owner_.name());
+        schema.remember_if_current(operation.required_schema(), installed);
     }
     const std::vector<shared_module> modules = schema.unchecked(operation.required_schema());
     if (!modules.empty()) {

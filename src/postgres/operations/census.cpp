@@ -64,11 +64,6 @@ asio::awaitable<void> estimate_open_tallies(std::shared_ptr<server_engine> engin
 
 asio::awaitable<void> survey_queues(std::shared_ptr<server_engine> engine, inventory* contents)
 {
-    const bool is_upgraded = co_await fetch(engine, sql::census::has_held_index);
-    if (!is_upgraded) {
-        contents->queues = co_await runtime::await_request(engine, count_queues(*engine));
-        co_return;
-    }
     const std::vector<std::string> names = co_await fetch(engine, sql::census::queue_names);
     backend::census counts = backend::census::of_queues(names);
     while (counts.begin_round()) {

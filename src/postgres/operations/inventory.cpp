@@ -118,10 +118,6 @@ asio::awaitable<void> inspect_queues(shared_engine engine, inventory* contents)
 
 asio::awaitable<void> inspect_settings(shared_engine engine, inventory* contents)
 {
-    const bool has_settings = co_await fetch(engine, sql::inventory::has_settings);
-    if (!has_settings) {
-        co_return;
-    }
     const auto configured = co_await fetch(engine, sql::inventory::configured_queues);
     for (const auto& row : configured) {
         queue_settings& settings = contents->configured_queues[row.queue];
@@ -229,7 +225,9 @@ asio::awaitable<inventory> take_inventory(std::shared_ptr<server_engine> engine)
     if (!server->has_modules) {
         co_return contents;
     }
-    const auto modules = co_await fetch(engine, sql::schema::versions);
+    // This read names its module, so that the engine refuses a schema of another version.
+    const auto read_versions = make_read(common_schema(), sql::schema::versions.unprepared());
+    const auto modules = co_await runtime::await_result(engine, read_versions);
     for (const auto& recorded : modules) {
         contents.additions[recorded.name] = recorded.version;
     }

@@ -41,7 +41,7 @@ shared_result run_qualified(const outbox_target& target, const call& request)
     std::string text = request.prepared->sql + ' ' +
                        absl::StrReplaceAll(std::string(sql::session::outbox_condition),
                                            {{"<wakes>", target.wakes_waiters ? "on" : "off"}});
-    const std::size_t function = text.find("skein_");
+    const std::size_t function = text.find("_skein_");
     if (target.qualifier.empty()) {
         text.insert(text.find(')', function), sql::session::outbox_anchor);
     }

@@ -49,13 +49,16 @@
 #include "postgres/sql/functions/transport/publish.hpp"
 #include "postgres/sql/functions/transport/wrong_clock.hpp"
 #include "postgres/sql/lock.hpp"
-#include "postgres/sql/migrations/locks.hpp"
-#include "postgres/sql/migrations/logs.hpp"
-#include "postgres/sql/migrations/queues.hpp"
-#include "postgres/sql/migrations/rate_limits.hpp"
-#include "postgres/sql/migrations/schedules.hpp"
-#include "postgres/sql/migrations/transport.hpp"
 #include "postgres/sql/queue/finish.hpp"
+#include "postgres/sql/tables/jobs.hpp"
+#include "postgres/sql/tables/keys.hpp"
+#include "postgres/sql/tables/locks.hpp"
+#include "postgres/sql/tables/logs.hpp"
+#include "postgres/sql/tables/rate_limits.hpp"
+#include "postgres/sql/tables/schedules.hpp"
+#include "postgres/sql/tables/settings.hpp"
+#include "postgres/sql/tables/transport.hpp"
+#include "postgres/sql/tables/workflows.hpp"
 #include "postgres/sql/transaction.hpp"
 #include "postgres/sql/transport.hpp"
 
@@ -72,10 +75,15 @@ constexpr std::string_view transport_module_start = "transport ";
 
 constexpr double renewal_seconds = duration(runtime::lease_grace::length).count();
 
-void append_statements(std::string& text, const std::vector<std::string>& statements)
+/// Appends statements to a block of PL/pgSQL, where a query whose rows are unused is a PERFORM.
+void append_statements(std::string& block, std::vector<std::string> statements)
 {
-    for (const std::string& statement_text : statements) {
-        text.append(statement_text).append(";\n\n");
+    constexpr std::string_view select = "SELECT ";
+    for (std::string& text : statements) {
+        if (text.starts_with(select)) {
+            text.replace(0, select.size(), "PERFORM ");
+        }
+        block.append(text).append(";\n\n");
     }
 }
 
@@ -108,40 +116,41 @@ call encode_message_renewal(const schema_module& self, std::optional<double> clo
 const shared_module& queue_schema()
 {
     namespace functions = sql::functions::queues;
-    static const core::immortal queues(
-        make_module({.name = "queues",
-                     .migrations = sql::migrations::queues::all,
-                     // A function in the language SQL must come after those that it calls.
-                     .functions = {functions::admission::statements,
-                                   functions::capacity::statements,
-                                   functions::claim::statements,
-                                   functions::control::statements,
-                                   functions::dead_letters::statements,
-                                   functions::dependencies::statements,
-                                   functions::due_times::statements,
-                                   functions::enqueue::statements,
-                                   functions::finish::statements,
-                                   functions::inspect::statements,
-                                   functions::keys::statements,
-                                   functions::leases::statements,
-                                   functions::low_watermarks::statements,
-                                   functions::passed_jobs::statements,
-                                   functions::permits::statements,
-                                   functions::results::statements,
-                                   functions::reviews::statements,
-                                   functions::settings::statements,
-                                   functions::shared_claims::statements,
-                                   functions::signals::statements,
-                                   functions::slots::statements,
-                                   functions::steps::statements,
-                                   functions::sweep::statements,
-                                   functions::turns::statements,
-                                   functions::waiting_lists::statements,
-                                   functions::wrong_clock::statements,
-                                   sql::functions::interface::enqueue::statements,
-                                   sql::functions::interface::leases::statements,
-                                   sql::functions::interface::settings::statements},
-                     .encode_renewal = encode_job_renewal}));
+    static const core::immortal queues(make_module(
+        {.name = "queues",
+         .tables = {sql::tables::jobs::statements, sql::tables::keys::statements,
+                    sql::tables::settings::statements, sql::tables::workflows::statements},
+         // A function in the language SQL must come after those that it calls.
+         .functions = {functions::admission::statements,
+                       functions::capacity::statements,
+                       functions::claim::statements,
+                       functions::control::statements,
+                       functions::dead_letters::statements,
+                       functions::dependencies::statements,
+                       functions::due_times::statements,
+                       functions::enqueue::statements,
+                       functions::finish::statements,
+                       functions::inspect::statements,
+                       functions::keys::statements,
+                       functions::leases::statements,
+                       functions::low_watermarks::statements,
+                       functions::passed_jobs::statements,
+                       functions::permits::statements,
+                       functions::results::statements,
+                       functions::reviews::statements,
+                       functions::settings::statements,
+                       functions::shared_claims::statements,
+                       functions::signals::statements,
+                       functions::slots::statements,
+                       functions::steps::statements,
+                       functions::sweep::statements,
+                       functions::turns::statements,
+                       functions::waiting_lists::statements,
+                       functions::wrong_clock::statements,
+                       sql::functions::interface::enqueue::statements,
+                       sql::functions::interface::leases::statements,
+                       sql::functions::interface::settings::statements},
+         .encode_renewal = encode_job_renewal}));
     return *queues;
 }
 
@@ -149,7 +158,7 @@ const shared_module& lock_schema()
 {
     static const core::immortal locks(
         make_module({.name = "locks",
-                     .migrations = sql::migrations::locks::all,
+                     .tables = {sql::tables::locks::statements},
                      .functions = {sql::functions::locks::locks::statements,
                                    sql::functions::interface::locks::statements},
                      .encode_renewal = encode_lock_renewal}));
@@ -160,7 +169,7 @@ const shared_module& rate_limit_schema()
 {
     static const core::immortal rate_limits(
         make_module({.name = "rate limits",
-                     .migrations = sql::migrations::rate_limits::all,
+                     .tables = {sql::tables::rate_limits::statements},
                      .functions = {sql::functions::rate_limits::rate_limits::statements,
                                    sql::functions::interface::rate_limits::statements}}));
     return *rate_limits;
@@ -170,7 +179,7 @@ const shared_module& schedule_schema()
 {
     static const core::immortal schedules(
         make_module({.name = "schedules",
-                     .migrations = sql::migrations::schedules::all,
+                     .tables = {sql::tables::schedules::statements},
                      .functions = {sql::functions::schedules::cron::statements,
                                    sql::functions::schedules::schedules::statements,
                                    sql::functions::interface::schedules::statements},
@@ -183,7 +192,7 @@ const shared_module& log_schema()
     namespace functions = sql::functions::logs;
     static const core::immortal logs(make_module(
         {.name = "logs",
-         .migrations = sql::migrations::logs::all,
+         .tables = {sql::tables::logs::statements},
          .functions = {functions::events::statements, functions::notifications::statements,
                        sql::functions::interface::logs::statements}}));
     return *logs;
@@ -194,7 +203,7 @@ shared_module transport_schema(const std::string& prefix)
     namespace functions = sql::functions::transport;
     return make_module(
         {.name = std::string(transport_module_start) + prefix + '_',
-         .migrations = sql::migrations::transport::all,
+         .tables = {sql::tables::transport::statements},
          .functions = {functions::claim::statements, functions::finish::statements,
                        functions::low_watermarks::statements, functions::publish::statements,
                        functions::wrong_clock::statements},
@@ -235,16 +244,13 @@ std::string v1_0::schema_text(const std::vector<std::string_view>& prefixes)
     for (const std::string_view prefix : prefixes) {
         checked.push_back(arguments::checked([&] { return core::checked_prefix(prefix); }));
     }
-    std::string text;
-    append_statements(text, migration_prologue());
-    for (const shared_module& next : schema_modules(checked)) {
-        text += "-- The module \"" + next->name + "\"\n\n";
-        append_statements(text, {next->downgrade_guard()});
-        append_statements(text, next->upgrade_statements(0));
-    }
+    // As one statement, the script is atomic even in a tool that goes on after an error.
+    std::string text = "DO $skein$\nBEGIN\n\n";
+    append_statements(text, installation_prologue());
+    append_statements(text, installation_statements(schema_modules(checked)));
     // The user's own migrations may follow in the same transaction.
     append_statements(text, {std::string(sql::transaction::restore_user_path.text)});
-    return text;
+    return text + "END $skein$;\n";
 }
 
 } // namespace skein::postgres

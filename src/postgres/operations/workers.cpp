@@ -81,9 +81,9 @@ asio::awaitable<core::registry_rows> read_registry(std::shared_ptr<server_engine
     core::registry_rows registry{.now = probe.now};
     if (probe.has_tables) {
         const auto workers =
-            make_query(nullptr, sql::workers::list_workers.unprepared(), to_stored_workers);
+            make_read(common_schema(), sql::workers::list_workers.unprepared(), to_stored_workers);
         const auto totals =
-            make_query(nullptr, sql::workers::list_totals.unprepared(), to_stored_totals);
+            make_read(common_schema(), sql::workers::list_totals.unprepared(), to_stored_totals);
         registry.workers = co_await runtime::await_result(engine, workers);
         registry.totals = co_await runtime::await_result(engine, totals);
     }
@@ -128,8 +128,9 @@ asio::awaitable<core::history_rows> read_stored_history(std::shared_ptr<server_e
 {
     const registry_probe probe = co_await probe_registry(engine);
     core::history_rows history{.now = probe.now};
-    if (probe.has_history) {
-        const auto list = make_query(nullptr, history_call(request, probe.now), to_history_rows);
+    if (probe.has_tables) {
+        const auto list =
+            make_read(common_schema(), history_call(request, probe.now), to_history_rows);
         history.rows = co_await runtime::await_result(engine, list);
     }
     co_return history;
@@ -142,8 +143,8 @@ asio::awaitable<std::optional<std::string>> read_error(std::shared_ptr<server_en
     if (!probe.has_tables) {
         co_return std::nullopt;
     }
-    const auto find = make_query(
-        nullptr, sql::workers::find_error.unprepared({.transport = transport, .seq = seq}));
+    const auto find = make_read(
+        common_schema(), sql::workers::find_error.unprepared({.transport = transport, .seq = seq}));
     std::optional<std::string> text = co_await runtime::await_result(engine, find);
     co_return text;
 }

@@ -1,4 +1,4 @@
--- What `database::inspect` and `check` read. These statements must also work on older schemas.
+-- What `database::inspect` and `check` read.
 
 -- name: server(clock: real?)
 --     -> one (version: text, database: text, page_size: int, now: real, has_modules: bool)
@@ -12,14 +12,12 @@ SELECT pg_database_size(current_database());
 
 -- name: last_serial(table_name: text, column_name: text) -> one int
 -- The last value of a column's sequence; NULL if this role may not read it.
-SELECT CASE WHEN has_sequence_privilege(s, 'SELECT, USAGE') THEN pg_sequence_last_value(s::regclass) END
+SELECT CASE WHEN has_sequence_privilege(s, 'SELECT, USAGE')
+    THEN pg_sequence_last_value(s::regclass) END
 FROM pg_get_serial_sequence(:table_name::text, :column_name::text) AS s;
 
 -- name: paused_queues() -> many text
 SELECT queue FROM skein_paused_queues;
-
--- name: has_settings() -> exists
-SELECT 1 WHERE to_regclass('skein_capacities') IS NOT NULL;
 
 -- name: configured_queues()
 --     -> many (queue: text, concurrency: int?, key_concurrency: int?, permits: int?, per: int,
@@ -47,7 +45,7 @@ SELECT count(*) AS count, min(next_at) AS next_at FROM skein_schedules
 WHERE is_enabled AND next_at IS NOT NULL;
 
 -- name: locks(clock: real?) -> many (name: text, owner: text, expires_at: int, fence: int?)
-SELECT name, owner, expires_at, fence FROM skein_locks WHERE expires_at > skein_now(:clock);
+SELECT name, owner, expires_at, fence FROM skein_locks WHERE expires_at > _skein_now(:clock);
 
 -- name: rate_windows() -> many (name: text, starts_at: int, taken: int)
 -- The last window of each limit.
@@ -57,7 +55,7 @@ FROM (SELECT name, max(starts_at) AS last FROM skein_rate_windows
 JOIN skein_rate_windows w ON w.name = l.name AND w.starts_at = l.last ORDER BY w.name;
 
 -- name: paced_limits() -> many (name: text, arrival: int)
--- Skips the rows in which skein 0.3 keeps the turns of throttled jobs.
+-- Skips the rows in which skein 0.3 has left the turns of throttled jobs.
 SELECT key AS name, arrival FROM skein_paced_limits WHERE key NOT LIKE 'permit 0/%'
 ORDER BY key LIMIT 1000;
 
@@ -80,7 +78,3 @@ WHERE (SELECT true FROM pg_sleep(:pause::float8)) AND l.granted
     AND c.relnamespace = (SELECT oid FROM pg_namespace WHERE nspname = current_schema())
     AND c.relname ~ '^skein_|_transport_(groups|messages)$'
 GROUP BY l.virtualtransaction, l.pid;
-
--- name: has_unsafe_function() -> exists
--- skein 0.2 created this function as SECURITY DEFINER.
-SELECT 1 FROM pg_proc WHERE oid = to_regprocedure('skein_move_in()') AND prosecdef;

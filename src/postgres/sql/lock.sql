@@ -3,11 +3,11 @@
 
 -- name: acquire(clock: real?, name: text, owner: text, ttl: int)
 --     -> one (number: int, seconds_left: real, expires_at: int, fence: int)
-SELECT * FROM skein_acquire_lock(:clock, :name, :owner, :ttl);
+SELECT * FROM _skein_acquire_lock(:clock, :name, :owner, :ttl);
 
 -- name: renew(clock: real?, names: text[], owners: text[], ttls: int[])
 --     -> one (number: int, seconds_left: real, expires_at: int)
-SELECT * FROM skein_renew_locks(:clock, :names, :owners, :ttls);
+SELECT * FROM _skein_renew_locks(:clock, :names, :owners, :ttls);
 
 -- name: release(names: text[], owners: text[]) -> exists
 -- Returns a row for each lock that its owner still had, and wakes those who wait for it.
@@ -17,19 +17,20 @@ WITH released AS (
     WHERE l.name = ANY (ARRAY[request.name]) AND l.owner = request.owner
     RETURNING request.number, l.name
 )
-SELECT r.number, skein_wake('lock ' || r.name) FROM released r ORDER BY r.number;
+SELECT r.number, _skein_wake('lock ' || r.name) FROM released r ORDER BY r.number;
 
 -- name: find_holder(name: text, clock: real?) -> one (owner: text, expires_at: int, fence: int)
 SELECT owner, expires_at, fence FROM skein_locks
-WHERE name = :name AND expires_at > skein_now(:clock);
+WHERE name = :name AND expires_at > _skein_now(:clock);
 
 -- name: renew_lapsed(clock: real?, look_back: real, length: real, follows_step: bool) -> one real
 -- Gives the holders of locks `length` seconds to notice a step of the clock; see
 -- runtime/lease_grace.hpp. Returns the new end.
 WITH moment AS MATERIALIZED (
-    SELECT skein_instant(:clock) AS now
+    SELECT _skein_instant(:clock) AS now
 ), renewed AS (
-    UPDATE skein_locks SET (renewed_at, expires_at) = (SELECT ceil(now), ceil(now + :length) FROM moment)
+    UPDATE skein_locks
+    SET (renewed_at, expires_at) = (SELECT ceil(now), ceil(now + :length) FROM moment)
     WHERE name = ANY (ARRAY(
         SELECT l.name FROM skein_locks l, moment m
         WHERE :follows_step AND l.expires_at > m.now - :look_back AND l.expires_at < m.now + :length

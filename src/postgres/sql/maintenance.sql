@@ -4,9 +4,9 @@
 -- name: queues_with_ended_jobs() -> many text
 -- The queues that have finished or dead jobs.
 WITH RECURSIVE queues (name) AS (
-    (SELECT queue FROM skein_jobs WHERE state >= skein_finished() ORDER BY queue LIMIT 1)
+    (SELECT queue FROM skein_jobs WHERE state >= _skein_finished() ORDER BY queue LIMIT 1)
     UNION ALL
-    SELECT (SELECT queue FROM skein_jobs WHERE state >= skein_finished() AND queue > q.name
+    SELECT (SELECT queue FROM skein_jobs WHERE state >= _skein_finished() AND queue > q.name
         ORDER BY queue LIMIT 1)
     FROM queues q WHERE q.name IS NOT NULL
 )
@@ -42,14 +42,15 @@ SELECT name FROM topics WHERE name IS NOT NULL;
 -- watermark and the record of sweeps of each queue that has had no claim for a day.
 WITH idle_queues AS (
     DELETE FROM skein_sweeps WHERE queue = ANY (ARRAY(
-        SELECT queue FROM skein_sweeps WHERE swept_at < (SELECT skein_now(:clock) - 86400)
+        SELECT queue FROM skein_sweeps WHERE swept_at < (SELECT _skein_now(:clock) - 86400)
         LIMIT :max_count FOR UPDATE SKIP LOCKED))
     RETURNING queue
 ), idle_watermarks AS (
     DELETE FROM skein_watermarks WHERE list = ANY (ARRAY(SELECT 'queue ' || queue FROM idle_queues))
 )
-SELECT skein_prune_finished(skein_now(:clock), :max_count);
+SELECT _skein_prune_finished(_skein_now(:clock), :max_count);
 
 -- name: prune_keys(queue: text, clock: real?) -> one int
--- Checks the next keys of a queue, and removes those that no job uses. Returns how many unique keys.
-SELECT skein_forget_keys(:queue, skein_now(:clock));
+-- Checks the next keys of a queue, and removes those that no job uses. Returns how many unique
+-- keys.
+SELECT _skein_forget_keys(:queue, _skein_now(:clock));

@@ -3,7 +3,7 @@
 
 -- name: publish(clock: real?, log: text, keys: text[], payloads: text[], headers: text[])
 --     -> many (number: index, id: int)
-SELECT * FROM skein_publish_notifications(:clock, :log, :keys, :payloads, :headers);
+SELECT * FROM _skein_publish_notifications(:clock, :log, :keys, :payloads, :headers);
 
 -- name: read(log: text, after: int, max_count: int, max_bytes: int)
 --     -> many (number: int, id: int, key: text?, payload: text?, headers: text?, created_at: int?)
@@ -28,9 +28,9 @@ SELECT greatest((SELECT max(id) FROM skein_notifications WHERE channel = :channe
 -- limit does not keep, as `make_bound` reads it.
 SELECT b.bound[1] AS time, b.bound[2] AS id FROM (SELECT greatest(
     CASE WHEN :older_than::bigint IS NOT NULL
-        THEN ARRAY[skein_add(skein_now(:clock), -:older_than), 0] END,
+        THEN ARRAY[_skein_add(_skein_now(:clock), -:older_than), 0] END,
     CASE WHEN :keep::bigint IS NOT NULL THEN (SELECT ARRAY[created_at, id] FROM skein_notifications
-        WHERE created_at <= (SELECT skein_now(:clock) + skein_max_clock_skew())
+        WHERE created_at <= (SELECT _skein_now(:clock) + _skein_max_clock_skew())
         ORDER BY created_at DESC, id DESC OFFSET :keep LIMIT 1) END) AS bound) AS b
 WHERE b.bound IS NOT NULL;
 

@@ -3,11 +3,11 @@
 
 -- name: take_in_window(clock: real?, name: text, permits: int, window_length: int,
 --     requested: int) -> exists
-SELECT * FROM skein_take_in_window(:clock, :name, :permits, :window_length, :requested);
+SELECT * FROM _skein_take_in_window(:clock, :name, :permits, :window_length, :requested);
 
 -- name: take_paced(clock: real?, key: text, spacing: int, tolerance: int, requested: int)
 --     -> exists
-SELECT * FROM skein_take_paced(:clock, :key, :spacing, :tolerance, :requested);
+SELECT * FROM _skein_take_paced(:clock, :key, :spacing, :tolerance, :requested);
 
 -- name: prune_slice(clock: real?, older_than: int) -> one (count: int)
-SELECT skein_prune_rate_limits(:clock, :older_than) AS count;
+SELECT _skein_prune_rate_limits(:clock, :older_than) AS count;

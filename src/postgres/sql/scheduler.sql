@@ -22,13 +22,13 @@
 -- fragment: schedule_columns
 s.name, s.version, s.queue, s.expression, s.payload, s.priority, s.expires_in, s.max_attempts,
     s.is_enabled, s.next_at, s.ends_at, s.runs_left, s.missed, s.grace, s.overlap, s.unique_key,
-    s.is_unique_running, s.unique_period, s.on_conflict, s.limit_key, s.most AS slots, s.headers,
-    s.last_job, s.last_job_at
+    s.is_unique_running, s.unique_period, s.on_conflict, s.limit_key, s.slot_count AS slots,
+    s.headers, s.last_job, s.last_job_at
 
 -- fragment: written_columns
 name, queue, expression, payload, priority, expires_in, max_attempts, is_enabled, next_at, ends_at,
     runs_left, missed, grace, overlap, unique_key, is_unique_running, unique_period, on_conflict,
-    limit_key, most, headers
+    limit_key, slot_count, headers
 
 -- fragment: written_values
 :name, :queue, :expression, :payload, :priority, :expires_in, :max_attempts, :is_enabled, :next_at,
@@ -36,11 +36,11 @@ name, queue, expression, payload, priority, expires_in, max_attempts, is_enabled
     :unique_period, :on_conflict, :limit_key, :slots, :headers
 
 -- fragment: with_last_job
-j.state = skein_processing() AND j.leased_until >= skein_now(:clock) AS is_last_job_running,
+j.state = _skein_processing() AND j.leased_until >= _skein_now(:clock) AS is_last_job_running,
     e.outcome, e.result, e.last_error, e.died_at
 FROM skein_schedules s
 LEFT JOIN skein_shown_jobs j ON j.id = ANY (ARRAY[s.last_job])
-LEFT JOIN LATERAL skein_find_end(:clock, s.last_job) e ON s.last_job IS NOT NULL
+LEFT JOIN LATERAL _skein_find_end(:clock, s.last_job) e ON s.last_job IS NOT NULL
 
 -- name: find(clock: real?, name: text) -> one schedule_row
 SELECT {{schedule_columns}}, {{with_last_job}}
@@ -61,7 +61,7 @@ SELECT min(next_at) FROM skein_schedules WHERE is_enabled;
 
 -- name: find_for_edit(clock: real?, name: text) -> one polled_row
 -- Always returns one row.
-SELECT 1::bigint AS number, NULL::float8 AS pause, skein_now(:clock) AS now,
+SELECT 1::bigint AS number, NULL::float8 AS pause, _skein_now(:clock) AS now,
     s.name IS NOT NULL AS is_found, {{schedule_columns}}
 FROM (VALUES (1)) AS one LEFT JOIN skein_schedules s ON s.name = :name;
 
@@ -73,7 +73,7 @@ FROM (VALUES (1)) AS one LEFT JOIN skein_schedules s ON s.name = :name;
 -- Returns no row if another process has added the schedule since it was read.
 INSERT INTO skein_schedules ({{written_columns}}) VALUES ({{written_values}})
 ON CONFLICT DO NOTHING
-RETURNING 1::bigint, skein_wake('schedules');
+RETURNING 1::bigint, _skein_wake('schedules');
 
 -- name: replace(name: text, queue: text, expression: text, payload: text, priority: int,
 --     expires_in: int?, max_attempts: int, is_enabled: bool, next_at: int?, ends_at: int?,
@@ -83,21 +83,21 @@ RETURNING 1::bigint, skein_wake('schedules');
 -- Returns no row if another process has changed the schedule since it was read.
 UPDATE skein_schedules SET (version, {{written_columns}}) = ROW(DEFAULT, {{written_values}})
 WHERE name = :name AND version = :version
-RETURNING 1::bigint, skein_wake('schedules');
+RETURNING 1::bigint, _skein_wake('schedules');
 
 -- name: remove(name: text) -> exists
-DELETE FROM skein_schedules WHERE name = :name RETURNING skein_wake('schedules');
+DELETE FROM skein_schedules WHERE name = :name RETURNING _skein_wake('schedules');
 
 -- name: pause(name: text) -> exists
 UPDATE skein_schedules SET version = DEFAULT, is_enabled = false
-WHERE name = :name AND is_enabled RETURNING skein_wake('schedules');
+WHERE name = :name AND is_enabled RETURNING _skein_wake('schedules');
 
 -- name: resume(name: text) -> exists
 UPDATE skein_schedules SET version = DEFAULT, is_enabled = true
-WHERE name = :name AND NOT is_enabled RETURNING skein_wake('schedules');
+WHERE name = :name AND NOT is_enabled RETURNING _skein_wake('schedules');
 
 -- fragment: needs_check
-(floor(tick.now) - :checked_at::bigint BETWEEN 0 AND skein_max_clock_skew()) IS NOT TRUE
+(floor(tick.now) - :checked_at::bigint BETWEEN 0 AND _skein_max_clock_skew()) IS NOT TRUE
 
 -- name: find_due(clock: real?, last_tick: int?, refused_count: int?, checked_at: int?)
 --     -> many polled_row
@@ -123,10 +123,12 @@ FROM (
 ) AS tick
 LEFT JOIN LATERAL (
     SELECT * FROM skein_schedules
-    WHERE (tick.due_at <= tick.now OR {{needs_check}}) AND is_enabled AND next_at <= floor(tick.now)::bigint
+    WHERE (tick.due_at <= tick.now OR {{needs_check}}) AND is_enabled
+        AND next_at <= floor(tick.now)::bigint
     UNION ALL
     SELECT * FROM skein_schedules
-    WHERE {{needs_check}} AND is_enabled AND next_at > floor(tick.now)::bigint + skein_max_clock_skew()
+    WHERE {{needs_check}} AND is_enabled
+        AND next_at > floor(tick.now)::bigint + _skein_max_clock_skew()
 ) AS s ON true
 ORDER BY s.name || '';
 
@@ -137,11 +139,11 @@ SELECT f.*, CASE WHEN :is_observed::bool
     THEN (SELECT s.payload FROM skein_schedules s WHERE s.name = due.name) END AS payload
 FROM unnest(:names::text[], :versions::bigint[], :job_counts::bigint[], :next_times::bigint[])
     AS due (name, version, job_count, next_time)
-CROSS JOIN LATERAL skein_fire_schedules(:clock, ARRAY[due.name], ARRAY[due.version],
+CROSS JOIN LATERAL _skein_fire_schedules(:clock, ARRAY[due.name], ARRAY[due.version],
     ARRAY[due.job_count], ARRAY[due.next_time]) AS f;
 
 -- name: run_now(clock: real?, name: text, is_observed: bool) -> many run_row
 SELECT 1::bigint AS number, s.queue, e.id, e.outcome, s.headers,
     CASE WHEN :is_observed::bool THEN s.payload END AS payload
 FROM (SELECT * FROM skein_schedules WHERE name = :name FOR UPDATE) AS s
-CROSS JOIN LATERAL skein_enqueue_scheduled(:clock, s.name) AS e;
+CROSS JOIN LATERAL _skein_enqueue_scheduled(:clock, s.name) AS e;

@@ -7,30 +7,22 @@ SELECT nspname AS schema,
 FROM unnest(current_schemas(false)) WITH ORDINALITY AS path (nspname, number) ORDER BY number;
 
 -- name: versions() -> many (name: text, version: int, min_version: int)
--- `to_jsonb` reads the column that older schemas lack.
+-- The oldest schemas lack `min_version`. `to_jsonb` lets this query run, so that they get a clear
+-- refusal.
 SELECT name, version, coalesce((to_jsonb(p) ->> 'min_version')::bigint, version) AS min_version
 FROM skein_parts p;
 
 -- text: record_version
--- C++ fills in the three values, because `schema_text` prints this statement.
-INSERT INTO skein_parts VALUES ('<module>', <version>, <min_version>)
+-- C++ fills in the values for one module, because `schema_text` prints this statement.
+INSERT INTO skein_parts VALUES ('<modules>', <version>, <min_version>)
 ON CONFLICT (name) DO UPDATE SET version = EXCLUDED.version, min_version = EXCLUDED.min_version;
 
--- text: refuse_downgrade
--- For `schema_text`, whose statements would otherwise replace the functions of a newer release.
-DO $$
-BEGIN
-    IF EXISTS (SELECT FROM skein_parts WHERE name = '<module>' AND version > <version>) THEN
-        RAISE 'a newer skein has upgraded the module "<module>", and this script would downgrade it'
-            USING HINT = 'Do not run the script of an older release after a rollback.';
-    END IF;
-END $$;
-
 -- text: grant_new_objects
-SELECT skein_grant_new_objects();
+SELECT _skein_grant_new_objects();
 
 -- name: has_versions(schema: text) -> one bool
-SELECT to_regclass(concat(quote_ident(nullif(:schema::text, '')) || '.', 'skein_parts')) IS NOT NULL;
+SELECT to_regclass(concat(quote_ident(nullif(:schema::text, '')) || '.',
+    'skein_parts')) IS NOT NULL;
 
 -- name: has_schema() -> one bool
 SELECT current_schema() IS NOT NULL;

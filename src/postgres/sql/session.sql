@@ -15,8 +15,8 @@ SET transaction_isolation = 'read committed';
 --   user's statements must still find the user's own tables.
 -- * A stronger `synchronous_commit` is kept, and set explicitly, so that a reload of the server's
 --   configuration cannot weaken it.
--- * The server ends a statement whose client has gone. On some other systems than Linux it refuses that
---   setting.
+-- * The server ends a statement whose client has gone. On some other systems than Linux it refuses
+--   that setting.
 -- * The functions in common/wake.sql and queues/slots.sql explain skein's own settings.
 SELECT count(set_config(name, value, :is_local::bool)) FROM (VALUES
     ('enable_seqscan', 'off', :is_engine::bool),
@@ -28,12 +28,14 @@ SELECT count(set_config(name, value, :is_local::bool)) FROM (VALUES
     ('default_transaction_isolation', 'read committed', :is_engine),
     ('extra_float_digits', '3', true),
     ('search_path', concat_ws(', ', quote_ident(:schema::text),
-        CASE WHEN NOT :is_engine THEN nullif(current_setting('search_path'), '') END), :schema <> ''),
+        CASE WHEN NOT :is_engine THEN nullif(current_setting('search_path'), '') END),
+        :schema <> ''),
     ('synchronous_commit', CASE WHEN NOT :is_durable::bool THEN 'off'
         ELSE replace(current_setting('synchronous_commit'), 'off', 'on') END, true),
     (CASE WHEN :is_local::bool THEN '' ELSE 'default_' END || 'transaction_read_only', 'on',
         :is_read_only::bool),
-    ('lock_timeout', :lock_timeout::bigint::text, :is_engine OR current_setting('lock_timeout') = '0'),
+    ('lock_timeout', :lock_timeout::bigint::text, :is_engine
+        OR current_setting('lock_timeout') = '0'),
     ('client_connection_check_interval', '500', version() LIKE '%-linux%'),
     ('skein.wakes', 'client', true),
     ('skein.commits_at_once', 'on', :is_engine)
@@ -46,8 +48,7 @@ SELECT set_config('lock_timeout', :milliseconds::bigint::text, true);
 SELECT pg_backend_pid();
 
 -- name: listen()
--- All schemas share this channel. Programs of 0.3 name their changes on it, and a migration says when a
--- schema has got a channel of its own.
+-- All schemas share this channel. It only says when a schema has got a channel of its own.
 LISTEN skein;
 
 -- name: configure_listener(schema: text)
@@ -56,29 +57,29 @@ SELECT set_config('search_path', quote_ident(:schema::text), false),
     set_config('synchronous_commit', 'off', false), set_config('lock_timeout', '500', false);
 
 -- name: has_own_channel() -> exists
-SELECT 1 WHERE to_regproc('skein_watch_wakes') IS NOT NULL;
+SELECT 1 WHERE to_regproc('_skein_watch_wakes') IS NOT NULL;
 
 -- name: watch() -> many (is_new: bool, pause: real?, changed: text?)
 -- Returns at least one row; see functions/common/wake.sql.
 SELECT w.is_new, w.pause, changed
-FROM skein_watch_wakes(NULL) AS w LEFT JOIN unnest(w.sources) AS changed ON true;
+FROM _skein_watch_wakes(NULL) AS w LEFT JOIN unnest(w.sources) AS changed ON true;
 
 -- name: end_if_unread(milliseconds: int)
--- A server process that cannot deliver a notification waits inside a transaction, and so keeps vacuum
--- from removing rows. This ends its TCP connection instead.
+-- A server process that cannot deliver a notification waits inside a transaction, and so keeps
+-- vacuum from removing rows. This ends its TCP connection instead.
 SELECT set_config('tcp_user_timeout', :milliseconds::bigint::text, false);
 
 -- name: notify(sources: text[])
 -- Its transaction writes nothing, so its commit does not wait for the disk.
-SELECT skein_notify_waiters(:sources::text[]);
+SELECT _skein_notify_waiters(:sources::text[]);
 
 -- text: outbox_condition
 -- An outbox appends this to its call, with 'on' or 'off'. The server evaluates it before the call.
 WHERE (SELECT set_config('skein.wakes', '<wakes>', true)) IS NOT NULL;
 
 -- text: outbox_anchor
--- An outbox without a schema adds this argument. The function then works on the first installation of
--- the search path, even if only a later one has that function.
+-- An outbox without a schema adds this argument. The function then works on the first installation
+-- of the search path, even if only a later one has that function.
 , anchor => 'skein_parts';
 
 -- name: ping() -> exists

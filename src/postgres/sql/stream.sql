@@ -3,7 +3,7 @@
 
 -- name: publish(clock: real?, log: text, keys: text[], payloads: text[], headers: text[])
 --     -> many (number: index, id: int)
-SELECT * FROM skein_publish_events(:clock, :log, :keys, :payloads, :headers);
+SELECT * FROM _skein_publish_events(:clock, :log, :keys, :payloads, :headers);
 
 -- name: read(log: text, after: int, max_count: int, max_bytes: int)
 --     -> many (number: int, id: int, key: text?, payload: text?, headers: text?, created_at: int?)
@@ -30,14 +30,16 @@ ORDER BY id;
 --     -> many (number: int, id: int, key: text?, payload: text?, headers: text?, created_at: int?,
 --     is_match: bool, ends_page: bool)
 -- A page of the events that match a filter. It ends with `max_count` events, with `max_bytes`, or
--- after skipping `max_skipped` events. The event at which it ends is returned even if it is skipped.
+-- after skipping `max_skipped` events. The event at which it ends is returned even if it is
+-- skipped.
 SELECT 1::bigint AS number, v.id, v.key, CASE WHEN v.is_match THEN v.payload END AS payload,
     v.headers, v.created_at, v.is_match,
     v.matched = :max_count OR v.skipped = {{max_skipped}} OR v.bytes >= :max_bytes::bigint
         AS ends_page
 FROM (SELECT e.*, count(*) FILTER (WHERE e.is_match) OVER (ORDER BY e.id) AS matched,
         count(*) FILTER (WHERE NOT e.is_match) OVER (ORDER BY e.id) AS skipped,
-        coalesce(sum(octet_length(e.payload)) FILTER (WHERE e.is_match) OVER (ORDER BY e.id), 0) AS bytes
+        coalesce(sum(octet_length(e.payload)) FILTER (WHERE e.is_match) OVER (ORDER BY e.id),
+            0) AS bytes
     FROM (SELECT *, (:key::text IS NULL OR key IS NOT DISTINCT FROM :key)
                 AND (:created_since::bigint IS NULL OR created_at >= :created_since) AS is_match
         FROM skein_events WHERE topic = :topic AND id > :after
@@ -59,10 +61,10 @@ SELECT greatest((SELECT max(id) FROM skein_events WHERE topic = :topic),
 -- name: open_consumer(topic: text, consumer: text, after: int?, uses_saved: bool,
 --     starts_at_first: bool) -> one (position: int, removed: int, saved: int)
 SELECT c.read AS position, c.removed, c.saved
-FROM skein_enter_consumer(:topic, :consumer, :after, :uses_saved, :starts_at_first) AS c;
+FROM _skein_enter_consumer(:topic, :consumer, :after, :uses_saved, :starts_at_first) AS c;
 
 -- name: save_offsets(topics: text[], consumers: text[], offsets: int[]) -> exists
-SELECT * FROM skein_save_offsets(:topics, :consumers, :offsets) ORDER BY 1;
+SELECT * FROM _skein_save_offsets(:topics, :consumers, :offsets) ORDER BY 1;
 
 -- name: consumers(topic: text) -> many (name: text, saved: int)
 SELECT name, saved FROM skein_consumers WHERE topic = :topic;
@@ -74,9 +76,9 @@ DELETE FROM skein_consumers WHERE topic = :topic AND name = :consumer RETURNING 
 -- Counts at most 100,000 events. The age is that of the oldest, in seconds.
 SELECT (SELECT count(*) FROM (SELECT FROM skein_events WHERE topic = :topic AND id > c.saved
         LIMIT 100000) AS e) AS events,
-    greatest(skein_now(:clock) - (SELECT created_at FROM skein_events
+    greatest(_skein_now(:clock) - (SELECT created_at FROM skein_events
         WHERE topic = :topic AND id > c.saved ORDER BY id LIMIT 1), 0) AS age
-FROM (SELECT coalesce(max(saved), skein_min_bigint()) AS saved FROM skein_consumers
+FROM (SELECT coalesce(max(saved), _skein_min_bigint()) AS saved FROM skein_consumers
     WHERE topic = :topic AND name = :consumer) AS c;
 
 -- name: prune_bound(topic: text, keep: int) -> one (time: int, id: int?)
@@ -86,5 +88,5 @@ SELECT 0 AS time, id FROM skein_events WHERE topic = :topic ORDER BY id DESC OFF
 -- name: prune_slice(topic: text, after: int, through: int?, clock: real?, older_than: int?,
 --     passed_by_all: bool) -> one (count: int, time: int, id: int)
 -- The columns are those that `make_slice` reads.
-SELECT removed AS count, 0 AS time, last AS id FROM skein_prune_events(:topic, :after, :through,
-    skein_add(skein_now(:clock), -:older_than::bigint), :passed_by_all, :clock);
+SELECT removed AS count, 0 AS time, last AS id FROM _skein_prune_events(:topic, :after, :through,
+    _skein_add(_skein_now(:clock), -:older_than::bigint), :passed_by_all, :clock);

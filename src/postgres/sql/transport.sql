@@ -1,15 +1,9 @@
 -- The messages and groups of a transport. The statements are written for the default prefix; for
 -- another one, C++ replaces `harel_` in them.
 
--- name: publish(groups: text[], payloads: text[], priorities: int[],
+-- name: publish(clock: real?, groups: text[], payloads: text[], priorities: int[],
 --     routing_keys: text[], take_last_turn: bool[], headers: text[]) -> many int
-SELECT * FROM skein_harel_publish(:groups, :payloads, :priorities, :routing_keys, :take_last_turn,
-    :headers);
-
--- name: publish_at(clock: real?, groups: text[], payloads: text[], priorities: int[],
---     routing_keys: text[], take_last_turn: bool[], headers: text[]) -> many int
--- An outbox uses `publish` instead, because it must also work before the schema is upgraded.
-SELECT * FROM skein_harel_publish_at(:clock, :groups, :payloads, :priorities, :routing_keys,
+SELECT * FROM _skein_harel_publish(:clock, :groups, :payloads, :priorities, :routing_keys,
     :take_last_turn, :headers);
 
 -- name: claim(min_priority: int, routing_keys: text[]?, or_without_key: bool, clock: real?,
@@ -17,14 +11,14 @@ SELECT * FROM skein_harel_publish_at(:clock, :groups, :payloads, :priorities, :r
 --     may_take_suspect: bool)
 --     -> many (number: index, pause: real?, seq: int, group_id: text, event: text,
 --     lease_end: real, had_lapsed: bool, headers: text?, attempts: int)
-SELECT * FROM skein_harel_claim(:min_priority, :routing_keys, :or_without_key, :clock, :tokens,
+SELECT * FROM _skein_harel_claim(:min_priority, :routing_keys, :or_without_key, :clock, :tokens,
     :lease_lengths, :count_attempt, :max_attempts, :may_take_suspect);
 
 -- name: finish(clock: real?, seqs: int[], groups: text[], tokens: text[], actions: text[],
 --     lengths: real[], unattempted: bool[], new_groups: text[], new_keys: text[],
 --     new_payloads: text[], new_headers: text[], dead_letter_queues: text[], errors: text[])
 --     -> many (number: index, lease_end: real)
-SELECT * FROM skein_harel_finish(:clock, :seqs, :groups, :tokens, :actions, :lengths, :unattempted,
+SELECT * FROM _skein_harel_finish(:clock, :seqs, :groups, :tokens, :actions, :lengths, :unattempted,
     :new_groups, :new_keys, :new_payloads, :new_headers, :dead_letter_queues, :errors);
 
 -- name: attach(seq: int, group_id: text, token: text)
@@ -52,7 +46,7 @@ coalesce(:clock::float8, extract(epoch FROM now())::float8)
 UPDATE harel_transport_groups SET locked_by = NULL, lock_expiry = NULL
 WHERE group_id = :group_id
     AND locked_by = '__parked__' AND lock_expiry >= {{now}}
-RETURNING skein_wake('transport harel_');
+RETURNING _skein_wake('transport harel_');
 
 -- name: counts(clock: real?)
 --     -> one (messages: int, groups: int, in_flight: int, parked: int, ghosts: int, orphans: int,
@@ -65,7 +59,8 @@ WITH groups AS (
     FROM harel_transport_groups g
 ), heads AS (
     SELECT g.*,
-        EXISTS (SELECT FROM harel_transport_messages m WHERE m.group_id = g.group_id) AS has_messages,
+        EXISTS (SELECT FROM harel_transport_messages m
+            WHERE m.group_id = g.group_id) AS has_messages,
         (SELECT m.seq FROM harel_transport_messages m WHERE m.group_id = g.group_id
             ORDER BY m.seq OFFSET g.is_blocked::int LIMIT 1) AS oldest
     FROM groups g
@@ -84,26 +79,28 @@ FROM heads;
 
 -- name: groups(clock: real?, max_count: int, after: text?, name_prefix: text, state: int?,
 --     min_priority: int?, routing_key: text?, max_messages: int)
---     -> many (group_id: text, messages: int, priority: int, routing_key: text?,
---     claimed_at: real?, state: int, lock_expiry: real?, locked_by: text?, is_match: bool, is_last_checked: bool)
--- A page of groups in the order of their names. If a filter has rejected too many, the page ends with the
--- last group that was checked, so that the next page can go on from there.
--- `to_jsonb` reads the two columns that are missing if only other programs have used the table.
+--     -> many (group_id: text, messages: int, priority: int, routing_key: text?, claimed_at: real?,
+--     state: int, lock_expiry: real?, locked_by: text?, is_match: bool, is_last_checked: bool)
+-- A page of groups in the order of their names. If a filter has rejected too many, the page ends
+-- with the last group that was checked, so that the next page can go on from there. `to_jsonb`
+-- reads the two columns that are missing if only other programs have used the table.
 SELECT g.group_id,
     (SELECT count(*) FROM (SELECT FROM harel_transport_messages m WHERE m.group_id = g.group_id
         LIMIT :max_messages) AS m) AS messages,
     g.priority, to_jsonb(g) ->> 'routing_key' AS routing_key,
-    (to_jsonb(g) ->> 'claimed_at')::float8 AS claimed_at, g.state, g.lock_expiry, g.locked_by, g.is_match,
-    g.is_last_checked
+    (to_jsonb(g) ->> 'claimed_at')::float8 AS claimed_at, g.state, g.lock_expiry, g.locked_by,
+    g.is_match, g.is_last_checked
 FROM (
     SELECT g.*, (:state::bigint IS NULL OR g.state = :state)
             AND (:min_priority::bigint IS NULL OR g.priority >= :min_priority)
-            AND (:routing_key::text IS NULL OR to_jsonb(g) ->> 'routing_key' = :routing_key) AS is_match,
+            AND (:routing_key::text IS NULL
+                OR to_jsonb(g) ->> 'routing_key' = :routing_key) AS is_match,
         row_number() OVER (ROWS UNBOUNDED PRECEDING) = {{max_checked}} AS is_last_checked
     FROM (
-        SELECT g.*, CASE WHEN g.locked_by IS NULL OR g.lock_expiry < {{now}} THEN skein_group_free()
-            WHEN g.locked_by = '__parked__' THEN skein_group_parked()
-            ELSE skein_group_in_flight() END::bigint AS state
+        SELECT g.*,
+            CASE WHEN g.locked_by IS NULL OR g.lock_expiry < {{now}} THEN _skein_group_free()
+                WHEN g.locked_by = '__parked__' THEN _skein_group_parked()
+                ELSE _skein_group_in_flight() END::bigint AS state
         FROM harel_transport_groups g
         WHERE g.group_id COLLATE "C" >= greatest(:after::text COLLATE "C", :name_prefix::text)
             AND g.group_id IS DISTINCT FROM :after
@@ -129,15 +126,16 @@ WITH slice AS MATERIALIZED (
     SELECT m.group_id FROM slice m
     WHERE NOT EXISTS (SELECT FROM harel_transport_groups g WHERE g.group_id = m.group_id OFFSET 0)
     GROUP BY m.group_id ORDER BY min(m.seq)
-    ON CONFLICT DO NOTHING RETURNING skein_wake('transport harel_')
+    ON CONFLICT DO NOTHING RETURNING _skein_wake('transport harel_')
 )
 SELECT (SELECT count(*) FROM created) AS created, count(*) AS checked, max(seq) AS last_seq
 FROM slice;
 
 -- name: repair_ghosts(first: text, limit: int)
 --     -> one (removed: int, checked: int, last_stored: text?)
--- Removes those of the next groups that have no messages. Their names are passed as they are stored.
-SELECT skein_harel_remove_empty(array_agg(g.ctid)) AS removed, count(*) AS checked,
+-- Removes those of the next groups that have no messages. Their names are passed as they are
+-- stored.
+SELECT _skein_harel_remove_empty(array_agg(g.ctid)) AS removed, count(*) AS checked,
     max(g.group_id) AS last_stored
 FROM (
     SELECT ctid, group_id FROM harel_transport_groups WHERE group_id >= :first
@@ -147,7 +145,8 @@ FROM (
 -- The prefixes of all transports in the current schema. They include transports that only other
 -- programs have used, if this role may read their tables.
 SELECT t.prefix FROM pg_class m
-CROSS JOIN LATERAL substring(m.relname FROM '^([a-z_][a-z0-9_]{0,29})_transport_messages$') AS t (prefix)
+CROSS JOIN LATERAL substring(m.relname
+    FROM '^([a-z_][a-z0-9_]{0,29})_transport_messages$') AS t (prefix)
 JOIN pg_class g ON g.relnamespace = m.relnamespace AND g.relname = t.prefix || '_transport_groups'
 WHERE m.relnamespace = (SELECT oid FROM pg_namespace WHERE nspname = current_schema())
     AND m.relkind IN ('r', 'p') AND NOT starts_with(t.prefix, 'sqlite_')
@@ -160,4 +159,4 @@ ORDER BY t.prefix;
 
 -- name: renew_lapsed(clock: real?, look_back: real, length: real)
 --     -> one real
-SELECT skein_harel_renew_lapsed(:clock, :look_back, :length) AS new_end;
+SELECT _skein_harel_renew_lapsed(:clock, :look_back, :length) AS new_end;

@@ -3,16 +3,18 @@
 -- name: report(clock: real?, id: text, description: text?, uptime: int, are_transports: bool[],
 --     names: text[], increments: text[], transport: text, seqs: int[], errors: text[],
 --     error_retentions: int[], worker_retention: int, totals_retention: int, entry_scopes: text[],
---     entry_names: text[], entry_kinds: text[], entry_counters: text[], backlog_limit: int) -> exists
-SELECT skein_report_worker(:clock, :id, :description, :uptime, :are_transports, :names, :increments,
-    :transport, :seqs, :errors, :error_retentions, :worker_retention, :totals_retention),
-    skein_record_history(:clock, :entry_scopes, :entry_names, :entry_kinds, :entry_counters, :backlog_limit);
+--     entry_names: text[], entry_kinds: text[], entry_counters: text[], backlog_limit: int)
+--     -> exists
+SELECT _skein_report_worker(:clock, :id, :description, :uptime, :are_transports, :names,
+    :increments, :transport, :seqs, :errors, :error_retentions, :worker_retention,
+    :totals_retention),
+    _skein_record_history(:clock, :entry_scopes, :entry_names, :entry_kinds, :entry_counters,
+        :backlog_limit);
 
--- name: probe(clock: real?) -> one (now: int, has_tables: bool, has_history: bool)
--- Works on an older schema, and on an empty one.
+-- name: probe(clock: real?) -> one (now: int, has_tables: bool)
+-- Also works on an empty schema.
 SELECT floor(coalesce(:clock::float8, extract(epoch FROM clock_timestamp())::float8))::bigint
-    AS now, to_regclass('skein_workers') IS NOT NULL AS has_tables,
-    to_regclass('skein_history') IS NOT NULL AS has_history;
+    AS now, to_regclass('skein_parts') IS NOT NULL AS has_tables;
 
 -- name: list_workers() -> many (description: text, started_at: int, reported_at: int)
 SELECT description::text, started_at, reported_at FROM skein_workers;
@@ -33,4 +35,5 @@ SELECT found.* FROM unnest(:scopes::text[], :names::text[]) AS source (scope, na
             (sum(h.backlog) OVER (PARTITION BY h.starts_at, h.kind))::bigint AS backlog, h.is_capped
         FROM skein_history h
         WHERE h.scope = source.scope AND h.name = source.name AND h.width = tier.width
-            AND h.starts_at > :after AND h.starts_at <= :now AND (:includes_kinds OR h.kind = '')) AS found;
+            AND h.starts_at > :after AND h.starts_at <= :now
+            AND (:includes_kinds OR h.kind = '')) AS found;

@@ -104,7 +104,7 @@ TEST_F(LargeBacklog, ErrorGroupsCoverTheNewestDeadLettersAndSaySo)
     const std::string values =
         ") SELECT 1 + i, 'q', '0', 0, 0, 0, 3, CASE i WHEN 1 THEN 'old' ELSE 'new' END, i";
     insert(5001, "_honker_dead" + columns + "died_at" + values,
-           "skein_jobs" + columns + "ended_at, state" + values + ", skein_dead()");
+           "skein_jobs" + columns + "ended_at, state" + values + ", _skein_dead()");
 
     const auto newest = db_.run(queue_.dead_letters().errors());
     ASSERT_EQ(newest.size(), 1U);

@@ -66,15 +66,13 @@ public:
 
     void restore(std::string_view release) override { sql(read_dump(release, "sqlite.sql")); }
 
-    void remove_long_name() override { sql("DELETE FROM _honker_live WHERE queue LIKE 'nnn%'"); }
-
     /// Leaves out the versions that 0.2 and 0.3 record for parts of the main schema. An upgrade
-    /// keeps those rows for programs of these releases, and a new file does not get them.
+    /// keeps those rows, and a new file does not get them.
     [[nodiscard]] std::vector<std::string> schema() const override
     {
         return normalized(sql("SELECT sql FROM sqlite_schema WHERE sql IS NOT NULL;"
                               "SELECT * FROM _skein_meta WHERE name NOT IN ('queue',"
-                              " 'finished_jobs', 'streams', 'notifications', 'locks',"
+                              " 'finished_jobs', 'streams', 'locks',"
                               " 'rate_limits', 'schedules', 'scheduled_jobs', 'workers')"));
     }
 
@@ -111,10 +109,12 @@ std::string replaced_in(std::string text, std::string_view old, std::string_view
 
 constexpr const char* schema_definitions = R"sql(
 WITH own AS (SELECT * FROM pg_class WHERE relnamespace = current_schema()::regnamespace)
-SELECT concat_ws('|', relname, relkind, relpersistence, reloptions) FROM own
+SELECT concat_ws('|', relname, relkind, relpersistence, reloptions, obj_description(oid, 'pg_class'),
+    pg_get_viewdef(oid))
+FROM own
 UNION ALL
-SELECT concat_ws('|', table_name, column_name, udt_name, collation_name, is_nullable,
-    column_default, identity_generation, generation_expression)
+SELECT concat_ws('|', table_name, ordinal_position, column_name, udt_name, collation_name,
+    is_nullable, column_default, identity_generation, generation_expression)
 FROM information_schema.columns WHERE table_schema = current_schema()
 UNION ALL
 SELECT concat_ws('|', relname, conname, pg_get_constraintdef(c.oid))
@@ -125,10 +125,10 @@ UNION ALL
 SELECT concat_ws('|', relname, seqincrement, seqmin, seqmax, seqcache)
 FROM pg_sequence JOIN own ON own.oid = seqrelid
 UNION ALL
-SELECT pg_get_triggerdef(t.oid) FROM pg_trigger t JOIN own ON own.oid = tgrelid
+SELECT concat(pg_get_triggerdef(t.oid), tgenabled) FROM pg_trigger t JOIN own ON own.oid = tgrelid
 WHERE NOT tgisinternal
 UNION ALL
-SELECT concat_ws('|', pg_get_functiondef(oid), proacl) FROM pg_proc
+SELECT concat_ws('|', pg_get_functiondef(oid), proacl, obj_description(oid, 'pg_proc')) FROM pg_proc
 WHERE pronamespace = current_schema()::regnamespace
 UNION ALL
 SELECT part::text FROM skein_parts part)sql";
@@ -147,19 +147,11 @@ public:
                         name_ + "_", "skein_stored_"));
     }
 
-    void remove_long_name() override
-    {
-        sql("DELETE FROM " + name_ + ".skein_jobs WHERE queue LIKE 'nnn%'");
-    }
-
     [[nodiscard]] std::vector<std::string> schema() const override
     {
         std::vector<std::string> definitions = sql(schema_definitions);
         for (std::string& definition : definitions) {
             definition = replaced_in(definition, name_, "schema");
-            if (definition.starts_with("CREATE INDEX")) {
-                definition = with_numbered_states(definition);
-            }
         }
         return normalized(definitions);
     }
@@ -173,19 +165,6 @@ public:
     }
 
 private:
-    /// The indexes of 0.2.0 have the states of jobs as numbers. The planner treats names alike, so
-    /// an upgrade does not build them again.
-    std::string with_numbered_states(std::string definition) const
-    {
-        for (const std::string state : {"pending", "scheduled", "processing", "finished"}) {
-            const std::string call = "skein_" + state + "()";
-            if (definition.find(call) != std::string::npos) {
-                definition = replaced_in(definition, call, sql("SELECT " + call).front());
-            }
-        }
-        return definition;
-    }
-
     /// Returns the first column of the last statement's rows.
     std::vector<std::string> sql(const std::string& statements) const
     {
@@ -210,6 +189,24 @@ private:
 #endif
 
 } // namespace
+
+std::vector<const char*> releases_since(std::string_view first)
+{
+    if (support::tested_engine() == engine_kind::postgres) {
+        return {"0.4.0"};
+    }
+    std::vector<const char*> releases{"0.2.0", "0.3.0", "0.4.0"};
+    std::erase_if(releases, [&](std::string_view release) { return release < first; });
+    return releases;
+}
+
+void remove_long_name(const stored_database& stored)
+{
+    if (support::tested_engine() == engine_kind::sqlite) {
+        support::plain_connection(stored.storage().path())
+            .sql("DELETE FROM _honker_live WHERE queue LIKE 'nnn%'");
+    }
+}
 
 std::unique_ptr<stored_database> make_empty_database()
 {

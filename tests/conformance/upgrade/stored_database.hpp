@@ -22,9 +22,6 @@ public:
     /// Runs the dump that the release has left for this engine, see README.md.
     virtual void restore(std::string_view release) = 0;
 
-    /// Deletes the job whose queue has a name of 1,100 bytes, which prevents an upgrade.
-    virtual void remove_long_name() = 0;
-
     /// One line for each object of the schema and for each recorded version, sorted. Comments and
     /// the layout of definitions are left out.
     [[nodiscard]] virtual std::vector<std::string> schema() const = 0;
@@ -32,6 +29,12 @@ public:
     /// One line for each row of each table.
     [[nodiscard]] virtual std::vector<std::string> rows() const = 0;
 };
+
+/// The releases from `first` on whose databases the tested engine upgrades.
+[[nodiscard]] std::vector<const char*> releases_since(std::string_view first);
+
+/// Deletes the job whose queue has a name of 1,100 bytes, which prevents the upgrade of a file.
+void remove_long_name(const stored_database& stored);
 
 [[nodiscard]] std::unique_ptr<stored_database> make_empty_database();
 

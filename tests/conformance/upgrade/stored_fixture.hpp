@@ -31,7 +31,12 @@ protected:
     {
         std::unique_ptr<stored_database> stored = make_empty_database();
         stored->restore(GetParam());
-        stored->remove_long_name();
+        remove_long_name(*stored);
+        if (support::tested_engine() == engine_kind::postgres) {
+            // A server's schema can be read only after its upgrade; see `PostgresOldSchema`.
+            support::manual_database first = open(*stored);
+            first.run(first.database().queue("").resume());
+        }
         return stored;
     }
 

@@ -67,22 +67,25 @@ TEST_P(StoredDatabase, IsReadWithoutAChange)
 }
 
 /// The releases that accepted names of any length.
-class StoredLongName : public StoredDatabase {};
+class StoredLongName : public ::testing::TestWithParam<const char*> {};
 
 TEST_P(StoredLongName, UpgradeIsRefusedWithoutAChangeWhileALongNameIsInUse)
 {
+    if (support::tested_engine() == engine_kind::postgres) {
+        GTEST_SKIP() << "a server refuses all schemas of these releases";
+    }
     const std::unique_ptr<stored_database> stored = make_empty_database();
     stored->restore(GetParam());
     const std::vector<std::string> schema = stored->schema();
     const std::vector<std::string> rows = stored->rows();
-    support::manual_database db = open(*stored);
+    support::manual_database db(stored->storage(), support::manual_database::quick());
     const auto enqueue = [&] { return db.run(db.database().queue("new").enqueue("1")); };
 
     support::expect_refused(errc::storage_failure, "queue has a name of 1100 bytes", enqueue);
     EXPECT_EQ(stored->schema(), schema);
     EXPECT_EQ(stored->rows(), rows);
 
-    stored->remove_long_name();
+    remove_long_name(*stored);
     EXPECT_TRUE(enqueue().is_created());
 }
 
@@ -363,7 +366,7 @@ TEST_P(StoredDatabase, RemembersThePermitsThatWereTaken)
     }
 }
 
-INSTANTIATE_TEST_SUITE_P(Release, StoredDatabase, ::testing::Values("0.2.0", "0.3.0", "0.4.0"),
+INSTANTIATE_TEST_SUITE_P(Release, StoredDatabase, ::testing::ValuesIn(releases_since("0.2.0")),
                          support::named_by_text);
 
 /// The features that release 0.3 has added.
@@ -422,7 +425,7 @@ TEST_P(StoredWorkers, FindTypedJobsAndNamesOfAnyBytes)
     EXPECT_THAT(serve("not UTF-8: \xff"), ElementsAre(R"("odd")"));
 }
 
-INSTANTIATE_TEST_SUITE_P(Release, StoredWorkers, ::testing::Values("0.3.0", "0.4.0"),
+INSTANTIATE_TEST_SUITE_P(Release, StoredWorkers, ::testing::ValuesIn(releases_since("0.3.0")),
                          support::named_by_text);
 
 } // namespace

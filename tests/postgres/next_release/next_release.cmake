@@ -1,23 +1,25 @@
-# A second build of the PostgreSQL engine, whose queues have one more migration. Only one source
-# lists the migrations, so the program compiles that again and takes the rest from the library.
+# A second build of the PostgreSQL engine, which has the next version and adds a column. One source
+# decides both, so the program compiles a changed copy of it, and takes the rest from the library.
 
 get_target_property(postgres_library_type skein_postgres TYPE)
 if(NOT postgres_library_type STREQUAL STATIC_LIBRARY)
     return()
 endif()
 
-set(migrations postgres/sql/migrations/queues.hpp)
-file(READ ${PROJECT_BINARY_DIR}/embedded/${migrations} text)
-string(REPLACE "#include <array>" "#include \"postgres/next_release/migration.hpp\"" text "${text}")
-string(REPLACE "\n};" "\n    next_release::migration,\n};" text "${text}")
-file(CONFIGURE OUTPUT next_release/${migrations} CONTENT "${text}" @ONLY)
+set(original ${PROJECT_SOURCE_DIR}/src/postgres/engine/schema_module.cpp)
+set(copy ${CMAKE_CURRENT_BINARY_DIR}/next_release/schema_module.cpp)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${original})
+file(READ ${original} text)
+string(REGEX REPLACE " schema_version = [0-9]+" " schema_version = 1000" text "${text}")
+string(REGEX REPLACE "[^\n]*sql::upgrade::from_0_4::statements[^\n]*"
+    "statements.emplace_back(\"ALTER TABLE skein_jobs ADD COLUMN release_note TEXT\");" text "${text}"
+)
+file(WRITE ${copy}.new "${text}")
+file(COPY_FILE ${copy}.new ${copy} ONLY_IF_DIFFERENT)
 
 skein_test_program(
-    postgres_next_release
-    "postgres/next_release/next_release_main.cpp;${PROJECT_SOURCE_DIR}/src/postgres/operations/schema.cpp"
-    skein::postgres PostgreSQL::PostgreSQL
+    postgres_next_release "postgres/next_release/next_release_main.cpp;${copy}" skein::postgres
+    PostgreSQL::PostgreSQL absl::strings
 )
-target_include_directories(
-    postgres_next_release PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/next_release ${private_includes}
-)
+target_include_directories(postgres_next_release PRIVATE ${private_includes})
 add_dependencies(postgres_tests postgres_next_release)

@@ -29,7 +29,7 @@ std::optional<double> in_seconds(const std::optional<core::exact_length>& length
     return length ? std::optional(core::seconds_of_length(*length)) : std::nullopt;
 }
 
-/// Whether `skein_enqueue_plain` can add the job.
+/// Whether `_skein_enqueue_plain` can add the job.
 bool is_plain(const backend::job_request& request) noexcept
 {
     return !request.job.run_at && !request.job.delay && !request.expires_in &&

@@ -94,7 +94,7 @@ public:
         }
     }
 
-    /// Extensions never share a call with other actions, as `skein_finish` requires.
+    /// Extensions never share a call with other actions, as `_skein_finish` requires.
     const void* kind() const noexcept override
     {
         static constexpr char extension_kind = 0;

@@ -1,5 +1,4 @@
-// Finds, lists and counts jobs. These operations only read, so they also work on a schema that has
-// not been upgraded.
+// Finds, lists and counts jobs. These operations only read.
 
 #include "postgres/operations/queue/inspect.hpp"
 
@@ -13,7 +12,9 @@
 #include "postgres/operations/queue/queue.hpp"
 #include "postgres/operations/schema.hpp"
 #include "postgres/sql/constants.hpp"
-#include "postgres/sql/queue/inspect.hpp"
+#include "postgres/sql/queue/counts.hpp"
+#include "postgres/sql/queue/forecast.hpp"
+#include "postgres/sql/queue/list.hpp"
 #include "postgres/wire/escaped_text.hpp"
 #include "runtime/time.hpp"
 
@@ -84,7 +85,7 @@ job_state listed_state_of(job_state shown, std::int64_t turn)
                : shown;
 }
 
-job_info to_job_info(sql::queue::inspect::job_row&& row)
+job_info to_job_info(sql::queue::list::job_row&& row)
 {
     job_info info;
     info.id = row.id;
@@ -138,12 +139,12 @@ job_info to_job_info(sql::queue::inspect::job_row&& row)
     return info;
 }
 
-std::optional<job_info> to_optional_job(std::optional<sql::queue::inspect::job_row> row)
+std::optional<job_info> to_optional_job(std::optional<sql::queue::list::job_row> row)
 {
     return row ? std::optional(to_job_info(std::move(*row))) : std::nullopt;
 }
 
-queue_counts to_queue_counts(const sql::queue::inspect::counts_row& row)
+queue_counts to_queue_counts(const sql::queue::counts::counts_row& row)
 {
     queue_counts counts;
     counts.pending = static_cast<std::size_t>(row.pending);
@@ -161,12 +162,12 @@ queue_counts to_queue_counts(const sql::queue::inspect::counts_row& row)
     return counts;
 }
 
-core::job_standing to_standing(const std::vector<sql::queue::inspect::standing_row>& found)
+core::job_standing to_standing(const std::vector<sql::queue::counts::standing_row>& found)
 {
     if (found.empty()) {
         return {};
     }
-    const sql::queue::inspect::standing_row& first = found.front();
+    const sql::queue::counts::standing_row& first = found.front();
     core::job_standing standing{.jobs_ahead = first.jobs_ahead,
                                 .concurrency_key = first.limit_key,
                                 .key_slots = first.slots.value_or(0),
@@ -184,12 +185,12 @@ core::job_standing to_standing(const std::vector<sql::queue::inspect::standing_r
 
 auto find_call(const server_queue& queue, std::int64_t id)
 {
-    return sql::queue::inspect::find(
+    return sql::queue::list::find(
         {.queue = queue.name(), .id = id, .clock = queue.clock_argument()});
 }
 
 /// The first time at which a job is due, and the settings of its key and its queue admit it.
-std::optional<clock::wall_time> to_next_due(std::optional<sql::queue::inspect::next_due_row> row)
+std::optional<clock::wall_time> to_next_due(std::optional<sql::queue::forecast::next_due_row> row)
 {
     if (!row || (!row->second && !row->key_permit_at)) {
         return std::nullopt;
@@ -240,7 +241,7 @@ list_jobs(const server_queue& queue, const query<Parameters, Result>& listing, P
     arguments.after_id = after.id;
     arguments.limit = limit;
     arguments.clock = queue.clock_argument();
-    const auto to_page = [matches, limit](std::vector<sql::queue::inspect::job_row> found) {
+    const auto to_page = [matches, limit](std::vector<sql::queue::list::job_row> found) {
         const bool has_stopped = !found.empty() && found.back().is_last_checked;
         const bool ends_with_mismatch = has_stopped && !found.back().is_match;
         list_page<job_info> page;
@@ -272,8 +273,8 @@ list_ended_jobs(const server_queue& queue, std::int64_t state,
                 queue, listing, ended_filter_arguments<Parameters>(queue.name(), state, filter),
                 test_of(filter), after.value_or(start_of_list(filter.newest_first)), limit);
         };
-    return filter.newest_first ? list_with(sql::queue::inspect::list_ended_newest_first)
-                               : list_with(sql::queue::inspect::list_ended);
+    return filter.newest_first ? list_with(sql::queue::list::list_ended_newest_first)
+                               : list_with(sql::queue::list::list_ended);
 }
 
 } // namespace
@@ -309,7 +310,7 @@ runtime::request<std::optional<job_info>> find_job(const server_engine& engine, 
 {
     return make_read(
         queue_schema(),
-        sql::queue::inspect::find_in_any_queue({.id = id, .clock = engine.clock_argument()}),
+        sql::queue::list::find_in_any_queue({.id = id, .clock = engine.clock_argument()}),
         to_optional_job);
 }
 
@@ -317,13 +318,11 @@ runtime::request<list_page<job_info>>
 server_queue::list(core::job_filter filter, const std::optional<backend::job_cursor>& after,
                    std::int64_t limit) const
 {
-    auto arguments =
-        live_filter_arguments<sql::queue::inspect::list_live_parameters>(name_, filter);
+    auto arguments = live_filter_arguments<sql::queue::list::list_live_parameters>(name_, filter);
     const backend::job_cursor start = after.value_or(start_of_list());
     arguments.after_turn = turn_of(start.state);
     arguments.after_priority = start.priority;
-    return list_jobs(*this, sql::queue::inspect::list_live, arguments, test_of(filter), start,
-                     limit);
+    return list_jobs(*this, sql::queue::list::list_live, arguments, test_of(filter), start, limit);
 }
 
 runtime::request<list_page<job_info>>
@@ -344,13 +343,13 @@ server_queue::list_dead_letters(core::dead_letter_filter filter,
 runtime::request<queue_counts> server_queue::counts() const
 {
     return make_read(queue_schema(),
-                     sql::queue::inspect::count_queue({.clock = clock_argument(), .queue = name_}),
+                     sql::queue::counts::count_queue({.clock = clock_argument(), .queue = name_}),
                      [](const auto& row) { return row ? to_queue_counts(*row) : queue_counts(); });
 }
 
 runtime::request<std::map<std::string, queue_counts>> count_queues(const server_engine& engine)
 {
-    const auto by_queue = [](const std::vector<sql::queue::inspect::counts_row>& queues) {
+    const auto by_queue = [](const std::vector<sql::queue::counts::counts_row>& queues) {
         std::map<std::string, queue_counts> counts;
         for (const auto& row : queues) {
             counts.emplace(row.queue, to_queue_counts(row));
@@ -358,42 +357,30 @@ runtime::request<std::map<std::string, queue_counts>> count_queues(const server_
         return counts;
     };
     return make_read(queue_schema(),
-                     sql::queue::inspect::count_all_queues({.clock = engine.clock_argument()}),
+                     sql::queue::counts::count_all_queues({.clock = engine.clock_argument()}),
                      by_queue);
 }
 
 runtime::request<core::job_standing> server_queue::standing(std::int64_t id) const
 {
-    const auto reader =
-        make_read(queue_schema(),
-                  sql::queue::inspect::standing.unprepared({.id = id,
-                                                            .clock = clock_argument(),
-                                                            .limit = core::max_jobs_ahead,
-                                                            .holders = core::max_key_holders}),
-                  to_standing);
-    reader->call_for_older_schema = {queue_schema_of_0_3,
-                                     sql::queue::inspect::standing_without_settings.unprepared(
-                                         {.id = id,
-                                          .clock = clock_argument(),
-                                          .limit = core::max_jobs_ahead,
-                                          .holders = core::max_key_holders})};
-    return reader;
+    return make_read(queue_schema(),
+                     sql::queue::counts::standing.unprepared({.id = id,
+                                                              .clock = clock_argument(),
+                                                              .limit = core::max_jobs_ahead,
+                                                              .holders = core::max_key_holders}),
+                     to_standing);
 }
 
 runtime::request<bool> server_queue::is_paused() const
 {
-    return make_read(queue_schema(), sql::queue::inspect::is_paused({.queue = name_}));
+    return make_read(queue_schema(), sql::queue::forecast::is_paused({.queue = name_}));
 }
 
 runtime::request<std::optional<clock::wall_time>> server_queue::next_due() const
 {
-    const auto reader = make_read(
-        queue_schema(), sql::queue::inspect::next_due({.queue = name_, .clock = clock_argument()}),
-        to_next_due);
-    reader->call_for_older_schema = {queue_schema_of_0_3,
-                                     sql::queue::inspect::next_due_without_settings.unprepared(
-                                         {.queue = name_, .clock = clock_argument()})};
-    return reader;
+    return make_read(queue_schema(),
+                     sql::queue::forecast::next_due({.queue = name_, .clock = clock_argument()}),
+                     to_next_due);
 }
 
 } // namespace skein::postgres

@@ -37,11 +37,11 @@ private:
     }
 };
 
-/// Converts the result `outcome` of `skein_find_end`.
+/// Converts the result `outcome` of `_skein_find_end`.
 [[nodiscard]] job_outcome state_of_outcome(std::int64_t outcome);
 
 /// How a job has ended, or nothing if it is live. `row` has the first four results of
-/// `skein_find_end`.
+/// `_skein_find_end`.
 template <class Row>
 [[nodiscard]] std::optional<job_end> to_job_end(Row row)
 {

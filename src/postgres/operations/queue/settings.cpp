@@ -48,14 +48,6 @@ key_settings to_key_settings(const settings_sql::key_row& row)
     return {.concurrency = row.concurrency, .rate = rate_in(row)};
 }
 
-template <class Result, class Convert>
-auto make_settings_read(typed_call<Result> request, Convert convert)
-{
-    auto reader = make_read(queue_schema(), std::move(request), std::move(convert));
-    reader->call_for_older_schema = {queue_schema_of_0_3, settings_sql::find_nothing()};
-    return reader;
-}
-
 } // namespace
 
 runtime::request<bool> server_queue::replace_settings(queue_settings settings) const
@@ -93,15 +85,15 @@ runtime::request<queue_settings> server_queue::find_settings() const
         }
         return settings;
     };
-    return make_settings_read(settings_sql::find_for_queue({.queue = name_}), to_settings);
+    return make_read(queue_schema(), settings_sql::find_for_queue({.queue = name_}), to_settings);
 }
 
 runtime::request<key_settings> server_queue::find_key_settings(std::string key) const
 {
-    return make_settings_read(settings_sql::find_for_key({.queue = name_, .key = key}),
-                              [](const std::optional<settings_sql::key_row>& row) {
-                                  return row ? to_key_settings(*row) : key_settings();
-                              });
+    return make_read(queue_schema(), settings_sql::find_for_key({.queue = name_, .key = key}),
+                     [](const std::optional<settings_sql::key_row>& row) {
+                         return row ? to_key_settings(*row) : key_settings();
+                     });
 }
 
 runtime::request<list_page<configured_key>>
@@ -118,10 +110,11 @@ server_queue::configured_keys(std::optional<std::string> after, std::int64_t lim
         }
         return page;
     };
-    return make_settings_read(settings_sql::list_keys({.queue = name_,
-                                                       .after = optional_view(after),
-                                                       .limit = core::saturating_add(limit, 1)}),
-                              to_page);
+    return make_read(queue_schema(),
+                     settings_sql::list_keys({.queue = name_,
+                                              .after = optional_view(after),
+                                              .limit = core::saturating_add(limit, 1)}),
+                     to_page);
 }
 
 } // namespace skein::postgres

@@ -127,15 +127,6 @@ auto make_step_query(std::shared_ptr<backend::job_lease> lease, typed_call<Resul
     return write;
 }
 
-/// A read that finds nothing in a schema from before the workflows.
-template <class Result, class Convert>
-auto make_workflow_read(typed_call<Result> request, Convert convert)
-{
-    auto reader = make_read(queue_schema(), std::move(request), convert);
-    reader->call_for_older_schema = {queue_schema_of_0_3, workflow_sql::nothing.unprepared()};
-    return reader;
-}
-
 class server_workflows final : public backend::workflows {
 public:
     explicit server_workflows(std::shared_ptr<server_engine> engine) : engine_(std::move(engine)) {}
@@ -147,9 +138,8 @@ public:
 
     runtime::request<std::vector<step_info>> steps(std::int64_t job_id) const override
     {
-        return make_workflow_read(workflow_sql::steps({.id = job_id}), [](auto parts) {
-            return to_workflow_info(std::move(parts)).steps;
-        });
+        return make_read(queue_schema(), workflow_sql::steps({.id = job_id}),
+                         [](auto parts) { return to_workflow_info(std::move(parts)).steps; });
     }
 
     runtime::request<bool> save_step(std::shared_ptr<backend::job_lease> lease,
@@ -231,7 +221,8 @@ public:
 
     runtime::request<workflow_info> find(std::int64_t job_id) const override
     {
-        return make_workflow_read(
+        return make_read(
+            queue_schema(),
             workflow_sql::find.unprepared(
                 {.id = job_id, .limit = static_cast<std::int64_t>(workflow_info::max_listed_jobs)}),
             to_workflow_info);
@@ -239,8 +230,9 @@ public:
 
     runtime::request<std::vector<queue_waits>> waits() const override
     {
-        return make_workflow_read(
-            workflow_sql::waits.unprepared({.limit = backend::max_examined_rows}), to_queue_waits);
+        return make_read(queue_schema(),
+                         workflow_sql::waits.unprepared({.limit = backend::max_examined_rows}),
+                         to_queue_waits);
     }
 
 private:

@@ -21,7 +21,7 @@ namespace {
 using backend::message_action;
 using action_kind = message_action::kind;
 
-/// The verb of `skein_harel_finish` for an action.
+/// The verb of `_skein_harel_finish` for an action.
 std::string_view verb_of(const message_action& action) noexcept
 {
     switch (action.what) {

@@ -29,12 +29,12 @@ public:
 
     call encode(std::span<const std::shared_ptr<command>> commands) const override
     {
-        sql::transport::publish_at_parameters arguments{};
+        sql::transport::publish_parameters arguments{};
         arguments.clock = clock_;
         for (const std::shared_ptr<command>& member : commands) {
             add_messages(arguments, static_cast<const message_publish&>(*member).messages_);
         }
-        return sql::transport::publish_at.with(statements_->publish, arguments);
+        return sql::transport::publish.with(statements_->publish, arguments);
     }
 
     void decode(rows /*row*/) override {}

@@ -12,9 +12,9 @@ namespace skein::postgres {
 /// messages need this check: all other payloads are JSON.
 void require_room_for_escapes(const backend::new_messages& messages);
 
-/// Adds new messages to the arguments of `sql::transport::publish` or `publish_at`.
-template <class Parameters>
-void add_messages(Parameters& arguments, const backend::new_messages& messages)
+/// Adds new messages to the arguments of `sql::transport::publish`.
+inline void add_messages(sql::transport::publish_parameters& arguments,
+                         const backend::new_messages& messages)
 {
     for (const backend::new_message& message : messages) {
         arguments.groups.add(message.group);

@@ -89,7 +89,7 @@ transport_group to_transport_group(sql::transport::groups_row row)
 
 transport_statements::transport_statements(std::string table_prefix)
     : prefix(std::move(table_prefix)), schema(transport_schema(prefix)),
-      source("transport " + prefix + '_'), publish(prefixed(sql::transport::publish_at, prefix)),
+      source("transport " + prefix + '_'), publish(prefixed(sql::transport::publish, prefix)),
       claim(prefixed(sql::transport::claim, prefix)),
       finish(prefixed(sql::transport::finish, prefix)),
       attach(prefixed(sql::transport::attach, prefix)),

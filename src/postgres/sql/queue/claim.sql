@@ -8,31 +8,32 @@
 -- `functions/queues/claim.sql` describes the rows.
 
 -- fragment: dead_payload
-CASE WHEN c.number = 0 THEN (SELECT j.payload FROM skein_jobs j WHERE j.id = c.id) END AS dead_payload
+CASE WHEN c.number = 0 THEN (SELECT j.payload FROM skein_jobs j WHERE j.id = c.id) END
+    AS dead_payload
 
 -- name: claim(clock: real?, queues: text[], visibilities: int[], workers: text[],
 --     lease_lengths: int[], is_prefetch: bool, max_suspects: int?) -> many claim_row
 SELECT c.*, NULL::text AS dead_payload
-FROM skein_claim_jobs(:clock, :queues, :visibilities, :workers, :lease_lengths, :is_prefetch,
+FROM _skein_claim_jobs(:clock, :queues, :visibilities, :workers, :lease_lengths, :is_prefetch,
     :max_suspects) AS c;
 
 -- name: claim_observed(clock: real?, queues: text[], visibilities: int[], workers: text[],
 --     lease_lengths: int[], is_prefetch: bool, max_suspects: int?) -> many claim_row
 -- The same with the payload of a new dead letter, whose kind an observer gets.
 SELECT c.*, {{dead_payload}}
-FROM skein_claim_jobs(:clock, :queues, :visibilities, :workers, :lease_lengths, :is_prefetch,
+FROM _skein_claim_jobs(:clock, :queues, :visibilities, :workers, :lease_lengths, :is_prefetch,
     :max_suspects) AS c;
 
 -- name: claim_from_each(clock: real?, queues: text[], counts: int[], max_suspects: int[],
 --     worker: text, lease_length: int, is_prefetch: bool) -> many claim_row
 SELECT c.*, NULL::text AS dead_payload
-FROM skein_claim_from_each(:clock, :queues, :counts, :max_suspects, :worker, :lease_length,
+FROM _skein_claim_from_each(:clock, :queues, :counts, :max_suspects, :worker, :lease_length,
     :is_prefetch) AS c;
 
 -- name: claim_from_each_observed(clock: real?, queues: text[], counts: int[], max_suspects: int[],
 --     worker: text, lease_length: int, is_prefetch: bool) -> many claim_row
 SELECT c.*, {{dead_payload}}
-FROM skein_claim_from_each(:clock, :queues, :counts, :max_suspects, :worker, :lease_length,
+FROM _skein_claim_from_each(:clock, :queues, :counts, :max_suspects, :worker, :lease_length,
     :is_prefetch) AS c;
 
 -- name: attach(queue: text, id: int, worker: text, attempt: int?)
@@ -42,4 +43,4 @@ FROM skein_claim_from_each(:clock, :queues, :counts, :max_suspects, :worker, :le
 SELECT payload, max_attempts, leased_until, run_at, claimed_at, headers, checkpoint, uncounted
 FROM skein_shown_jobs
 WHERE queue = :queue AND id = :id AND worker = :worker AND attempts = :attempt
-    AND state IN (skein_pending(), skein_processing());
+    AND state IN (_skein_pending(), _skein_processing());

@@ -8,19 +8,20 @@ CASE WHEN :is_observed::bool THEN (SELECT old.payload FROM skein_jobs old WHERE 
     AS payload
 
 -- name: cancel(queue: text, id: int, clock: real?, is_observed: bool) -> one (payload: text?)
-SELECT {{cancelled_payload}} FROM skein_cancel(:queue, ARRAY[:id::bigint], skein_instant(:clock)) AS c (id);
+SELECT {{cancelled_payload}}
+FROM _skein_cancel(:queue, ARRAY[:id::bigint], _skein_instant(:clock)) AS c (id);
 
 -- name: change(queue: text, id: int, clock: real?, payload: text?, priority: int?, run_at: int?,
 --     delay: real?) -> one bool
 -- Always returns a row, which says whether the job could be changed. `:run_at` is in microseconds.
-SELECT skein_change(:queue, :id, floor(now)::bigint, :payload, :priority,
+SELECT _skein_change(:queue, :id, floor(now)::bigint, :payload, :priority,
     due.run_at, NULL, due.due_at, due.delayed_at)
-FROM skein_instant(:clock) AS now, skein_due_time(now, :delay, :run_at) AS due;
+FROM _skein_instant(:clock) AS now, _skein_due_time(now, :delay, :run_at) AS due;
 
 -- name: request_stop(queue: text, id: int, clock: real?) -> exists
 UPDATE skein_jobs SET stopping_attempt = attempts
-WHERE id = :id AND (queue = :queue AND state = skein_processing()
-    AND skein_is_leased(id, attempts, leased_until, skein_now(:clock))) IS TRUE
+WHERE id = :id AND (queue = :queue AND state = _skein_processing()
+    AND _skein_is_leased(id, attempts, leased_until, _skein_now(:clock))) IS TRUE
 RETURNING 1;
 
 -- name: pause(queue: text) -> exists
@@ -28,27 +29,27 @@ INSERT INTO skein_paused_queues (queue) VALUES (:queue) ON CONFLICT DO NOTHING R
 
 -- name: resume(queue: text) -> exists
 DELETE FROM skein_paused_queues WHERE queue = :queue
-RETURNING skein_wake('queue ' || :queue);
+RETURNING _skein_wake('queue ' || :queue);
 
 -- name: last_job() -> one (time: int, id: int?)
 -- Returns the upper bound of a bulk operation, as a time and an id.
 SELECT 0 AS time, max(id) AS id FROM skein_jobs;
 
 -- fragment: may_be_of_kind
--- As in `inspect.sql`.
+-- As in `list.sql`.
 (:kind::text IS NULL OR strpos(j.payload, '"' || :kind || '"') > 0
     OR j.payload ~ E'(d|0064)"\\s*:\\s*"[^"]*\\\\')
 
 -- fragment: jobs_in_slice
--- The live jobs between two ids that match a filter, which is that of `list_live` in `inspect.sql`.
+-- The live jobs between two ids that match a filter, which is that of `list_live` in `list.sql`.
 skein_shown_jobs j
-WHERE j.queue = :queue AND j.state < skein_finished()
+WHERE j.queue = :queue AND j.state < _skein_finished()
     AND (:state::bigint IS NULL
-        OR :state = CASE WHEN j.shown = skein_shown_scheduled() AND NOT j.is_held
-            AND (j.run_at <= (SELECT skein_now(:clock)) OR j.run_at = (SELECT skein_now(:clock) + 1)
-                AND (SELECT e.due_at FROM skein_jobs e WHERE e.id = j.id)
-                    <= (SELECT round(skein_instant(:clock) * 1000000)::bigint))
-            THEN skein_shown_pending() ELSE j.shown END)
+        OR :state = CASE WHEN j.shown = _skein_shown_scheduled() AND NOT j.is_held
+            AND (j.run_at <= (SELECT _skein_now(:clock))
+                OR j.run_at = (SELECT _skein_now(:clock) + 1)
+                AND j.due_at <= (SELECT _skein_exact_now(:clock)))
+            THEN _skein_shown_pending() ELSE j.shown END)
     AND (:unique_key::text IS NULL OR j.unique_key = :unique_key)
     AND (:limit_key::text IS NULL OR j.limit_key = :limit_key)
     AND (:min_priority::bigint IS NULL OR j.priority >= :min_priority)
@@ -68,18 +69,19 @@ WHERE j.queue = :queue AND j.state < skein_finished()
 SELECT page.time, page.id, page.payload, NULL AS last_error FROM (
     SELECT job.*, sum(octet_length(job.payload))
         OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS bytes_before
-    FROM (SELECT 0 AS time, j.id, j.payload FROM {{jobs_in_slice}} ORDER BY j.id LIMIT :limit) AS job
+    FROM (SELECT 0 AS time, j.id, j.payload FROM {{jobs_in_slice}}
+        ORDER BY j.id LIMIT :limit) AS job
 ) AS page
-WHERE coalesce(page.bytes_before, 0) < skein_max_page_bytes();
+WHERE coalesce(page.bytes_before, 0) < _skein_max_page_bytes();
 
 -- name: cancel_slice(queue: text, state: int?, unique_key: text?, limit_key: text?,
 --     min_priority: int?, created_before: int?, due_before: int?, payload_part: text?, kind: text?,
 --     is_retrying: bool, payloads: text[]?, ids: int[]?, after_id: int, last_id: int, limit: int,
 --     clock: real?, is_observed: bool) -> many (id: int, payload: text?)
 -- Returns the cancelled jobs. The lock keeps them matching the filter until the commit.
-SELECT c.id, {{cancelled_payload}} FROM skein_cancel(:queue, ARRAY(
+SELECT c.id, {{cancelled_payload}} FROM _skein_cancel(:queue, ARRAY(
     SELECT j.id FROM {{jobs_in_slice}} ORDER BY j.id LIMIT :limit FOR UPDATE OF j),
-    skein_instant(:clock)) AS c (id);
+    _skein_instant(:clock)) AS c (id);
 
 -- name: change_slice(queue: text, state: int?, unique_key: text?, limit_key: text?,
 --     min_priority: int?, created_before: int?, due_before: int?, payload_part: text?, kind: text?,
@@ -91,21 +93,21 @@ SELECT c.id, {{cancelled_payload}} FROM skein_cancel(:queue, ARRAY(
 -- settings takes first; the counts force that order. It leaves out jobs with a valid lease, which
 -- cannot be changed and whose heartbeats a lock would delay.
 WITH keys_lock AS MATERIALIZED (
-    SELECT pg_advisory_xact_lock_shared(skein_keys_lock(:queue))
+    SELECT pg_advisory_xact_lock_shared(_skein_keys_lock(:queue))
 ), keys AS MATERIALIZED (
     SELECT FROM skein_job_limits l WHERE l.queue = :queue AND l.key = ANY (ARRAY(
         SELECT j.limit_key FROM {{jobs_in_slice}}
-            AND (j.state <> skein_processing() OR j.leased_until < (SELECT skein_now(:clock)))
+            AND (j.state <> _skein_processing() OR j.leased_until < (SELECT _skein_now(:clock)))
         ORDER BY j.id LIMIT :limit))
         AND (SELECT count(*) FROM keys_lock) > 0
     ORDER BY l.key COLLATE "default" FOR NO KEY UPDATE
 ), slice AS MATERIALIZED (
     SELECT j.id, j.limit_key FROM {{jobs_in_slice}}
-        AND (j.state <> skein_processing() OR j.leased_until < (SELECT skein_now(:clock)))
+        AND (j.state <> _skein_processing() OR j.leased_until < (SELECT _skein_now(:clock)))
         AND (SELECT count(*) FROM keys) >= 0
     ORDER BY j.id LIMIT :limit FOR UPDATE OF j
 )
-SELECT s.id, skein_change(:queue, s.id, floor(s.now)::bigint, :payload, :priority,
+SELECT s.id, _skein_change(:queue, s.id, floor(s.now)::bigint, :payload, :priority,
     due.run_at, NULL, due.due_at, due.delayed_at) AS is_changed
-FROM (SELECT id, now FROM slice, skein_instant(:clock) AS now ORDER BY limit_key, id) AS s
-CROSS JOIN LATERAL skein_due_time(s.now, :delay, :run_at) AS due;
+FROM (SELECT id, now FROM slice, _skein_instant(:clock) AS now ORDER BY limit_key, id) AS s
+CROSS JOIN LATERAL _skein_due_time(s.now, :delay, :run_at) AS due;

@@ -7,9 +7,10 @@
 SELECT d.*, CASE WHEN :is_observed::bool
     THEN (SELECT j.payload FROM skein_jobs j WHERE j.id = d.id) END AS payload
 FROM (
-    SELECT *, NULL AS dependency_error FROM skein_dead_letter_all_expired(:queue, :clock, :max_jobs)
+    SELECT *, NULL AS dependency_error
+    FROM _skein_dead_letter_all_expired(:queue, :clock, :max_jobs)
     UNION ALL
-    SELECT id, 0, false, last_error FROM skein_serve_all_reviews(:queue, :clock, :max_jobs)) AS d;
+    SELECT id, 0, false, last_error FROM _skein_serve_all_reviews(:queue, :clock, :max_jobs)) AS d;
 
 -- row: redriven_row(died_at: int, id: int, headers: text?, payload: text?, transport: text?,
 --     group_id: text?)
@@ -19,7 +20,7 @@ FROM (
 SELECT s.ended_at AS died_at, s.id,
     CASE WHEN s.origin_transport IS NULL THEN r.new_headers ELSE s.origin_headers END AS headers,
     s.payload, s.origin_transport AS transport, s.origin_group AS group_id
-FROM slice s, skein_redrive(:clock, :queue, s.id) AS r
+FROM slice s, _skein_redrive(:clock, :queue, s.id) AS r
 WHERE r.new_id IS NOT NULL
 
 -- fragment: redriven_columns
@@ -31,7 +32,7 @@ WITH slice AS MATERIALIZED (SELECT {{redriven_columns}} FROM skein_jobs j WHERE 
 {{select_redriven}};
 
 -- name: remove(queue: text, id: int) -> one int
-SELECT skein_remove_dead_letters(ARRAY(
+SELECT _skein_remove_dead_letters(ARRAY(
     SELECT id FROM skein_jobs WHERE queue = :queue AND id = :id));
 
 -- name: last_dead_letter(queue: text, clock: real?, older_than: int?, keep: int?)
@@ -41,25 +42,25 @@ SELECT skein_remove_dead_letters(ARRAY(
 -- that a wrong clock has dated in the future do not count among the newest.
 SELECT bound.key[1] AS time, bound.key[2] AS id FROM (SELECT greatest(
     CASE WHEN :older_than::bigint IS NOT NULL
-        THEN ARRAY[skein_add(skein_now(:clock), -:older_than), 0] END,
+        THEN ARRAY[_skein_add(_skein_now(:clock), -:older_than), 0] END,
     CASE WHEN :older_than IS NULL OR :keep::bigint IS NOT NULL THEN (
         SELECT ARRAY[j.ended_at, j.id] FROM skein_jobs j
-        WHERE j.queue = :queue AND j.state = skein_dead() AND j.ended_at <= (
-            SELECT CASE WHEN :keep IS NULL THEN skein_max_bigint()
-                ELSE skein_now(:clock) + skein_max_clock_skew() END)
+        WHERE j.queue = :queue AND j.state = _skein_dead() AND j.ended_at <= (
+            SELECT CASE WHEN :keep IS NULL THEN _skein_max_bigint()
+                ELSE _skein_now(:clock) + _skein_max_clock_skew() END)
         ORDER BY j.ended_at DESC, j.id DESC OFFSET coalesce(:keep, 0) LIMIT 1) END
 ) AS key) AS bound;
 
 -- fragment: may_be_of_kind
--- As in `inspect.sql`.
+-- As in `list.sql`.
 (:kind::text IS NULL OR strpos(j.payload, '"' || :kind || '"') > 0
     OR j.payload ~ E'(d|0064)"\\s*:\\s*"[^"]*\\\\')
 
 -- fragment: letters_in_slice
 -- The dead letters between two positions that match a filter, which is that of `list_ended` in
--- `inspect.sql`.
+-- `list.sql`.
 skein_jobs j
-WHERE j.queue = :queue AND j.state = :state::bigint AND j.state >= skein_finished()
+WHERE j.queue = :queue AND j.state = :state::bigint AND j.state >= _skein_finished()
     AND (:ended_before::bigint IS NULL OR j.ended_at < :ended_before)
     AND (:ended_since::bigint IS NULL OR j.ended_at >= :ended_since)
     AND (:last_error::text IS NULL OR j.last_error = :last_error)
@@ -80,7 +81,7 @@ SELECT page.time, page.id, page.payload, page.last_error FROM (
         OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS bytes_before
     FROM (SELECT j.ended_at AS time, j.id, j.payload, j.last_error FROM {{letters_in_slice}}) AS job
 ) AS page
-WHERE coalesce(page.bytes_before, 0) < skein_max_page_bytes();
+WHERE coalesce(page.bytes_before, 0) < _skein_max_page_bytes();
 
 -- name: redrive_slice(queue: text, state: int, ended_before: int?, ended_since: int?,
 --     last_error: text?, error_part: text?, payload_part: text?, kind: text?, ids: int[]?,
@@ -103,6 +104,6 @@ WITH slice AS MATERIALIZED (
 --     -> one (count: int, time: int, id: int)
 -- Returns how many dead letters it has removed, and the time and the id of the last.
 WITH slice AS MATERIALIZED (SELECT j.ended_at, j.id FROM {{letters_in_slice}} FOR UPDATE)
-SELECT skein_remove_dead_letters(array_agg(id)) AS count, (max(ARRAY[ended_at, id]))[1] AS time,
+SELECT _skein_remove_dead_letters(array_agg(id)) AS count, (max(ARRAY[ended_at, id]))[1] AS time,
     (max(ARRAY[ended_at, id]))[2] AS id
 FROM slice;

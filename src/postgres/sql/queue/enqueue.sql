@@ -9,7 +9,7 @@
 --     max_waits: real[])
 --     -> many enqueued_row
 -- The NULLs are times and lengths in whole seconds, which only schedules pass.
-SELECT * FROM skein_enqueue_batch(:clock, :queues, :payloads, :priorities, NULL, NULL,
+SELECT * FROM _skein_enqueue_batch(:clock, :queues, :payloads, :priorities, NULL, NULL,
     :max_attempts, NULL, :headers, :unique_keys, :are_unique_running, NULL,
     :on_conflicts, :limit_keys, :limits, :exact_delays, :exact_lifetimes, :exact_unique_periods,
     :exact_run_ats, :max_waits);
@@ -21,7 +21,7 @@ SELECT * FROM skein_enqueue_batch(:clock, :queues, :payloads, :priorities, NULL,
 --     max_waits: real[], after_numbers: int[], after_ids: int[], even_if_faileds: bool[])
 --     -> many enqueued_row
 -- Only this form needs a schema with dependencies, which an outbox cannot create.
-SELECT * FROM skein_enqueue_batch(:clock, :queues, :payloads, :priorities, NULL, NULL,
+SELECT * FROM _skein_enqueue_batch(:clock, :queues, :payloads, :priorities, NULL, NULL,
     :max_attempts, NULL, :headers, :unique_keys, :are_unique_running, NULL,
     :on_conflicts, :limit_keys, :limits, :exact_delays, :exact_lifetimes, :exact_unique_periods,
     :exact_run_ats, :max_waits, :after_numbers, :after_ids, :even_if_faileds);
@@ -29,5 +29,5 @@ SELECT * FROM skein_enqueue_batch(:clock, :queues, :payloads, :priorities, NULL,
 -- name: enqueue_plain(clock: real?, queue: text, payload: text, priority: int,
 --     max_attempts: int, headers: text?) -> many enqueued_row
 SELECT 1::bigint AS number,
-    skein_enqueue_plain(:clock, :queue, :payload, :priority, :max_attempts, :headers) AS id,
+    _skein_enqueue_plain(:clock, :queue, :payload, :priority, :max_attempts, :headers) AS id,
     'created' AS outcome;

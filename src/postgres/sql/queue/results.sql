@@ -2,23 +2,22 @@
 -- NULL for the server's.
 
 -- name: save(clock: real?, id: int, result: text, ttl: int) -> exists
-SELECT skein_save_results(skein_now(:clock), ARRAY[:id::bigint], ARRAY[:result::text],
-    ARRAY[:ttl::bigint]), skein_wake('results');
+SELECT _skein_save_results(_skein_now(:clock), ARRAY[:id::bigint], ARRAY[:result::text],
+    ARRAY[:ttl::bigint]), _skein_wake('results');
 
 -- name: get(id: int, clock: real?) -> one text
 -- A result does not expire by a time from before the clock was set.
 SELECT result FROM skein_job_results
-WHERE id = :id AND (expires_at IS NULL OR expires_at > skein_now(:clock)
-    OR created_at < expires_at AND expires_at < skein_earliest_true_time()
-        AND skein_now(:clock) >= skein_earliest_true_time());
+WHERE id = :id AND (expires_at IS NULL OR expires_at > _skein_now(:clock)
+    OR created_at < expires_at AND expires_at < _skein_earliest_true_time()
+        AND _skein_now(:clock) >= _skein_earliest_true_time());
 
 -- name: find_end(clock: real?, id: int)
 --     -> one (number: int, pause: real?, outcome: int?, result: text?, last_error: text?,
 --     died_at: int?, progress: real?, progress_text: text?, queue: text?)
--- Returns a row about the job, and then one with the seconds until asking again may help. It names
--- the function's results itself, because read-only clients also run it on older schemas.
+-- Returns a row about the job, and then one with the seconds until asking again may help.
 WITH job_end (outcome, result, last_error, died_at, progress, progress_text, pause, queue)
-    AS MATERIALIZED (SELECT * FROM skein_find_end(:clock, :id))
+    AS MATERIALIZED (SELECT * FROM _skein_find_end(:clock, :id))
 SELECT 1::bigint AS number, NULL::float8 AS pause, outcome, result, last_error, died_at, progress,
     progress_text, queue
 FROM job_end
@@ -32,19 +31,19 @@ ORDER BY number DESC;
 WITH removed AS (
     DELETE FROM skein_job_results WHERE id = ANY (ARRAY(
         SELECT id FROM (
-            SELECT id FROM skein_job_results WHERE expires_at <= (SELECT skein_now(:clock))
+            SELECT id FROM skein_job_results WHERE expires_at <= (SELECT _skein_now(:clock))
             ORDER BY expires_at LIMIT :limit FOR UPDATE SKIP LOCKED) AS expired
         UNION
         SELECT id FROM (
             SELECT id FROM skein_job_results
-            WHERE created_at < (SELECT skein_add(skein_now(:clock), -:older_than::bigint))
+            WHERE created_at < (SELECT _skein_add(_skein_now(:clock), -:older_than::bigint))
             ORDER BY created_at, id LIMIT :limit FOR UPDATE SKIP LOCKED) AS too_old
         UNION
         SELECT id FROM (
             SELECT id FROM skein_job_results
             WHERE :keep::bigint IS NOT NULL AND created_at IS NOT NULL AND (created_at, id) <= (
                 SELECT created_at, id FROM skein_job_results
-                WHERE created_at <= (SELECT skein_now(:clock) + skein_max_clock_skew())
+                WHERE created_at <= (SELECT _skein_now(:clock) + _skein_max_clock_skew())
                 ORDER BY created_at DESC, id DESC OFFSET :keep LIMIT 1)
             ORDER BY created_at, id LIMIT :limit FOR UPDATE SKIP LOCKED) AS too_many
         LIMIT :limit))

@@ -5,10 +5,10 @@
 --     headers: text?, errors: text?, last_error: text?)
 -- PostgreSQL knows the size of a long value without reading it.
 SELECT id, queue, payload,
-    CASE WHEN state <> skein_finished() THEN unique_key END AS unique_key,
-    CASE WHEN state <> skein_finished() THEN limit_key END AS concurrency_key,
+    CASE WHEN state <> _skein_finished() THEN unique_key END AS unique_key,
+    CASE WHEN state <> _skein_finished() THEN limit_key END AS concurrency_key,
     headers, nullif(errors, '[]')::text AS errors,
-    CASE WHEN state = skein_dead() THEN last_error END AS last_error
+    CASE WHEN state = _skein_dead() THEN last_error END AS last_error
 FROM (
     SELECT id, queue, state, payload, unique_key, limit_key, headers, errors, last_error,
         sum(octet_length(payload) + coalesce(octet_length(headers), 0) + pg_column_size(errors)
@@ -16,4 +16,4 @@ FROM (
             OVER (ORDER BY id DESC ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS bytes_before
     FROM skein_jobs WHERE id <= :highest_id::bigint ORDER BY id DESC LIMIT :limit
 ) AS page
-WHERE coalesce(bytes_before, 0) < skein_max_page_bytes() ORDER BY id DESC;
+WHERE coalesce(bytes_before, 0) < _skein_max_page_bytes() ORDER BY id DESC;

@@ -1,37 +1,34 @@
--- The steps, dependencies and signals of jobs. `:clock` is the user's time in epoch seconds, or NULL for
--- the server's. The files `steps.sql` and `signals.sql` in `functions/queues` describe the calls.
+-- The steps, dependencies and signals of jobs. `:clock` is the user's time in epoch seconds, or
+-- NULL for the server's. The files `steps.sql` and `signals.sql` in `functions/queues` describe the
+-- calls.
 
 -- name: save_step(clock: real?, id: int, worker: text, attempt: int?, number: int, kind: text,
 --     name: text, value: text, elapsed: int, children: int[]) -> one bool
-SELECT skein_save_step(:clock, :id, :worker, :attempt, :number, :kind, :name, :value, :elapsed,
+SELECT _skein_save_step(:clock, :id, :worker, :attempt, :number, :kind, :name, :value, :elapsed,
     :children);
 
 -- name: poll_wait(clock: real?, id: int, worker: text, attempt: int?, number: int, kind: text,
 --     name: text, limit: int?) -> one (has_ended: bool, value: text?, time_left: int?)
-SELECT * FROM skein_poll_wait(:clock, :id, :worker, :attempt, :number, :kind, :name, :limit);
+SELECT * FROM _skein_poll_wait(:clock, :id, :worker, :attempt, :number, :kind, :name, :limit);
 
 -- name: await_jobs(clock: real?, id: int, worker: text, attempt: int?, number: int, name: text,
 --     ids: int[])
 --     -> many (unknown_id: int?, outcome: int?, result: text?, last_error: text?, died_at: int?)
-SELECT * FROM skein_await_jobs(:clock, :id, :worker, :attempt, :number, :name, :ids);
+SELECT * FROM _skein_await_jobs(:clock, :id, :worker, :attempt, :number, :name, :ids);
 
 -- name: send_signal(clock: real?, name: text, value: text, ttl: int) -> one bool
-SELECT skein_send_signal(:clock, :name, :value, :ttl);
+SELECT _skein_send_signal(:clock, :name, :value, :ttl);
 
 -- name: deliver_signals(clock: real?) -> one bool
 -- Returns whether there is more to do.
-SELECT has_more FROM skein_deliver_signals(NULL, :clock);
+SELECT has_more FROM _skein_deliver_signals(NULL, :clock);
 
 -- name: prune_signals(clock: real?, max_count: int) -> one int
-SELECT skein_remove_expired_signals(skein_now(:clock), :max_count);
-
--- name: nothing() -> exists
--- What the reads below find in a schema that lacks their tables.
-SELECT 1 WHERE false;
+SELECT _skein_remove_expired_signals(_skein_now(:clock), :max_count);
 
 -- fragment: is_suspended
 -- Whether the job `j` is suspended in the step `s`.
-(s.suspended_attempt = j.attempts AND j.state < skein_finished()) IS TRUE
+(s.suspended_attempt = j.attempts AND j.state < _skein_finished()) IS TRUE
 
 -- fragment: is_live
 -- Whether the dependency `d` is live.
@@ -46,7 +43,8 @@ NOT EXISTS (SELECT FROM skein_dependency_ends e
 -- fragment: select_steps
 SELECT 'step' AS part, s.number, s.kind, s.name, s.began_at, s.ended_at, s.deadline, s.value,
     EXISTS (SELECT FROM skein_jobs j WHERE j.id = :id AND {{is_suspended}} OFFSET 0) AS is_awaited,
-    false AS is_child, NULL::bigint AS outcome, 0::bigint AS dependency_count, 0::bigint AS awaited_count
+    false AS is_child, NULL::bigint AS outcome, 0::bigint AS dependency_count,
+    0::bigint AS awaited_count
 FROM skein_steps s WHERE s.job_id = :id ORDER BY s.number
 
 -- name: steps(id: int) -> many workflow_row
@@ -65,8 +63,10 @@ WITH dependencies AS (
 )
 ({{select_steps}})
 UNION ALL
-(SELECT 'dependency', dependency_id, NULL, NULL, NULL, NULL, NULL, NULL, is_awaited AND outcome IS NULL,
-    is_child, outcome, count(*) OVER (), count(*) FILTER (WHERE is_awaited AND outcome IS NULL) OVER ()
+(SELECT 'dependency', dependency_id, NULL, NULL, NULL, NULL, NULL, NULL, is_awaited
+    AND outcome IS NULL,
+    is_child, outcome, count(*) OVER (),
+    count(*) FILTER (WHERE is_awaited AND outcome IS NULL) OVER ()
 FROM dependencies ORDER BY is_awaited AND outcome IS NULL DESC, dependency_id LIMIT :limit)
 UNION ALL
 (SELECT 'parent', id, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL
@@ -75,15 +75,17 @@ UNION ALL
 (SELECT 'dependent', job_id, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL
 FROM dependents WHERE job_id IS DISTINCT FROM (SELECT id FROM parent) ORDER BY job_id LIMIT :limit);
 
--- name: waits(limit: int) -> many (queue: text, kind: text, count: int, id: int, since: int, signal: text,
+-- name: waits(limit: int)
+--     -> many (queue: text, kind: text, count: int, id: int, since: int, signal: text,
 --     awaited_job: int, is_partial: bool)
--- Returns the job of each queue and kind that has waited longest. A held job whose dependencies have all
--- ended is left out, since the next claim releases it. It reads at most `:limit` waits for signals, and the
--- queues share as many waits for jobs.
+-- Returns the job of each queue and kind that has waited longest. A held job whose dependencies
+-- have all ended is left out, since the next claim releases it. It reads at most `:limit` waits for
+-- signals, and the queues share as many waits for jobs.
 WITH RECURSIVE names (name) AS (
-    (SELECT queue COLLATE "C" FROM skein_jobs WHERE state = skein_waiting() ORDER BY 1 LIMIT 1)
+    (SELECT queue COLLATE "C" FROM skein_jobs WHERE state = _skein_waiting() ORDER BY 1 LIMIT 1)
     UNION ALL
-    SELECT (SELECT queue COLLATE "C" FROM skein_jobs WHERE state = skein_waiting() AND queue COLLATE "C" > name
+    SELECT (SELECT queue COLLATE "C" FROM skein_jobs
+        WHERE state = _skein_waiting() AND queue COLLATE "C" > name
         ORDER BY 1 LIMIT 1)
     FROM names WHERE name IS NOT NULL
 ), share (size) AS (
@@ -91,7 +93,7 @@ WITH RECURSIVE names (name) AS (
 ), held AS (
     SELECT j.*, count(*) OVER (PARTITION BY name) = size AS is_partial FROM share, names, LATERAL (
         SELECT id, queue, state, attempts, created_at FROM skein_jobs
-        WHERE queue COLLATE "C" = name AND state = skein_waiting() AND hold_reason = 'other_jobs'
+        WHERE queue COLLATE "C" = name AND state = _skein_waiting() AND hold_reason = 'other_jobs'
         ORDER BY hold_subject, hold_place, id LIMIT size) AS j
 ), signals AS (
     SELECT job_id, kind, name, began_at, suspended_attempt FROM skein_steps
@@ -101,17 +103,20 @@ SELECT DISTINCT ON (w.queue COLLATE "C", w.kind = 'jobs')
     w.queue, w.kind, count(*) OVER (PARTITION BY w.queue, w.kind) AS count, w.id, w.since, w.signal,
     w.awaited_job, w.is_partial
 FROM (
-    SELECT j.queue, s.kind, j.id, s.began_at AS since, s.name AS signal, NULL::bigint AS awaited_job,
-        (SELECT count(*) FROM signals) = :limit AS is_partial
+    SELECT j.queue, s.kind, j.id, s.began_at AS since, s.name AS signal,
+        NULL::bigint AS awaited_job, (SELECT count(*) FROM signals) = :limit AS is_partial
     FROM signals s CROSS JOIN LATERAL (
-        SELECT j.id, j.queue FROM skein_jobs j WHERE j.id = s.job_id AND {{is_suspended}} OFFSET 0) AS j
+        SELECT j.id, j.queue FROM skein_jobs j
+        WHERE j.id = s.job_id AND {{is_suspended}} OFFSET 0) AS j
     UNION ALL
     SELECT j.queue, 'jobs', j.id,
-        coalesce((SELECT min(s.began_at) FROM skein_steps s WHERE s.job_id = j.id AND {{is_suspended}}),
+        coalesce((SELECT min(s.began_at) FROM skein_steps s
+            WHERE s.job_id = j.id AND {{is_suspended}}),
             j.created_at * 1000000),
         NULL, awaited.dependency_id, j.is_partial
     FROM held j CROSS JOIN LATERAL (
         SELECT d.dependency_id FROM skein_dependencies d
-        WHERE d.job_id = j.id AND d.is_awaited AND {{is_live}} ORDER BY d.dependency_id LIMIT 1) AS awaited
+        WHERE d.job_id = j.id AND d.is_awaited AND {{is_live}}
+        ORDER BY d.dependency_id LIMIT 1) AS awaited
 ) AS w
 ORDER BY w.queue COLLATE "C", w.kind = 'jobs', w.since, w.id;

@@ -38,7 +38,7 @@ void save_job_result_and_prune(session& db, std::int64_t job_id, std::string_vie
 std::int64_t prune_old_job_results(session& db, std::int64_t age, std::int64_t limit,
                                    std::int64_t now);
 
-/// The copy of an acknowledged job, which `keep_finished_job` makes.
+/// The copy of an acknowledged job, which `keep_and_ack` makes.
 using finished_job = sql::queue::results::finished_job_row;
 
 /// A position in a list of finished jobs: after the job with this time and id. By default, it is

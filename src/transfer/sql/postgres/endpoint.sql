@@ -1,16 +1,19 @@
--- What a transfer does to a server besides copying rows: it records its progress there, and closes the
--- schema to other programs.
+-- What a transfer does to a server besides copying rows: it records its progress there, and closes
+-- the schema to other programs.
 
 -- text: configure
--- Only the connection of a transfer sets `skein.is_mover`, see `create_refusal`. Commits wait for the
--- disk, numbers are read with all their digits, and a backslash in a literal is an ordinary character.
+-- Only the connection of a transfer sets `skein.is_mover`, see `create_refusal`. Commits wait for
+-- the disk, numbers are read with all their digits, and a backslash in a literal is an ordinary
+-- character.
 SELECT set_config('skein.is_mover', 'yes', false), set_config('lock_timeout', '10s', false),
-    set_config('synchronous_commit', replace(current_setting('synchronous_commit'), 'off', 'on'), false),
-    set_config('extra_float_digits', '3', false), set_config('standard_conforming_strings', 'on', false);
+    set_config('synchronous_commit', replace(current_setting('synchronous_commit'), 'off', 'on'),
+        false),
+    set_config('extra_float_digits', '3', false),
+    set_config('standard_conforming_strings', 'on', false);
 
 -- text: lock(schema)
--- One transfer of a schema at a time: the server may still be committing what a killed one has sent. The
--- schema may not exist yet, so its name is the key. The number is arbitrary.
+-- One transfer of a schema at a time: the server may still be committing what a killed one has
+-- sent. The schema may not exist yet, so its name is the key. The number is arbitrary.
 SELECT pg_advisory_lock(hashtextextended(:schema, 126905466577263));
 
 -- text: use_schema(schema)
@@ -31,7 +34,8 @@ SELECT count(*) FROM (<query>) AS all_rows;
 -- text: create_record
 -- Has one row, about the last transfer from or to this schema.
 CREATE TABLE IF NOT EXISTS skein_transfer (
-    id TEXT PRIMARY KEY, is_source INTEGER NOT NULL, moved BIGINT NOT NULL, is_over INTEGER NOT NULL);
+    id TEXT PRIMARY KEY, is_source INTEGER NOT NULL, moved BIGINT NOT NULL,
+    is_over INTEGER NOT NULL);
 
 -- text: read_record
 -- Returns id, is_source, moved and is_over.
@@ -47,7 +51,8 @@ INSERT INTO skein_transfer VALUES (:id, :is_source, :moved, :is_over);
 DROP TABLE IF EXISTS skein_transfer;
 
 -- text: count_leased_jobs
-SELECT count(*) FROM skein_shown_jobs WHERE state = skein_processing() AND leased_until >= skein_now(NULL);
+SELECT count(*) FROM skein_shown_jobs
+WHERE state = _skein_processing() AND leased_until >= _skein_now(NULL);
 
 -- text: count_leased_messages
 -- Here and below, <prefix> is that of a transport.
@@ -56,11 +61,12 @@ WHERE locked_by <> '__parked__' AND lock_expiry >= extract(epoch FROM clock_time
 
 -- text: create_refusal
 -- The function of the triggers below. Their argument, <reason>, is the error as a literal.
-CREATE OR REPLACE FUNCTION skein_refuse_moved() RETURNS TRIGGER LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION _skein_refuse_moved() RETURNS TRIGGER LANGUAGE plpgsql AS $$
 BEGIN
     -- Any role can write the setting.
     IF current_setting('skein.is_mover', true) IS DISTINCT FROM 'yes' OR NOT has_schema_privilege(
-        coalesce(nullif(current_setting('role'), 'none')::name, session_user), TG_TABLE_SCHEMA, 'CREATE')
+        coalesce(nullif(current_setting('role'), 'none')::name, session_user),
+        TG_TABLE_SCHEMA, 'CREATE')
     THEN
         RAISE EXCEPTION '%', TG_ARGV[0];
     END IF;
@@ -69,14 +75,14 @@ END $$;
 
 -- text: refuse_job_claims
 CREATE OR REPLACE TRIGGER skein_moved_claims BEFORE UPDATE OF state ON skein_jobs FOR EACH ROW
-WHEN (NEW.state = skein_processing() AND NEW.attempts > OLD.attempts)
-EXECUTE FUNCTION skein_refuse_moved(<reason>);
+WHEN (NEW.state = _skein_processing() AND NEW.attempts > OLD.attempts)
+EXECUTE FUNCTION _skein_refuse_moved(<reason>);
 
 -- text: refuse_message_claims
 CREATE OR REPLACE TRIGGER skein_moved_claims
 BEFORE UPDATE OF locked_by ON <prefix>_transport_groups FOR EACH ROW
 WHEN (NEW.locked_by <> '__parked__' AND NEW.locked_by IS DISTINCT FROM OLD.locked_by)
-EXECUTE FUNCTION skein_refuse_moved(<reason>);
+EXECUTE FUNCTION _skein_refuse_moved(<reason>);
 
 -- text: list_tables
 -- All that must be closed, except those that transports share with other programs.
@@ -88,11 +94,11 @@ ORDER BY relname;
 
 -- text: refuse_changes
 CREATE OR REPLACE TRIGGER skein_moved_changes BEFORE INSERT OR UPDATE OR DELETE ON <table>
-FOR EACH STATEMENT EXECUTE FUNCTION skein_refuse_moved(<reason>);
+FOR EACH STATEMENT EXECUTE FUNCTION _skein_refuse_moved(<reason>);
 
 -- text: drop_refusals
--- Drops the triggers with their function.
-DROP FUNCTION IF EXISTS skein_refuse_moved() CASCADE;
+-- Drops the triggers with their function. The second name is that in a schema of 0.4.
+DROP FUNCTION IF EXISTS _skein_refuse_moved(), skein_refuse_moved() CASCADE;
 
 -- text: current_schema
 SELECT current_schema();

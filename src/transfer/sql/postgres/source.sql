@@ -1,50 +1,53 @@
--- Reads everything from a server, in the shape of a file's tables. Each query has a statement of the
--- same name in ../sqlite/target.sql, whose parameters are its columns.
+-- Reads everything from a server, in the shape of a file's tables. Each query has a statement of
+-- the same name in ../sqlite/target.sql, whose parameters are its columns.
 --
--- Each query ends with an order that never changes, so that an interrupted transfer can skip the rows
--- that have arrived. A job is live while its state is below `skein_finished()`.
+-- Each query ends with an order that never changes, so that an interrupted transfer can skip the
+-- rows that have arrived. A job is live while its state is below `_skein_finished()`.
 --
--- A server leaves it to claims to deliver signals and to review the jobs that wait for others, and a
--- file does both at once. So the queries read jobs and steps as they would be after those claims.
+-- A server leaves it to claims to deliver signals and to review the jobs that wait for others, and
+-- a file does both at once. So the queries read jobs and steps as they would be after those claims.
 
 -- fragment: undelivered_signal
--- The value of a signal that has still to reach the step `s`, or NULL. It does not read the clock, so
--- that a resumed transfer finds the same rows.
-CASE WHEN s.kind = 'signal' AND s.ended_at IS NULL THEN skein_signal_for(s, skein_max_bigint()) END
+-- The value of a signal that has still to reach the step `s`, or NULL. It does not read the clock,
+-- so that a resumed transfer finds the same rows.
+CASE WHEN s.kind = 'signal' AND s.ended_at IS NULL
+    THEN _skein_signal_for(s, _skein_max_bigint()) END
 
 -- fragment: live_jobs
--- `is_delayed` says whether the job has a delay, which a wait for other jobs keeps. A job that a signal
--- wakes is due since its wait began.
+-- `is_delayed` says whether the job has a delay, which a wait for other jobs keeps. A job that a
+-- signal wakes is due since its wait began.
 SELECT j.id, j.queue, j.created_at, j.due_at, j.delayed_at, least(j.run_at, woken.since) AS run_at,
-    CASE WHEN skein_is_held_for_jobs(j.state, j.hold_reason)
+    CASE WHEN _skein_is_held_for_jobs(j.state, j.hold_reason)
         THEN j.due_at IS NOT NULL OR j.run_at > j.created_at + 1e11
-        ELSE j.state = skein_scheduled() AND woken.since IS NULL END AS is_delayed,
-    CASE WHEN skein_is_held_for_jobs(j.state, j.hold_reason)
-        THEN skein_dependency_error(j.id) IS NOT NULL END AS is_doomed
+        ELSE j.state = _skein_scheduled() AND woken.since IS NULL END AS is_delayed,
+    CASE WHEN _skein_is_held_for_jobs(j.state, j.hold_reason)
+        THEN _skein_dependency_error(j.id) IS NOT NULL END AS is_doomed
 FROM skein_jobs j
 LEFT JOIN (
-    SELECT s.job_id, s.suspended_attempt, skein_to_seconds(min(s.began_at)) AS since
+    SELECT s.job_id, s.suspended_attempt, _skein_to_seconds(min(s.began_at)) AS since
     FROM skein_steps s WHERE {{undelivered_signal}} IS NOT NULL GROUP BY 1, 2) AS woken
     ON woken.job_id = j.id AND woken.suspended_attempt = j.attempts
-WHERE j.state < skein_finished()
+WHERE j.state < _skein_finished()
 
 -- fragment: is_waiting
 -- Whether the job `j` has a hold in a file.
-j.state = skein_waiting()
-    AND CASE WHEN j.hold_reason = 'other_jobs' THEN skein_must_wait(j.id) ELSE true END
+j.state = _skein_waiting()
+    AND CASE WHEN j.hold_reason = 'other_jobs' THEN _skein_must_wait(j.id) ELSE true END
 
 -- text: jobs
 -- A pending job with a worker has a lapsed lease, which a file still calls processing. A job whose
 -- dependency has failed has expired there; see sqlite/sql/tables/dependencies.sql.
 SELECT id, j.queue, payload,
-    CASE WHEN worker IS NOT NULL THEN 'processing' WHEN is_delayed THEN 'scheduled' ELSE 'pending' END,
+    CASE WHEN worker IS NOT NULL THEN 'processing' WHEN is_delayed THEN 'scheduled'
+        ELSE 'pending' END,
     priority, live.run_at, worker, leased_until, attempts, max_attempts, j.created_at,
     CASE WHEN is_doomed THEN 0 ELSE expires_at END, claimed_at
 FROM skein_shown_jobs j JOIN ({{live_jobs}}) AS live USING (id) ORDER BY id;
 
 -- text: due_times
 -- The exact times of delayed jobs, and the jobs that a file would not know to be due.
-SELECT id, queue, run_at, CASE WHEN is_delayed THEN due_at END, CASE WHEN is_delayed THEN delayed_at END
+SELECT id, queue, run_at, CASE WHEN is_delayed THEN due_at END,
+    CASE WHEN is_delayed THEN delayed_at END
 FROM ({{live_jobs}}) AS live
 WHERE CASE WHEN is_delayed THEN due_at IS NOT NULL ELSE run_at > created_at END
 ORDER BY id;
@@ -52,7 +55,7 @@ ORDER BY id;
 -- text: dead_letters
 SELECT id, queue, payload, priority, run_at, attempts, max_attempts, last_error,
     created_at, ended_at
-FROM skein_jobs WHERE state = skein_dead() ORDER BY id;
+FROM skein_jobs WHERE state = _skein_dead() ORDER BY id;
 
 -- text: message_letters
 SELECT id, origin_transport, origin_group, origin_priority, origin_routing_key, origin_payload,
@@ -61,9 +64,9 @@ FROM skein_jobs WHERE origin_transport IS NOT NULL ORDER BY id;
 
 -- text: finished_jobs
 SELECT id, queue, payload, priority, run_at, attempts, max_attempts, created_at,
-    ended_at, coalesce(kept_until, ended_at), headers, nullif(errors, '[]'), progress, progress_text,
-    uncounted, lapses
-FROM skein_jobs WHERE state = skein_finished() ORDER BY id;
+    ended_at, coalesce(kept_until, ended_at), headers, nullif(errors, '[]'), progress,
+    progress_text, uncounted, lapses
+FROM skein_jobs WHERE state = _skein_finished() ORDER BY id;
 
 -- text: results
 SELECT id, result, created_at, expires_at FROM skein_job_results ORDER BY id;
@@ -75,16 +78,16 @@ SELECT id, died_at FROM skein_job_ends ORDER BY id;
 SELECT id >> 6, bit_or(1::bigint << (id & 63)::int) FROM skein_dropped_jobs GROUP BY 1 ORDER BY 1;
 
 -- text: uncounted_attempts
-SELECT id, uncounted FROM skein_jobs WHERE state <> skein_finished() AND uncounted + lapses > 0
+SELECT id, uncounted FROM skein_jobs WHERE state <> _skein_finished() AND uncounted + lapses > 0
 ORDER BY id;
 
 -- text: lapses
-SELECT id, lapses FROM skein_jobs WHERE state <> skein_finished() AND lapses > 0 ORDER BY id;
+SELECT id, lapses FROM skein_jobs WHERE state <> _skein_finished() AND lapses > 0 ORDER BY id;
 
 -- text: job_metadata
 SELECT id, headers, nullif(errors, '[]'), progress, progress_text, checkpoint
 FROM skein_shown_jobs
-WHERE state <> skein_finished()
+WHERE state <> _skein_finished()
     AND (headers IS NOT NULL OR errors <> '[]' OR progress IS NOT NULL OR checkpoint IS NOT NULL)
 ORDER BY id;
 
@@ -93,7 +96,7 @@ ORDER BY id;
 SELECT k.key, k.queue, k.id, k.requested_at, k.taken_at,
     coalesce(j.is_unique_running, false)::int, k.ends_at
 FROM skein_job_keys k
-LEFT JOIN skein_jobs j ON j.id = k.id AND j.state < skein_finished() AND j.unique_key = k.key
+LEFT JOIN skein_jobs j ON j.id = k.id AND j.state < _skein_finished() AND j.unique_key = k.key
 WHERE j.id IS NOT NULL OR k.ends_at IS NOT NULL
 ORDER BY k.queue, k.key;
 
@@ -101,13 +104,13 @@ ORDER BY k.queue, k.key;
 -- Live jobs whose key has passed to a later job.
 SELECT j.id, j.queue, j.unique_key
 FROM skein_jobs j
-WHERE j.state < skein_finished() AND j.unique_key IS NOT NULL AND NOT EXISTS (
+WHERE j.state < _skein_finished() AND j.unique_key IS NOT NULL AND NOT EXISTS (
     SELECT FROM skein_job_keys k WHERE k.queue = j.queue AND k.key = j.unique_key AND k.id = j.id)
 ORDER BY j.id;
 
 -- text: unique_dead_letters
 SELECT id, unique_key, is_unique_running::int
-FROM skein_jobs WHERE state = skein_dead() AND unique_key IS NOT NULL ORDER BY id;
+FROM skein_jobs WHERE state = _skein_dead() AND unique_key IS NOT NULL ORDER BY id;
 
 -- text: queue_settings
 -- A row without settings only records that keys still await a change. In the file, none does.
@@ -116,8 +119,9 @@ FROM skein_queue_settings
 WHERE num_nonnulls(concurrency, key_concurrency, permits, keep_finished) > 0 ORDER BY queue;
 
 -- text: capacities
-SELECT c.queue, c.max_jobs, c.max_bytes, c.when_full, c.max_dead_letters, u.dropped_jobs, u.dropped_dead_letters
-FROM skein_capacities c, skein_usage_of(c.queue) AS u ORDER BY c.queue;
+SELECT c.queue, c.max_jobs, c.max_bytes, c.when_full, c.max_dead_letters, u.dropped_jobs,
+    u.dropped_dead_letters
+FROM skein_capacities c, _skein_usage_of(c.queue) AS u ORDER BY c.queue;
 
 -- text: key_settings
 SELECT key, queue, concurrency, permits, per, burst, arrival
@@ -134,16 +138,16 @@ FROM skein_waiting_lists ORDER BY queue, name;
 
 -- fragment: outcome_name
 -- Of the row `e` of `skein_dependency_ends`; NULL without one.
-CASE WHEN e.outcome = skein_outcome_finished() THEN 'finished'
-    WHEN e.outcome = skein_outcome_dead() THEN 'dead'
-    WHEN e.outcome = skein_outcome_cancelled() THEN 'cancelled'
-    WHEN e.outcome = skein_outcome_dropped() THEN 'dropped'
+CASE WHEN e.outcome = _skein_outcome_finished() THEN 'finished'
+    WHEN e.outcome = _skein_outcome_dead() THEN 'dead'
+    WHEN e.outcome = _skein_outcome_cancelled() THEN 'cancelled'
+    WHEN e.outcome = _skein_outcome_dropped() THEN 'dropped'
     WHEN e.outcome IS NOT NULL THEN 'gone' END
 
 -- text: holds
 -- sqlite/sql/tables/dependencies.sql explains the columns of the jobs that wait for others.
 SELECT j.id, j.queue, j.hold_reason, j.hold_subject, j.hold_place, j.run_at, j.hold_attempt
-FROM skein_jobs j WHERE j.state = skein_waiting() AND j.hold_reason <> 'other_jobs'
+FROM skein_jobs j WHERE j.state = _skein_waiting() AND j.hold_reason <> 'other_jobs'
 UNION ALL
 SELECT j.id, j.queue, CASE WHEN e.is_fatal THEN 'failed_dependency' ELSE 'jobs' END,
     coalesce({{outcome_name}}, ''),
@@ -164,7 +168,7 @@ SELECT j.id FROM skein_jobs j WHERE {{is_waiting}} ORDER BY j.id;
 
 -- text: steps
 SELECT job_id, number, kind, name, began_at,
-    CASE WHEN signal IS NULL THEN ended_at ELSE greatest(began_at, skein_exact_now(NULL)) END,
+    CASE WHEN signal IS NULL THEN ended_at ELSE greatest(began_at, _skein_exact_now(NULL)) END,
     deadline, suspended_attempt, coalesce(signal, value)
 FROM (SELECT s.*, {{undelivered_signal}} AS signal FROM skein_steps s) AS steps
 ORDER BY job_id, number;
@@ -180,26 +184,29 @@ SELECT name, sent_at, expires_at, value FROM skein_signals ORDER BY name;
 
 -- text: concurrency_limits
 -- The limit of a new key may still be a request that was left to the next claim.
-SELECT l.key, l.queue, l.most
+SELECT l.key, l.queue, l.slot_count
 FROM (SELECT DISTINCT ON (queue, key) * FROM (
-        SELECT queue, key, most, NULL::bigint AS enqueued_at FROM skein_job_limits
+        SELECT queue, key, slot_count, NULL::bigint AS enqueued_at FROM skein_job_limits
         UNION ALL
-        SELECT queue, key, slots, enqueued_at FROM skein_slot_requests WHERE slots IS NOT NULL) AS known
-    ORDER BY queue, key, enqueued_at DESC NULLS LAST, most) AS l
+        SELECT queue, key, slots, enqueued_at FROM skein_slot_requests
+        WHERE slots IS NOT NULL) AS known
+    ORDER BY queue, key, enqueued_at DESC NULLS LAST, slot_count) AS l
 WHERE EXISTS (
-    SELECT FROM skein_jobs j WHERE j.queue = l.queue AND j.limit_key = l.key AND j.state < skein_finished())
+    SELECT FROM skein_jobs j
+    WHERE j.queue = l.queue AND j.limit_key = l.key AND j.state < _skein_finished())
 ORDER BY l.queue, l.key;
 
 -- text: limited_jobs
--- Jobs with a worker first, then in claim order, so that the file's triggers never take a slot back.
+-- Jobs with a worker first, then in claim order, so that the file's triggers never take a slot
+-- back.
 SELECT id, limit_key
-FROM skein_jobs WHERE state < skein_finished() AND limit_key IS NOT NULL
+FROM skein_jobs WHERE state < _skein_finished() AND limit_key IS NOT NULL
 ORDER BY worker IS NULL, priority DESC, run_at, id;
 
 -- text: limited_dead_letters
-SELECT j.id, j.limit_key, coalesce(l.most, 1)
+SELECT j.id, j.limit_key, coalesce(l.slot_count, 1)
 FROM skein_jobs j LEFT JOIN skein_job_limits l ON l.queue = j.queue AND l.key = j.limit_key
-WHERE j.state = skein_dead() AND j.limit_key IS NOT NULL
+WHERE j.state = _skein_dead() AND j.limit_key IS NOT NULL
 ORDER BY j.id;
 
 -- text: paused_queues
@@ -207,7 +214,7 @@ SELECT queue FROM skein_paused_queues ORDER BY queue;
 
 -- text: paused_jobs
 SELECT j.id FROM skein_jobs j JOIN skein_paused_queues p ON p.queue = j.queue
-WHERE j.state < skein_finished() AND j.worker IS NULL
+WHERE j.state < _skein_finished() AND j.worker IS NULL
 ORDER BY j.id;
 
 -- text: events
@@ -248,7 +255,7 @@ FROM skein_schedules WHERE NOT {{is_shared}} ORDER BY name;
 
 -- text: scheduled_jobs
 SELECT name, last_job, last_job_at, unique_key,
-    is_unique_running::int, unique_period, on_conflict, limit_key, most, headers
+    is_unique_running::int, unique_period, on_conflict, limit_key, slot_count, headers
 FROM skein_schedules WHERE num_nonnulls(last_job, unique_key, limit_key, headers) > 0 ORDER BY name;
 
 -- text: rate_windows
@@ -260,8 +267,8 @@ SELECT regexp_replace(key, '^permit (\S+) (.*)$', '\2 \1'), arrival
 FROM skein_paced_limits ORDER BY key;
 
 -- text: groups
--- Here and below, <prefix> is that of a transport. In a file, groups take turns by the time of their
--- last claim, which is 0 for new ones.
+-- Here and below, <prefix> is that of a transport. In a file, groups take turns by the time of
+-- their last claim, which is 0 for new ones.
 SELECT group_id,
     CASE WHEN turn < 0 THEN 0 ELSE coalesce(max(claimed_at) OVER (ORDER BY turn), 0) END,
     priority, routing_key, CASE WHEN locked_by IS NOT NULL THEN lock_expiry END
@@ -289,7 +296,8 @@ SELECT name, scope, width, starts_at, kind,
         SELECT key, sum(value::numeric) AS total FROM unnest(h.shards) AS shard, jsonb_each(shard)
         GROUP BY key) AS sums),
     backlog, is_capped::integer
-FROM (SELECT scope, name, width, starts_at, kind, array_agg(counters) AS shards, sum(backlog) AS backlog,
+FROM (SELECT scope, name, width, starts_at, kind, array_agg(counters) AS shards,
+    sum(backlog) AS backlog,
         bool_or(is_capped) AS is_capped
     FROM skein_history GROUP BY scope, name, width, starts_at, kind) AS h
 ORDER BY scope, name, width, starts_at, kind;

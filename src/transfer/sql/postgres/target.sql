@@ -30,7 +30,7 @@ COPY skein_dropped_jobs (id) FROM STDIN;
 COPY skein_job_keys (key, queue, id, requested_at, taken_at, ends_at, look_at) FROM STDIN;
 
 -- text: concurrency_limits
-COPY skein_job_limits (key, queue, most, look_at, wakes_at) FROM STDIN;
+COPY skein_job_limits (key, queue, slot_count, look_at, wakes_at) FROM STDIN;
 
 -- text: queue_settings
 COPY skein_queue_settings (queue, concurrency, key_concurrency, permits, per, burst, arrival,
@@ -43,20 +43,23 @@ COPY skein_capacities (queue, max_jobs, max_bytes, when_full, max_dead_letters) 
 COPY skein_usage (queue, dropped_jobs, dropped_dead_letters) FROM STDIN;
 
 -- text: count_bounded_jobs
-SELECT skein_count_jobs(j.queue, array_agg(j.id)) FROM skein_jobs j JOIN skein_capacities c USING (queue)
+SELECT _skein_count_jobs(j.queue, array_agg(j.id)) FROM skein_jobs j JOIN skein_capacities c
+USING (queue)
 GROUP BY j.queue, j.id / 100000;
 
 -- text: key_settings
 COPY skein_key_settings (key, queue, concurrency, permits, per, burst, arrival) FROM STDIN;
 
 -- text: waiting_lists
-COPY skein_waiting_lists (name, queue, limit_name, spacing, batch, slack, release_at, set_at) FROM STDIN;
+COPY skein_waiting_lists (name, queue, limit_name, spacing, batch, slack, release_at, set_at)
+    FROM STDIN;
 
 -- text: paused_queues
 COPY skein_paused_queues (queue) FROM STDIN;
 
 -- text: steps
-COPY skein_steps (job_id, number, kind, name, began_at, ended_at, deadline, suspended_attempt, value)
+COPY skein_steps (job_id, number, kind, name, began_at, ended_at, deadline,
+    suspended_attempt, value)
 FROM STDIN;
 
 -- text: dependencies
@@ -64,7 +67,8 @@ COPY skein_dependencies (job_id, dependency_id, queue, is_child, is_awaited, is_
 FROM STDIN;
 
 -- text: dependency_ends
-COPY skein_dependency_ends (job_id, dependency_id, outcome, last_error, died_at, is_fatal) FROM STDIN;
+COPY skein_dependency_ends (job_id, dependency_id, outcome, last_error, died_at, is_fatal)
+    FROM STDIN;
 
 -- text: review_requests
 COPY skein_review_requests (job_id, queue) FROM STDIN;
@@ -93,7 +97,7 @@ COPY skein_removed_notifications (channel, last) FROM STDIN;
 -- text: schedules
 COPY skein_schedules (name, queue, expression, payload, priority, expires_in, max_attempts,
     is_enabled, next_at, ends_at, runs_left, missed, grace, overlap, unique_key, is_unique_running,
-    unique_period, on_conflict, limit_key, most, headers, last_job, last_job_at) FROM STDIN;
+    unique_period, on_conflict, limit_key, slot_count, headers, last_job, last_job_at) FROM STDIN;
 
 -- text: rate_windows
 COPY skein_rate_windows (name, starts_at, taken) FROM STDIN;

@@ -1,5 +1,5 @@
--- What a transfer does to a file besides copying rows: it records its progress there, and closes the
--- file to other programs.
+-- What a transfer does to a file besides copying rows: it records its progress there, and closes
+-- the file to other programs.
 
 -- text: configure
 -- 64 MB, for the indexes of many rows.
@@ -62,7 +62,8 @@ BEGIN SELECT RAISE(ABORT, <reason>); END;
 -- text: list_tables
 -- All that must be closed, except those that transports share with other programs.
 SELECT name FROM sqlite_schema
-WHERE type = 'table' AND (name GLOB '_honker_*' OR name GLOB '_skein_*') AND name <> '_skein_transfer';
+WHERE type = 'table' AND (name GLOB '_honker_*' OR name GLOB '_skein_*')
+    AND name <> '_skein_transfer';
 
 -- text: refuse_change
 -- <change> is INSERT, UPDATE or DELETE.

@@ -8,13 +8,13 @@
 -- sqlite_endpoint.cpp defines. A long key that a job still has is refused in that job's row.
 
 -- text: jobs
--- A held job has a due time in the year 9999 in a file, and its real one on a server. A scheduled job
--- with a concurrency key gets its slot when the server finds it due. A job in a state that another
--- program has invented is never due, so that no claim takes it. A job that awaits its turn becomes
--- pending at its real due time, and so may run earlier than its turn.
+-- A held job has a due time in the year 9999 in a file, and its real one on a server. A scheduled
+-- job with a concurrency key gets its slot when the server finds it due. A job in a state that
+-- another program has invented is never due, so that no claim takes it. A job that awaits its turn
+-- becomes pending at its real due time, and so may run earlier than its turn.
 --
--- A job whose dependency has failed has lost its expiry in the file. On the server it is held, and its
--- review makes it a dead letter.
+-- A job whose dependency has failed has lost its expiry in the file. On the server it is held, and
+-- its review makes it a dead letter.
 SELECT id, queue,
     CASE WHEN state = 'processing' THEN {{processing}}
         WHEN hold_reason IS NOT NULL THEN {{waiting}}
@@ -28,9 +28,9 @@ SELECT id, queue,
     limit_key, exact_due_at, delayed_at, headers, {{errors}}, checkpoint, progress, progress_text,
     hold_reason, hold_subject, hold_place, hold_attempt, {{is_in_workflow}}
 FROM (
-    SELECT live.*, limited.place AS slot, limited.key AS limit_key,
+    SELECT live.*, limited.slot_state AS slot, limited.key AS limit_key,
         CASE WHEN live.state NOT IN ('pending', 'scheduled', 'processing') THEN :MAX_INTEGER
-            WHEN limited.place = :SLOT_BLOCKED OR limited.turn IS NOT NULL THEN limited.run_at
+            WHEN limited.slot_state = :SLOT_BLOCKED OR limited.turn IS NOT NULL THEN limited.run_at
             ELSE coalesce(hold.run_at, wait.run_at, paused.run_at, live.run_at) END AS due_at,
         iif(wait.id IS NULL, hold.reason, 'other_jobs') AS hold_reason,
         wait.reason = 'failed_dependency' AS is_doomed,
@@ -48,7 +48,8 @@ FROM (
         notes.headers, notes.errors, notes.checkpoint, notes.progress, notes.progress_text
     FROM _honker_live live
     LEFT JOIN _skein_paused_jobs paused ON paused.id = live.id
-    LEFT JOIN _skein_holds hold ON hold.id = live.id AND hold.reason = 'rate_limit' AND NOT hold.is_released
+    LEFT JOIN _skein_holds hold ON hold.id = live.id AND hold.reason = 'rate_limit'
+        AND NOT hold.is_released
     LEFT JOIN _skein_holds wait ON wait.id = live.id
         AND (wait.reason = 'failed_dependency' OR (wait.reason = 'jobs' AND NOT wait.is_released))
     LEFT JOIN _skein_due_times exact
@@ -79,8 +80,9 @@ ORDER BY job.id;
 
 -- text: finished_jobs
 -- Skips those that another program has enqueued again under the same id.
-SELECT id, queue, {{finished}}, payload, priority, {{run_at}}, attempts, max_attempts, {{created_at}},
-    headers, {{errors}}, progress, progress_text, finished_at, kept_until, uncounted, lapses
+SELECT id, queue, {{finished}}, payload, priority, {{run_at}}, attempts, max_attempts,
+    {{created_at}}, headers, {{errors}}, progress, progress_text, finished_at, kept_until,
+    uncounted, lapses
 FROM _skein_finished_jobs finished
 WHERE NOT EXISTS (SELECT 1 FROM _honker_live WHERE id = finished.id)
     AND NOT EXISTS (SELECT 1 FROM _honker_dead WHERE id = finished.id)
@@ -112,13 +114,15 @@ ORDER BY queue, key;
 -- last column makes the first claim on the server review the keys that have a rate.
 SELECT key, queue, most, unixepoch() + 60, wakes_at
 FROM (
-    SELECT queue, key, coalesce(asked, most) AS most, iif(permits IS NULL, NULL, 0) AS wakes_at
+    SELECT queue, key, coalesce(requested_limit, slot_count) AS most,
+        iif(permits IS NULL, NULL, 0) AS wakes_at
     FROM _skein_job_limits LEFT JOIN _skein_key_settings USING (queue, key)
     UNION ALL
-    SELECT dead.queue, limited.key, max(limited.most), NULL
+    SELECT dead.queue, limited.key, max(limited.requested_limit), NULL
     FROM _skein_limited_letters limited JOIN _honker_dead dead ON dead.id = limited.id
     WHERE NOT EXISTS (
-        SELECT 1 FROM _skein_job_limits live WHERE live.queue = dead.queue AND live.key = limited.key)
+        SELECT 1 FROM _skein_job_limits live
+        WHERE live.queue = dead.queue AND live.key = limited.key)
     GROUP BY dead.queue, limited.key)
 WHERE skein_is_short_name(queue) AND skein_is_short_name(key)
 ORDER BY queue, key;
@@ -129,7 +133,8 @@ SELECT queue, concurrency, key_concurrency, permits, per, burst, arrival, keep_f
 FROM _skein_queue_settings ORDER BY queue;
 
 -- text: capacities
-SELECT queue, max_jobs, max_bytes, when_full, max_dead_letters FROM _skein_capacities ORDER BY queue;
+SELECT queue, max_jobs, max_bytes, when_full, max_dead_letters FROM _skein_capacities
+ORDER BY queue;
 
 -- text: drops
 SELECT queue, dropped_jobs, dropped_dead_letters FROM _skein_capacities ORDER BY queue;
@@ -161,7 +166,8 @@ ORDER BY job_id, dependency_id;
 -- text: dependency_ends
 -- The numbers are those of `job_outcome`.
 SELECT job_id, dependency_id,
-    CASE outcome WHEN 'finished' THEN 0 WHEN 'dead' THEN 1 WHEN 'cancelled' THEN 2 WHEN 'dropped' THEN 5
+    CASE outcome WHEN 'finished' THEN 0 WHEN 'dead' THEN 1 WHEN 'cancelled' THEN 2
+        WHEN 'dropped' THEN 5
         ELSE 3 END,
     error, {{died_at}}, is_required AND outcome <> 'finished'
 FROM _skein_dependencies WHERE outcome IS NOT NULL ORDER BY job_id, dependency_id;
@@ -175,7 +181,7 @@ SELECT id, queue FROM _skein_holds WHERE reason = 'failed_dependency' ORDER BY i
 -- first claim passes that slot on.
 SELECT DISTINCT limited.key, limited.queue, 1
 FROM _skein_holds hold JOIN _skein_limited_jobs limited USING (id)
-WHERE hold.reason = 'failed_dependency' AND limited.place = :SLOT_GRANTED
+WHERE hold.reason = 'failed_dependency' AND limited.slot_state = :SLOT_GRANTED
 ORDER BY limited.queue, limited.key;
 
 -- text: signals
@@ -201,8 +207,8 @@ ORDER BY n.id;
 SELECT name, last FROM _skein_removed_notifications WHERE skein_is_short_name(name) ORDER BY name;
 
 -- text: schedules
--- A program that knows only the shared table may have taken over one of skein's schedules. It is then
--- in that table alone, and its jobs have no keys.
+-- A program that knows only the shared table may have taken over one of skein's schedules. It is
+-- then in that table alone, and its jobs have no keys.
 SELECT s.name, s.queue, s.cron_expr, s.payload, s.priority, s.expires_s, s.max_attempts,
     s.enabled <> 0, iif(s.next_fire_at <= :MAX_INTEGER, {{next_fire_at}}, NULL),
     s.ends_at, s.runs_left, s.missed, s.grace_s, s.overlap, jobs.unique_key, jobs.while_running,
@@ -228,13 +234,14 @@ SELECT name, window_start, count FROM _honker_rate_limits
 WHERE skein_is_short_name(name) ORDER BY name, window_start;
 
 -- text: paced_limits
--- The key is "name 1/60000000/5" in a file, and "permit 1/60000000/5 name" on a server. `head` is the
--- name with the blank after it. Both are cut as BLOBs, because a name may have any bytes.
+-- The key is "name 1/60000000/5" in a file, and "permit 1/60000000/5 name" on a server. `head` is
+-- the name with the blank after it. Both are cut as BLOBs, because a name may have any bytes.
 SELECT 'permit ' || substr(whole, length(head) + 1) || ' '
         || substr(head, 1, length(head) - length(CAST(' ' AS BLOB))),
     arrival
 FROM (
-    SELECT name, arrival, CAST(name AS BLOB) AS whole, CAST(rtrim(name, '0123456789/') AS BLOB) AS head
+    SELECT name, arrival, CAST(name AS BLOB) AS whole,
+        CAST(rtrim(name, '0123456789/') AS BLOB) AS head
     FROM _skein_rate_limits)
 WHERE skein_is_short_name(substr(head, 1, length(head) - length(CAST(' ' AS BLOB))))
 ORDER BY name;
@@ -243,7 +250,8 @@ ORDER BY name;
 -- Here and below, <prefix> is that of a transport.
 SELECT m.seq, m.group_id, m.event, notes.headers, coalesce(notes.attempts, 0),
     CASE WHEN m.published_at BETWEEN 0 AND 1e15 THEN m.published_at END
-FROM <prefix>_transport_messages m LEFT JOIN _skein_<prefix>_message_notes notes ON notes.seq = m.seq
+FROM <prefix>_transport_messages m LEFT JOIN _skein_<prefix>_message_notes notes
+    ON notes.seq = m.seq
 ORDER BY m.seq;
 
 -- text: history
@@ -298,12 +306,14 @@ SELECT coalesce(max(seq), 0) FROM sqlite_sequence WHERE name = :table COLLATE NO
     OR EXISTS (SELECT 1 FROM _skein_dependencies WHERE dependency_id = job.id))
 
 -- fragment: errors
--- The errors of a job as JSONB accepts them; none if they are not valid JSON. JSONB refuses NUL, which
--- therefore becomes its escape character. Backslashes are respelled first: "u0000" may follow one.
+-- The errors of a job as JSONB accepts them; none if they are not valid JSON. JSONB refuses NUL,
+-- which therefore becomes its escape character. Backslashes are respelled first: "u0000" may follow
+-- one.
 iif(json_valid(errors), replace(replace(errors, '\\', '\u005c'), '\u0000', '\udbff\ude00'), '[]')
 
--- The remaining fragments are times in whole seconds. Other programs may have stored anything in these
--- columns: a fraction is rounded up, a value that is not a number never comes, and NULL stays.
+-- The remaining fragments are times in whole seconds. Other programs may have stored anything in
+-- these columns: a fraction is rounded up, a value that is not a number never comes, and NULL
+-- stays.
 
 -- fragment: due_at
 CASE WHEN due_at <= :MAX_INTEGER

@@ -1,6 +1,7 @@
 -- Writes to a file what the queries of the same names in ../postgres/source.sql have read.
 
--- text: jobs(id, queue, payload, state, priority, run_at, worker_id, claim_expires_at, attempts, max_attempts, created_at, expires_at, claimed_at)
+-- text: jobs(id, queue, payload, state, priority, run_at, worker_id, claim_expires_at, attempts,
+--     max_attempts, created_at, expires_at, claimed_at)
 INSERT INTO _honker_live (id, queue, payload, state, priority, run_at, worker_id, claim_expires_at,
     attempts, max_attempts, created_at, expires_at, claimed_at)
 VALUES (:id, :queue, :payload, :state, :priority, :run_at, :worker_id, :claim_expires_at, :attempts,
@@ -10,19 +11,23 @@ VALUES (:id, :queue, :payload, :state, :priority, :run_at, :worker_id, :claim_ex
 INSERT INTO _skein_due_times (id, queue, run_at, due_at, delayed_at)
 VALUES (:id, :queue, :run_at, :due_at, :delayed_at);
 
--- text: dead_letters(id, queue, payload, priority, run_at, attempts, max_attempts, last_error, created_at, died_at)
+-- text: dead_letters(id, queue, payload, priority, run_at, attempts, max_attempts, last_error,
+--     created_at, died_at)
 INSERT INTO _honker_dead (id, queue, payload, priority, run_at, attempts, max_attempts, last_error,
     created_at, died_at)
 VALUES (:id, :queue, :payload, :priority, :run_at, :attempts, :max_attempts, :last_error,
     :created_at, :died_at);
 
 -- text: message_letters(id, transport, group_id, priority, routing_key, payload, headers)
-INSERT INTO _skein_message_letters (id, transport, group_id, priority, routing_key, payload, headers)
+INSERT INTO _skein_message_letters (id, transport, group_id, priority, routing_key,
+    payload, headers)
 VALUES (:id, :transport, :group_id, :priority, :routing_key, :payload, :headers);
 
--- text: finished_jobs(id, queue, payload, priority, run_at, attempts, max_attempts, created_at, finished_at, kept_until, headers, errors, progress, progress_text, uncounted, lapses)
+-- text: finished_jobs(id, queue, payload, priority, run_at, attempts, max_attempts, created_at,
+--     finished_at, kept_until, headers, errors, progress, progress_text, uncounted, lapses)
 INSERT INTO _skein_finished_jobs (id, queue, payload, priority, run_at, attempts, max_attempts,
-    created_at, finished_at, kept_until, headers, errors, progress, progress_text, uncounted, lapses)
+    created_at, finished_at, kept_until, headers, errors, progress, progress_text,
+    uncounted, lapses)
 VALUES (:id, :queue, :payload, :priority, :run_at, :attempts, :max_attempts, :created_at,
     :finished_at, :kept_until, :headers, :errors, :progress, :progress_text, :uncounted, :lapses);
 
@@ -64,12 +69,13 @@ INSERT INTO _skein_queue_settings (
     queue, concurrency, key_concurrency, permits, per, burst, arrival, keep_finished)
 VALUES (:queue, :concurrency, :key_concurrency, :permits, :per, :burst, :arrival, :keep_finished);
 
--- text: capacities(queue, max_jobs, max_bytes, when_full, max_dead_letters, dropped_jobs, dropped_dead_letters)
+-- text: capacities(queue, max_jobs, max_bytes, when_full, max_dead_letters, dropped_jobs,
+--     dropped_dead_letters)
 -- The jobs and dead letters have arrived already, so none is refused or dropped.
-INSERT INTO _skein_capacities (queue, max_jobs, max_bytes, when_full, max_dead_letters, dropped_jobs,
-    dropped_dead_letters, dead_letters)
-VALUES (:queue, :max_jobs, :max_bytes, :when_full, :max_dead_letters, :dropped_jobs, :dropped_dead_letters,
-    (SELECT count(*) FROM _honker_dead WHERE queue = :queue));
+INSERT INTO _skein_capacities (queue, max_jobs, max_bytes, when_full, max_dead_letters,
+    dropped_jobs, dropped_dead_letters, dead_letters)
+VALUES (:queue, :max_jobs, :max_bytes, :when_full, :max_dead_letters, :dropped_jobs,
+    :dropped_dead_letters, (SELECT count(*) FROM _honker_dead WHERE queue = :queue));
 
 -- text: count_bounded_jobs
 INSERT OR IGNORE INTO _skein_bounded_jobs (queue, priority, id, bytes)
@@ -84,7 +90,8 @@ VALUES (:key, :queue, :concurrency, :permits, :per, :burst, :arrival);
 INSERT INTO _skein_queue_features (queue) VALUES (:queue) ON CONFLICT DO NOTHING;
 
 -- text: waiting_lists(name, queue, limit_name, spacing, batch, slack, release_at, set_at)
-INSERT INTO _skein_waiting_lists (name, queue, limit_name, spacing, batch, slack, release_at, set_at)
+INSERT INTO _skein_waiting_lists (name, queue, limit_name, spacing, batch, slack,
+    release_at, set_at)
 VALUES (:name, :queue, :limit_name, :spacing, :batch, :slack, :release_at, :set_at);
 
 -- text: holds(id, queue, reason, subject, place, run_at, attempt)
@@ -95,16 +102,17 @@ VALUES (:id, :queue, :reason, :subject, :place, :run_at, :attempt);
 UPDATE _honker_live SET state = 'scheduled', run_at = :HELD_UNTIL WHERE id = :id;
 
 -- text: steps(job_id, number, kind, name, began_at, ended_at, deadline, suspended_attempt, value)
-INSERT INTO _skein_steps (job_id, number, kind, name, began_at, ended_at, deadline, suspended_attempt,
-    value)
+INSERT INTO _skein_steps (job_id, number, kind, name, began_at, ended_at, deadline,
+    suspended_attempt, value)
 VALUES (:job_id, :number, :kind, :name, :began_at, :ended_at, :deadline, :suspended_attempt,
     CAST(:value AS BLOB));
 
--- text: dependencies(job_id, dependency_id, is_child, is_after, is_required, is_awaited, outcome, died_at, error)
+-- text: dependencies(job_id, dependency_id, is_child, is_after, is_required, is_awaited, outcome,
+--     died_at, error)
 INSERT INTO _skein_dependencies (job_id, dependency_id, is_child, is_after, is_required, is_awaited,
     outcome, died_at, error)
-VALUES (:job_id, :dependency_id, :is_child, :is_after, :is_required, :is_awaited, :outcome, :died_at,
-    :error);
+VALUES (:job_id, :dependency_id, :is_child, :is_after, :is_required, :is_awaited, :outcome,
+    :died_at, :error);
 
 -- text: signals(name, sent_at, expires_at, value)
 INSERT INTO _skein_signals (name, sent_at, expires_at, value)
@@ -113,7 +121,7 @@ VALUES (:name, :sent_at, :expires_at, :value);
 -- text: concurrency_limits(key, queue, most)
 -- :most is the producer's limit, and the settings have arrived already. A key with a rate gets no
 -- slots until the first claim has reviewed it.
-INSERT INTO _skein_job_limits (key, queue, most, asked, review_at)
+INSERT INTO _skein_job_limits (key, queue, slot_count, requested_limit, review_at)
 SELECT :key, :queue,
     iif(own.permits IS NULL, coalesce(own.concurrency, common.key_concurrency, :most), 0),
     iif(coalesce(own.key, common.key_concurrency) IS NULL, NULL, :most),
@@ -124,7 +132,7 @@ LEFT JOIN _skein_queue_settings AS common ON common.queue = :queue;
 
 -- text: limited_jobs(id, key)
 -- A trigger gives each candidate a slot, or holds it if its key is full.
-INSERT INTO _skein_limited_jobs (id, queue, key, place, priority, run_at)
+INSERT INTO _skein_limited_jobs (id, queue, key, slot_state, priority, run_at)
 SELECT id, queue, :key,
     CASE state WHEN 'processing' THEN :SLOT_GRANTED WHEN 'pending' THEN :SLOT_CANDIDATE
         ELSE :SLOT_NONE END,
@@ -132,7 +140,7 @@ SELECT id, queue, :key,
 FROM _honker_live WHERE id = :id;
 
 -- text: limited_dead_letters(id, key, most)
-INSERT INTO _skein_limited_letters (id, key, most) VALUES (:id, :key, :most);
+INSERT INTO _skein_limited_letters (id, key, requested_limit) VALUES (:id, :key, :most);
 
 -- text: paused_queues(queue)
 INSERT INTO _skein_paused_queues (queue) VALUES (:queue);
@@ -165,19 +173,22 @@ INSERT INTO _skein_notification_headers (id, headers) VALUES (:id, :headers);
 -- text: removed_notifications(name, last)
 INSERT INTO _skein_removed_notifications (name, last) VALUES (:name, :last);
 
--- text: shared_schedules(name, queue, cron_expr, payload, priority, expires_s, next_fire_at, enabled, max_attempts)
+-- text: shared_schedules(name, queue, cron_expr, payload, priority, expires_s, next_fire_at,
+--     enabled, max_attempts)
 INSERT INTO _honker_scheduler_tasks (name, queue, cron_expr, payload, priority, expires_s,
     next_fire_at, enabled, max_attempts)
 VALUES (:name, :queue, :cron_expr, :payload, :priority, :expires_s, :next_fire_at, :enabled,
     :max_attempts);
 
--- text: own_schedules(name, queue, cron_expr, payload, priority, expires_s, next_fire_at, enabled, max_attempts, ends_at, runs_left, missed, grace_s, overlap, last_job)
+-- text: own_schedules(name, queue, cron_expr, payload, priority, expires_s, next_fire_at, enabled,
+--     max_attempts, ends_at, runs_left, missed, grace_s, overlap, last_job)
 INSERT INTO _skein_schedules (name, queue, cron_expr, payload, priority, expires_s, next_fire_at,
     enabled, max_attempts, ends_at, runs_left, missed, grace_s, overlap, last_job)
 VALUES (:name, :queue, :cron_expr, :payload, :priority, :expires_s, :next_fire_at, :enabled,
     :max_attempts, :ends_at, :runs_left, :missed, :grace_s, :overlap, :last_job);
 
--- text: scheduled_jobs(name, last_job, enqueued_at, unique_key, while_running, period_s, on_conflict, limit_key, most, headers)
+-- text: scheduled_jobs(name, last_job, enqueued_at, unique_key, while_running, period_s,
+--     on_conflict, limit_key, most, headers)
 INSERT INTO _skein_scheduled_jobs (name, last_job, enqueued_at, unique_key, while_running, period_s,
     on_conflict, limit_key, most, headers)
 VALUES (:name, :last_job, :enqueued_at, :unique_key, :while_running, :period_s, :on_conflict,

@@ -1,5 +1,5 @@
--- Keeps ids, offsets and fences unique when the database moves: in a failover, a restore from a dump,
--- or logical replication.
+-- Keeps ids, offsets and fences unique when the database moves: in a failover, a restore from a
+-- dump, or logical replication.
 --
 -- The sequences of the copy are behind, so they would repeat numbers that clients already know: a
 -- reader of a stream would skip new events, and a late worker could finish a job that is not its
@@ -11,7 +11,7 @@
 
 -- Identifies the server. It changes when a standby is promoted. Where a hosted service withholds
 -- these functions, each restart counts as a move.
-CREATE OR REPLACE FUNCTION skein_place() RETURNS TEXT LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION _skein_place() RETURNS TEXT LANGUAGE plpgsql AS $$
 BEGIN
     RETURN concat_ws(' ', (SELECT system_identifier FROM pg_control_system()),
         (SELECT oid FROM pg_database WHERE datname = current_database()),
@@ -22,9 +22,10 @@ END $$;
 
 -- Only its owner may set a sequence, so this runs as its definer. As a trigger it needs no EXECUTE
 -- privilege. It resolves no name through its caller's search path, and reads no table of another
--- owner, except those of transports that skein has taken over. `skein_harel_lower_mark` has the same
--- check of its table. They cannot share a function, since that check is what finds their schema.
-CREATE OR REPLACE FUNCTION skein_raise_sequences() RETURNS TRIGGER LANGUAGE plpgsql
+-- owner, except those of transports that skein has taken over. `_skein_harel_lower_mark` has the
+-- same check of its table. They cannot share a function, since that check is what finds their
+-- schema.
+CREATE OR REPLACE FUNCTION _skein_raise_sequences() RETURNS TRIGGER LANGUAGE plpgsql
 SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     -- A standby knows a sequence only in steps of this size.
@@ -59,7 +60,8 @@ BEGIN
     PERFORM pg_advisory_xact_lock(hashtextextended('sequences', own_table::oid::bigint));
     FOR counter IN
         SELECT s.oid, s.relname, t.oid::regclass AS relation, a.attname,
-            history.is_used AND s.relname ~ E'^skein_(jobs_id_seq|\\w+_ids|fences|\\w+_turns)$' AS jumps
+            history.is_used
+                AND s.relname ~ E'^skein_(jobs_id_seq|\\w+_ids|fences|\\w+_turns)$' AS jumps
         FROM pg_class home
         JOIN pg_class s ON s.relnamespace = home.relnamespace
         LEFT JOIN pg_depend d ON d.classid = 'pg_class'::regclass AND d.objid = s.oid
@@ -87,7 +89,9 @@ BEGIN
         IF counter.jumps AND counter.relname = 'skein_jobs_id_seq' THEN
             IF last_value > history.last_jump + 1e9 THEN -- the record of a jump was rolled back
                 last_value := history.last_jump;
-            ELSIF history.is_same_table AND last_value < extract(epoch FROM NEW.started_at) * 1000000 THEN
+            ELSIF history.is_same_table
+                AND last_value < extract(epoch FROM NEW.started_at) * 1000000
+            THEN
                 last_value := last_value - prefetched;
             END IF;
             NEW.skipped_job_ids := int8range(greatest(last_value, highest), new_value, '(]');
@@ -98,18 +102,18 @@ EXCEPTION WHEN no_data_found THEN
     RETURN NEW;
 END $$;
 
-REVOKE ALL ON FUNCTION skein_raise_sequences() FROM PUBLIC;
+REVOKE ALL ON FUNCTION _skein_raise_sequences() FROM PUBLIC;
 
 CREATE OR REPLACE TRIGGER skein_home_moved BEFORE INSERT ON skein_home
-FOR EACH ROW EXECUTE FUNCTION skein_raise_sequences();
+FOR EACH ROW EXECUTE FUNCTION _skein_raise_sequences();
 
 -- Every function that uses a sequence calls this first.
-CREATE OR REPLACE FUNCTION skein_need_new_numbers() RETURNS VOID LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION _skein_need_new_numbers() RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
     IF NOT EXISTS (SELECT FROM skein_home h
         WHERE h.started_at = pg_postmaster_start_time() AND h.table_oid = h.tableoid)
     THEN
         INSERT INTO skein_home (place, table_oid, started_at)
-        VALUES (skein_place(), 'skein_home'::regclass, pg_postmaster_start_time());
+        VALUES (_skein_place(), 'skein_home'::regclass, pg_postmaster_start_time());
     END IF;
 END $$;

@@ -3,13 +3,13 @@
 --
 -- Reports cannot deadlock: `names` and `seqs` are sorted, and the removals come last and skip what
 -- is locked.
-CREATE OR REPLACE FUNCTION skein_report_worker(clock DOUBLE PRECISION, worker_id TEXT,
+CREATE OR REPLACE FUNCTION _skein_report_worker(clock DOUBLE PRECISION, worker_id TEXT,
     new_description TEXT, uptime BIGINT, are_transports BOOLEAN[], names TEXT[], increments TEXT[],
     prefix TEXT, seqs BIGINT[], errors TEXT[], error_retentions BIGINT[], worker_retention BIGINT,
     totals_retention BIGINT)
 RETURNS VOID LANGUAGE plpgsql SET jit = off AS $$
 DECLARE
-    now CONSTANT BIGINT := skein_now(clock);
+    now CONSTANT BIGINT := _skein_now(clock);
 BEGIN
     IF new_description IS NULL THEN
         DELETE FROM skein_workers WHERE id = worker_id;
@@ -17,7 +17,8 @@ BEGIN
         INSERT INTO skein_workers (id, description, started_at, reported_at)
         VALUES (worker_id, new_description::jsonb, now - uptime, now)
         ON CONFLICT (id) DO UPDATE SET description = excluded.description, reported_at = now,
-            started_at = CASE WHEN abs(skein_workers.started_at - excluded.started_at) > skein_max_clock_skew()
+            started_at = CASE WHEN abs(skein_workers.started_at - excluded.started_at)
+                > _skein_max_clock_skew()
                 THEN excluded.started_at ELSE skein_workers.started_at END;
     END IF;
 
@@ -30,17 +31,19 @@ BEGIN
             FROM jsonb_each(excluded.counters));
 
     INSERT INTO skein_message_errors (transport, seq, error, expires_at)
-    SELECT prefix, e.seq, e.error, skein_add(now, e.retention)
+    SELECT prefix, e.seq, e.error, _skein_add(now, e.retention)
     FROM unnest(seqs, errors, error_retentions) AS e (seq, error, retention)
     ON CONFLICT (transport, seq) DO UPDATE
     SET error = excluded.error, expires_at = excluded.expires_at;
 
-    -- A worker that died before the clock was set back must not seem alive until its time comes, and
-    -- totals from before the clock was set must not be removed at once.
-    UPDATE skein_workers SET reported_at = now WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_workers
-        WHERE reported_at > now + skein_max_clock_skew() FOR UPDATE SKIP LOCKED));
-    UPDATE skein_work_totals SET reported_at = now WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_work_totals
-        WHERE reported_at < skein_first_true_time(now) FOR UPDATE SKIP LOCKED));
+    -- A worker that died before the clock was set back must not seem alive until its time comes,
+    -- and totals from before the clock was set must not be removed at once.
+    UPDATE skein_workers SET reported_at = now
+    WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_workers
+        WHERE reported_at > now + _skein_max_clock_skew() FOR UPDATE SKIP LOCKED));
+    UPDATE skein_work_totals SET reported_at = now
+    WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_work_totals
+        WHERE reported_at < _skein_first_true_time(now) FOR UPDATE SKIP LOCKED));
     DELETE FROM skein_workers WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_workers
         WHERE reported_at < now - worker_retention FOR UPDATE SKIP LOCKED));
     DELETE FROM skein_work_totals WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_work_totals

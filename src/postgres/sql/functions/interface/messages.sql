@@ -1,24 +1,25 @@
 -- The SQL interface for messages. Each transport has functions of its own,
 -- which these find by its prefix. A token is `<prefix>/<seq>/<locked_by>`.
 
-CREATE OR REPLACE FUNCTION skein_checked_prefix(prefix TEXT) RETURNS TEXT LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION _skein_checked_prefix(prefix TEXT) RETURNS TEXT LANGUAGE plpgsql AS $$
 BEGIN
     -- The prefix becomes a part of SQL statements, and `to_regproc` ignores the end of a long name.
     IF prefix COLLATE "C" !~ '^[A-Za-z0-9_]{1,30}$'
-        OR to_regproc(quote_ident('skein_' || lower(prefix) || '_claim')) IS NULL
+        OR to_regproc(quote_ident('_skein_' || lower(prefix) || '_claim')) IS NULL
     THEN
-        PERFORM skein_refuse('prefix', prefix,
+        PERFORM _skein_refuse('prefix', prefix,
             'that of a transport with tables, which `skein init` or `skein schema` makes,');
     END IF;
     RETURN lower(prefix);
 END $$;
 
-CREATE OR REPLACE FUNCTION skein_prefix_option(options JSONB) RETURNS TEXT LANGUAGE sql AS $$
-    SELECT skein_checked_prefix(coalesce(skein_option(options, 'prefix', 'string'), 'harel'))
+CREATE OR REPLACE FUNCTION _skein_prefix_option(options JSONB) RETURNS TEXT LANGUAGE sql AS $$
+    SELECT _skein_checked_prefix(coalesce(_skein_option(options, 'prefix', 'string'), 'harel'))
 $$;
 
-CREATE OR REPLACE FUNCTION skein_lease_option(options JSONB) RETURNS DOUBLE PRECISION LANGUAGE sql AS $$
-    SELECT coalesce(skein_seconds_option(options, 'visibility_s', 'zero or more'), 30)
+CREATE OR REPLACE FUNCTION _skein_lease_option(options JSONB) RETURNS DOUBLE PRECISION
+LANGUAGE sql AS $$
+    SELECT coalesce(_skein_seconds_option(options, 'visibility_s', 'zero or more'), 30)
 $$;
 
 CREATE OR REPLACE FUNCTION skein_publish_message(group_id TEXT, payload TEXT,
@@ -27,17 +28,23 @@ RETURNS BOOLEAN LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
-    given CONSTANT JSONB := skein_checked_options(options::text,
+    given CONSTANT JSONB := _skein_checked_options(options::text,
         '{priority,routing_key,fair_turns,headers,prefix}');
 BEGIN
-    EXECUTE format('SELECT FROM skein_%s_publish($1, $2, $3, $4, $5, $6)', skein_prefix_option(given))
-    USING ARRAY[skein_checked_name('group_id', skein_required('group_id', group_id), max_bytes => 2684)],
-        ARRAY[skein_escaped(skein_required('payload', payload))],
-        ARRAY[coalesce(skein_number_option(given, 'priority', 0, skein_top_class()), 0)],
-        ARRAY[skein_name_option(given, 'routing_key')], ARRAY[skein_flag_option(given, 'fair_turns')],
-        ARRAY[skein_stored_headers(given -> 'headers')];
+    EXECUTE format('SELECT FROM _skein_%s_publish(NULL, $1, $2, $3, $4, $5, $6)',
+        _skein_prefix_option(given))
+    USING ARRAY[_skein_checked_name('group_id', _skein_required('group_id', group_id),
+        max_bytes => 2684)],
+        ARRAY[_skein_escaped(_skein_required('payload', payload))],
+        ARRAY[coalesce(_skein_number_option(given, 'priority', 0, _skein_top_class()), 0)],
+        ARRAY[_skein_name_option(given, 'routing_key')],
+        ARRAY[_skein_flag_option(given, 'fair_turns')],
+        ARRAY[_skein_stored_headers(given -> 'headers')];
     RETURN true;
 END $$;
+
+COMMENT ON FUNCTION skein_publish_message(TEXT, TEXT, ANYCOMPATIBLE, REGCLASS) IS
+    'Public: appends a message to an ordered group.';
 
 CREATE OR REPLACE FUNCTION skein_claim_messages(worker TEXT, max_count BIGINT = 1,
     options ANYCOMPATIBLE = '{}', anchor REGCLASS = 'skein_parts')
@@ -48,45 +55,51 @@ SET enable_hashjoin = off SET enable_mergejoin = off SET plan_cache_mode = force
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
-    given CONSTANT JSONB := skein_checked_options(options::text,
+    given CONSTANT JSONB := _skein_checked_options(options::text,
         '{visibility_s,min_priority,routing_keys,or_without_key,prefix}');
-    routing_keys CONSTANT TEXT[] := skein_array_option(given, 'routing_keys', 'string');
+    routing_keys CONSTANT TEXT[] := _skein_array_option(given, 'routing_keys', 'string');
     holders CONSTANT TEXT[] := ARRAY(
-        SELECT skein_escaped(skein_required('worker', worker)) || '#' || gen_random_uuid()
-        FROM generate_series(1, skein_checked_number('max_count', max_count, 1, 1000)));
+        SELECT _skein_escaped(_skein_required('worker', worker)) || '#' || gen_random_uuid()
+        FROM generate_series(1, _skein_checked_number('max_count', max_count, 1, 1000)));
     pause DOUBLE PRECISION;
 BEGIN
-    PERFORM skein_require_read_committed();
+    PERFORM _skein_require_read_committed();
     FOR pause, token, group_id, seq, payload, headers IN EXECUTE format($query$
-            SELECT m.pause, concat_ws('/', %1$L, m.seq, $4[m.number]), skein_unescaped(m.group_id),
-                m.seq, skein_unescaped(m.event), skein_unescaped(m.headers)
-            FROM skein_%1$s_claim($1, $2, $3, NULL, $4, $5, '{}') AS m$query$, skein_prefix_option(given))
-        USING coalesce(skein_number_option(given, 'min_priority', 0, skein_top_class()), 0),
-            CASE WHEN routing_keys IS NOT NULL THEN ARRAY(SELECT DISTINCT skein_escaped(unnest(routing_keys))) END,
-            skein_flag_option(given, 'or_without_key'), holders,
-            array_fill(skein_lease_option(given), ARRAY[cardinality(holders)])
+            SELECT m.pause, concat_ws('/', %1$L, m.seq, $4[m.number]), _skein_unescaped(m.group_id),
+                m.seq, _skein_unescaped(m.event), _skein_unescaped(m.headers)
+            FROM _skein_%1$s_claim($1, $2, $3, NULL, $4, $5, '{}') AS m$query$,
+                _skein_prefix_option(given))
+        USING coalesce(_skein_number_option(given, 'min_priority', 0, _skein_top_class()), 0),
+            CASE WHEN routing_keys IS NOT NULL
+                THEN ARRAY(SELECT DISTINCT _skein_escaped(unnest(routing_keys))) END,
+            _skein_flag_option(given, 'or_without_key'), holders,
+            array_fill(_skein_lease_option(given), ARRAY[cardinality(holders)])
     LOOP
         CONTINUE WHEN seq IS NULL;
         RETURN NEXT;
     END LOOP;
-    PERFORM skein_note_next_claim(CASE WHEN seq IS NULL THEN pause ELSE 0 END);
+    PERFORM _skein_note_next_claim(CASE WHEN seq IS NULL THEN pause ELSE 0 END);
 END $$;
 
+COMMENT ON FUNCTION skein_claim_messages(TEXT, BIGINT, ANYCOMPATIBLE, REGCLASS) IS
+    'Public: leases the first messages of groups that are free.';
+
 -- Applies a verb of `functions/transport/finish.sql`. Returns false if the token is stale.
-CREATE OR REPLACE FUNCTION skein_finish_message(token TEXT, verb TEXT, seconds DOUBLE PRECISION)
+CREATE OR REPLACE FUNCTION _skein_finish_message(token TEXT, verb TEXT, seconds DOUBLE PRECISION)
 RETURNS BOOLEAN LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan AS $$
 DECLARE
     parts CONSTANT TEXT[] := regexp_match(token, E'^(\\w+)/(-?[0-9]+)/(.+)$');
     has_acted BOOLEAN;
 BEGIN
     IF parts IS NULL THEN
-        PERFORM skein_refuse('token', token, 'one that skein_claim_messages has returned');
+        PERFORM _skein_refuse('token', token, 'one that skein_claim_messages has returned');
     END IF;
     EXECUTE format($query$
-        SELECT count(*) > 0 FROM %1$s_transport_messages m, skein_%1$s_finish(NULL, ARRAY[$1],
-            ARRAY[m.group_id], ARRAY[$2], ARRAY[$3], ARRAY[$4], '{}', '{}', '{}', '{}', '{}', '{}', '{}')
-        WHERE m.ctid = (SELECT place FROM unnest(skein_%1$s_places(ARRAY[$1])) AS place)
-            AND (m.seq = $1) IS TRUE$query$, skein_checked_prefix(parts[1]))
+        SELECT count(*) > 0 FROM %1$s_transport_messages m, _skein_%1$s_finish(NULL, ARRAY[$1],
+            ARRAY[m.group_id], ARRAY[$2], ARRAY[$3], ARRAY[$4], '{}', '{}', '{}', '{}',
+            '{}', '{}', '{}')
+        WHERE m.ctid = (SELECT place FROM unnest(_skein_%1$s_places(ARRAY[$1])) AS place)
+            AND (m.seq = $1) IS TRUE$query$, _skein_checked_prefix(parts[1]))
     INTO has_acted USING parts[2]::bigint, parts[3], verb, seconds;
     RETURN has_acted;
 END $$;
@@ -97,8 +110,11 @@ DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
 BEGIN
-    RETURN skein_finish_message(token, 'ack', NULL);
+    RETURN _skein_finish_message(token, 'ack', NULL);
 END $$;
+
+COMMENT ON FUNCTION skein_ack_message(TEXT, REGCLASS) IS
+    'Public: removes a claimed message; false if the token is stale.';
 
 CREATE OR REPLACE FUNCTION skein_nack_message(token TEXT, options ANYCOMPATIBLE = '{}',
     anchor REGCLASS = 'skein_parts')
@@ -106,11 +122,14 @@ RETURNS BOOLEAN LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
-    given CONSTANT JSONB := skein_checked_options(options::text, '{delay_s}');
-    delay CONSTANT DOUBLE PRECISION := skein_seconds_option(given, 'delay_s');
+    given CONSTANT JSONB := _skein_checked_options(options::text, '{delay_s}');
+    delay CONSTANT DOUBLE PRECISION := _skein_seconds_option(given, 'delay_s');
 BEGIN
-    RETURN skein_finish_message(token, CASE WHEN delay > 0 THEN 'park' ELSE 'release' END, delay);
+    RETURN _skein_finish_message(token, CASE WHEN delay > 0 THEN 'park' ELSE 'release' END, delay);
 END $$;
+
+COMMENT ON FUNCTION skein_nack_message(TEXT, ANYCOMPATIBLE, REGCLASS) IS
+    'Public: gives a claimed message back; false if the token is stale.';
 
 CREATE OR REPLACE FUNCTION skein_extend_message(token TEXT, options ANYCOMPATIBLE = '{}',
     anchor REGCLASS = 'skein_parts')
@@ -118,7 +137,10 @@ RETURNS BOOLEAN LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
-    given CONSTANT JSONB := skein_checked_options(options::text, '{visibility_s}');
+    given CONSTANT JSONB := _skein_checked_options(options::text, '{visibility_s}');
 BEGIN
-    RETURN skein_finish_message(token, 'extend', skein_lease_option(given));
+    RETURN _skein_finish_message(token, 'extend', _skein_lease_option(given));
 END $$;
+
+COMMENT ON FUNCTION skein_extend_message(TEXT, ANYCOMPATIBLE, REGCLASS) IS
+    'Public: extends the lease of a message; false if the token is stale.';

@@ -2,28 +2,29 @@
 
 -- Appends events and returns their ids. The topic stays locked until the commit, so its events are
 -- committed in the order of their ids, and a reader never passes an id that appears later.
-CREATE OR REPLACE FUNCTION skein_publish_events(clock DOUBLE PRECISION, its_topic TEXT, keys TEXT[],
-    payloads TEXT[], all_headers TEXT[], anchor REGCLASS = 'skein_parts')
-RETURNS TABLE (number BIGINT, id BIGINT) LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+CREATE OR REPLACE FUNCTION _skein_publish_events(clock DOUBLE PRECISION, its_topic TEXT,
+    keys TEXT[], payloads TEXT[], all_headers TEXT[], anchor REGCLASS = 'skein_parts')
+RETURNS TABLE (number BIGINT, id BIGINT)
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
     ids BIGINT[];
     published_at BIGINT;
 BEGIN
-    PERFORM skein_need_new_numbers();
+    PERFORM _skein_need_new_numbers();
     PERFORM pg_advisory_xact_lock(
         hashtextextended(its_topic, 'skein_events'::regclass::oid::bigint));
-    published_at := skein_now(clock);
+    published_at := _skein_now(clock);
     ids := ARRAY(SELECT nextval('skein_event_ids') FROM generate_subscripts(payloads, 1));
     INSERT INTO skein_events (topic, id, key, payload, headers, created_at)
     SELECT its_topic, e.*, published_at FROM unnest(ids, keys, payloads, all_headers) AS e;
-    PERFORM skein_wake('stream ' || its_topic);
+    PERFORM _skein_wake('stream ' || its_topic);
     RETURN QUERY SELECT i.number, i.id FROM unnest(ids) WITH ORDINALITY AS i (id, number);
 END $$;
 
 -- Records the highest removed id of each topic, whichever program deletes the events.
-CREATE OR REPLACE FUNCTION skein_note_removed_events() RETURNS TRIGGER LANGUAGE plpgsql
+CREATE OR REPLACE FUNCTION _skein_note_removed_events() RETURNS TRIGGER LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT :=
@@ -36,12 +37,12 @@ BEGIN
 END $$;
 
 CREATE OR REPLACE TRIGGER skein_events_removed AFTER DELETE ON skein_events
-REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION skein_note_removed_events();
+REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION _skein_note_removed_events();
 
 -- Finds where a consumer starts: after `start`, else after its saved offset if `saved_counts`, else
 -- before the first event if `is_first`, else after the last. A new consumer is registered under the
 -- lock that pruning takes, so that pruning cannot remove events that it has yet to read.
-CREATE OR REPLACE FUNCTION skein_enter_consumer(its_topic TEXT, its_name TEXT, start BIGINT,
+CREATE OR REPLACE FUNCTION _skein_enter_consumer(its_topic TEXT, its_name TEXT, start BIGINT,
     saved_counts BOOLEAN, is_first BOOLEAN, OUT read BIGINT, OUT removed BIGINT, OUT saved BIGINT)
 LANGUAGE plpgsql AS $$
 BEGIN
@@ -71,7 +72,7 @@ BEGIN
 END $$;
 
 -- Moves saved offsets forward. Returns the array index of each one that has moved.
-CREATE OR REPLACE FUNCTION skein_save_offsets(topics TEXT[], names TEXT[], offsets BIGINT[])
+CREATE OR REPLACE FUNCTION _skein_save_offsets(topics TEXT[], names TEXT[], offsets BIGINT[])
 RETURNS SETOF BIGINT LANGUAGE plpgsql AS $$
 DECLARE
     request RECORD;
@@ -88,24 +89,25 @@ BEGIN
     END LOOP;
 END $$;
 
--- The id up to which the slice of events after `since` was created before `created_before`, or NULL.
--- An event that is dated in the future, or before the clock was set, is as old as the next one whose
--- time is true. Any number of such events may follow the slice, so of the later ones this checks
--- only those at doubling distances, and the last.
-CREATE OR REPLACE FUNCTION skein_last_older_event(its_topic TEXT, since BIGINT, created_before BIGINT,
-    now BIGINT)
+-- The id up to which the slice of events after `since` was created before `created_before`, or
+-- NULL. An event that is dated in the future, or before the clock was set, is as old as the next
+-- one whose time is true. Any number of such events may follow the slice, so of the later ones this
+-- checks only those at doubling distances, and the last.
+CREATE OR REPLACE FUNCTION _skein_last_older_event(its_topic TEXT, since BIGINT,
+    created_before BIGINT, now BIGINT)
 RETURNS BIGINT LANGUAGE plpgsql AS $$
 DECLARE
-    first_true_time CONSTANT BIGINT := skein_first_true_time(now);
+    first_true_time CONSTANT BIGINT := _skein_first_true_time(now);
     event RECORD;
     last_older BIGINT;
     last_read BIGINT;
 BEGIN
     FOR event IN SELECT e.id, e.created_at FROM skein_events e
-        WHERE e.topic = its_topic AND e.id > since ORDER BY e.id LIMIT skein_slice_size()
+        WHERE e.topic = its_topic AND e.id > since ORDER BY e.id LIMIT _skein_slice_size()
     LOOP
         last_read := event.id;
-        CONTINUE WHEN event.created_at NOT BETWEEN first_true_time AND now + skein_max_clock_skew();
+        CONTINUE WHEN event.created_at NOT BETWEEN first_true_time AND now
+            + _skein_max_clock_skew();
         IF event.created_at >= created_before THEN
             RETURN last_older;
         END IF;
@@ -128,7 +130,7 @@ END $$;
 -- Removes one slice of the events after `since`, and stops at the first that must be kept. An event
 -- may go if its id is at most `through`, if it was created before `created_before`, or, with
 -- `or_passed_by_all`, if all consumers have passed it.
-CREATE OR REPLACE FUNCTION skein_prune_events(its_topic TEXT, since BIGINT, through BIGINT,
+CREATE OR REPLACE FUNCTION _skein_prune_events(its_topic TEXT, since BIGINT, through BIGINT,
     created_before BIGINT, or_passed_by_all BOOLEAN, clock DOUBLE PRECISION = NULL,
     OUT removed BIGINT, OUT last BIGINT)
 LANGUAGE plpgsql AS $$
@@ -140,13 +142,13 @@ BEGIN
         WHERE c.topic = its_topic;
     END IF;
     IF created_before IS NOT NULL THEN
-        through := greatest(through, skein_last_older_event(its_topic,
-            greatest(since, through), created_before, skein_now(clock)));
+        through := greatest(through, _skein_last_older_event(its_topic,
+            greatest(since, through), created_before, _skein_now(clock)));
     END IF;
     WITH slice AS MATERIALIZED (
         SELECT e.ctid AS tid FROM skein_events e
         WHERE e.topic = its_topic AND e.id > since AND e.id <= through
-        ORDER BY e.id LIMIT skein_slice_size()
+        ORDER BY e.id LIMIT _skein_slice_size()
     ), deleted AS (
         DELETE FROM skein_events e USING slice s
         WHERE e.ctid = s.tid

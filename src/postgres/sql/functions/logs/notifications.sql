@@ -1,27 +1,28 @@
 -- Publishing notifications, and recording their removal. These functions are the counterparts of
 -- those in events.sql, where they are explained.
 
-CREATE OR REPLACE FUNCTION skein_publish_notifications(clock DOUBLE PRECISION, its_channel TEXT,
+CREATE OR REPLACE FUNCTION _skein_publish_notifications(clock DOUBLE PRECISION, its_channel TEXT,
     keys TEXT[], payloads TEXT[], all_headers TEXT[], anchor REGCLASS = 'skein_parts')
-RETURNS TABLE (number BIGINT, id BIGINT) LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+RETURNS TABLE (number BIGINT, id BIGINT)
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
     ids BIGINT[];
     published_at BIGINT;
 BEGIN
-    PERFORM skein_need_new_numbers();
+    PERFORM _skein_need_new_numbers();
     PERFORM pg_advisory_xact_lock(
         hashtextextended(its_channel, 'skein_notifications'::regclass::oid::bigint));
-    published_at := skein_now(clock);
+    published_at := _skein_now(clock);
     ids := ARRAY(SELECT nextval('skein_notification_ids') FROM generate_subscripts(payloads, 1));
     INSERT INTO skein_notifications (channel, id, key, payload, headers, created_at)
     SELECT its_channel, e.*, published_at FROM unnest(ids, keys, payloads, all_headers) AS e;
-    PERFORM skein_wake('channel ' || its_channel);
+    PERFORM _skein_wake('channel ' || its_channel);
     RETURN QUERY SELECT i.number, i.id FROM unnest(ids) WITH ORDINALITY AS i (id, number);
 END $$;
 
-CREATE OR REPLACE FUNCTION skein_note_removed_notifications() RETURNS TRIGGER LANGUAGE plpgsql
+CREATE OR REPLACE FUNCTION _skein_note_removed_notifications() RETURNS TRIGGER LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT :=
@@ -35,4 +36,4 @@ END $$;
 
 CREATE OR REPLACE TRIGGER skein_notifications_removed AFTER DELETE ON skein_notifications
 REFERENCING OLD TABLE AS gone
-FOR EACH STATEMENT EXECUTE FUNCTION skein_note_removed_notifications();
+FOR EACH STATEMENT EXECUTE FUNCTION _skein_note_removed_notifications();

@@ -3,23 +3,25 @@
 -- Changes a job that no worker holds and that can still run. Arguments that are NULL change
 -- nothing, and `delay` takes precedence over `new_run_at`. Returns whether there was such a job.
 -- `new_due_at` and `new_delayed_at` belong to `new_run_at`; see due_times.sql.
-CREATE OR REPLACE FUNCTION skein_change(queue_name TEXT, job_id BIGINT, now BIGINT,
+CREATE OR REPLACE FUNCTION _skein_change(queue_name TEXT, job_id BIGINT, now BIGINT,
     new_payload TEXT, new_priority BIGINT, new_run_at BIGINT, delay BIGINT,
     new_due_at BIGINT = NULL, new_delayed_at BIGINT = NULL)
 RETURNS BOOLEAN LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
     due_second CONSTANT BIGINT :=
-        CASE WHEN delay IS NOT NULL THEN skein_add(now, delay) ELSE new_run_at END;
+        CASE WHEN delay IS NOT NULL THEN _skein_add(now, delay) ELSE new_run_at END;
     key_name TEXT;
     restarts_workflow BOOLEAN;
 BEGIN
-    -- Waits for a transaction that may be extending the lease, so that the next statements see that.
+    -- Waits for a transaction that may be extending the lease, so that the next statements see
+    -- that.
     PERFORM FROM skein_jobs j WHERE j.id = job_id
-        AND (j.state = skein_processing() AND NOT skein_is_leased(j.id, j.attempts, j.leased_until, now)) IS TRUE
+        AND (j.state = _skein_processing()
+            AND NOT _skein_is_leased(j.id, j.attempts, j.leased_until, now)) IS TRUE
     FOR NO KEY UPDATE;
     IF FOUND THEN
-        PERFORM skein_apply_heartbeats(ARRAY[job_id], now - 1);
+        PERFORM _skein_apply_heartbeats(ARRAY[job_id], now - 1);
     END IF;
     UPDATE skein_jobs j SET
         payload = coalesce(new_payload, j.payload),
@@ -29,24 +31,26 @@ BEGIN
         progress = CASE WHEN new_payload <> j.payload THEN NULL ELSE j.progress END,
         progress_text = CASE WHEN new_payload <> j.payload THEN NULL ELSE j.progress_text END,
         max_attempts = CASE WHEN new_payload <> j.payload
-            THEN skein_add(j.max_attempts, j.attempts - j.uncounted) ELSE j.max_attempts END,
+            THEN _skein_add(j.max_attempts, j.attempts - j.uncounted) ELSE j.max_attempts END,
         uncounted = CASE WHEN new_payload <> j.payload THEN j.attempts ELSE j.uncounted END,
-        lapses = CASE WHEN new_payload <> j.payload THEN 0 ELSE j.lapses + (j.worker IS NOT NULL)::int END,
+        lapses = CASE WHEN new_payload <> j.payload THEN 0
+            ELSE j.lapses + (j.worker IS NOT NULL)::int END,
         priority = coalesce(new_priority, j.priority),
         run_at = coalesce(due_second, j.run_at),
         due_at = CASE WHEN due_second IS NULL THEN j.due_at ELSE new_due_at END,
         delayed_at = CASE WHEN due_second IS NULL THEN j.delayed_at ELSE new_delayed_at END,
         state = CASE
-            WHEN j.state = skein_waiting() AND due_second IS NULL
-                OR skein_is_held_for_jobs(j.state, j.hold_reason) THEN j.state
+            WHEN j.state = _skein_waiting() AND due_second IS NULL
+                OR _skein_is_held_for_jobs(j.state, j.hold_reason) THEN j.state
             WHEN coalesce(due_second > now,
-                    j.state = skein_scheduled() AND (j.run_at > now OR j.due_at IS NOT NULL))
-                THEN skein_scheduled()
-            WHEN j.state = skein_held() OR j.limit_key IS NOT NULL THEN skein_held()
-            ELSE skein_pending() END,
+                    j.state = _skein_scheduled() AND (j.run_at > now OR j.due_at IS NOT NULL))
+                THEN _skein_scheduled()
+            WHEN j.state = _skein_held() OR j.limit_key IS NOT NULL THEN _skein_held()
+            ELSE _skein_pending() END,
         worker = NULL, leased_until = NULL, claimed_at = NULL
-    WHERE j.id = job_id AND (j.queue = queue_name AND j.state < skein_finished()) IS TRUE
-        AND (j.state <> skein_processing() OR NOT skein_is_leased(j.id, j.attempts, j.leased_until, now))
+    WHERE j.id = job_id AND (j.queue = queue_name AND j.state < _skein_finished()) IS TRUE
+        AND (j.state <> _skein_processing()
+            OR NOT _skein_is_leased(j.id, j.attempts, j.leased_until, now))
         AND j.attempts < j.max_attempts AND (j.expires_at IS NULL OR j.expires_at > now)
     -- The subquery still sees the old payload.
     RETURNING j.limit_key,
@@ -55,20 +59,21 @@ BEGIN
     IF NOT FOUND THEN
         RETURN false;
     ELSIF restarts_workflow THEN
-        PERFORM skein_restart_workflow(job_id, now, due_second IS NOT NULL);
+        PERFORM _skein_restart_workflow(job_id, now, due_second IS NOT NULL);
     END IF;
     IF key_name IS NOT NULL THEN
-        PERFORM skein_assign_slots(ARRAY[queue_name], ARRAY[key_name], ARRAY[job_id], instant => now);
+        PERFORM _skein_assign_slots(ARRAY[queue_name], ARRAY[key_name], ARRAY[job_id],
+            instant => now);
     END IF;
-    PERFORM skein_enforce_capacity(c, ARRAY[job_id], now) FROM skein_capacities c WHERE c.queue = queue_name;
-    PERFORM skein_wake('queue ' || queue_name), skein_wake('jobs of ' || queue_name);
+    PERFORM _skein_enforce_capacity(c, ARRAY[job_id], now) FROM skein_capacities c
+    WHERE c.queue = queue_name;
+    PERFORM _skein_wake('queue ' || queue_name), _skein_wake('jobs of ' || queue_name);
     RETURN true;
 END $$;
 
--- Removes those of the jobs that are live, and returns their ids. Programs of 0.3 pass no `instant`, and
--- may have a clock of their own, so the time of the queue's last claim then stands in for it.
-CREATE OR REPLACE FUNCTION skein_cancel(queue_name TEXT, ids BIGINT[], instant DOUBLE PRECISION = NULL,
-    outcome BIGINT = skein_outcome_cancelled())
+-- Removes those of the jobs that are live, and returns their ids.
+CREATE OR REPLACE FUNCTION _skein_cancel(queue_name TEXT, ids BIGINT[], instant DOUBLE PRECISION,
+    outcome BIGINT = _skein_outcome_cancelled())
 RETURNS SETOF BIGINT LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
@@ -78,7 +83,7 @@ DECLARE
 BEGIN
     WITH removed AS (
         DELETE FROM skein_jobs j
-        WHERE j.id = ANY (ids) AND (j.queue = queue_name AND j.state < skein_finished()) IS TRUE
+        WHERE j.id = ANY (ids) AND (j.queue = queue_name AND j.state < _skein_finished()) IS TRUE
         RETURNING j.id, j.limit_key, j.is_in_workflow
     )
     SELECT array_agg(r.id), array_agg(r.limit_key), array_agg(r.id) FILTER (WHERE r.is_in_workflow)
@@ -86,16 +91,16 @@ BEGIN
     IF removed_ids IS NULL THEN
         RETURN;
     ELSIF workflow_ids IS NOT NULL THEN
-        PERFORM skein_pass_on_ends(workflow_ids, outcome);
+        PERFORM _skein_pass_on_ends(workflow_ids, outcome);
     END IF;
-    IF outcome = skein_outcome_dropped() THEN
-        PERFORM skein_record_drops(removed_ids);
+    IF outcome = _skein_outcome_dropped() THEN
+        PERFORM _skein_record_drops(removed_ids);
     ELSE
-        PERFORM skein_record_ends(removed_ids, array_fill(NULL::BIGINT, ARRAY[cardinality(removed_ids)]));
+        PERFORM _skein_record_ends(removed_ids,
+            array_fill(NULL::BIGINT, ARRAY[cardinality(removed_ids)]));
     END IF;
-    PERFORM skein_assign_slots(array_fill(queue_name, ARRAY[cardinality(keys)]), keys,
-        instant => coalesce(instant,
-            (SELECT nullif(s.swept_at, skein_min_bigint()) FROM skein_sweeps s WHERE s.queue = queue_name)));
-    PERFORM skein_announce_ends(ARRAY[queue_name], removed_ids);
+    PERFORM _skein_assign_slots(array_fill(queue_name, ARRAY[cardinality(keys)]), keys,
+        instant => instant);
+    PERFORM _skein_announce_ends(ARRAY[queue_name], removed_ids);
     RETURN QUERY SELECT unnest(removed_ids);
 END $$;

@@ -2,27 +2,28 @@
 
 -- Appends the error of a failed attempt to a job's list, and drops the oldest if the list is full.
 -- In a database with the encoding SQL_ASCII, `left` counts bytes and may cut through a character.
-CREATE OR REPLACE FUNCTION skein_add_error(errors JSONB, attempt BIGINT, failed_at BIGINT,
+CREATE OR REPLACE FUNCTION _skein_add_error(errors JSONB, attempt BIGINT, failed_at BIGINT,
     reason TEXT)
 RETURNS JSONB LANGUAGE sql STABLE AS $$
-    SELECT CASE WHEN jsonb_array_length(errors) >= skein_kept_errors() THEN errors - 0
+    SELECT CASE WHEN jsonb_array_length(errors) >= _skein_kept_errors() THEN errors - 0
             ELSE errors END
         || jsonb_build_object('attempt', attempt, 'at', failed_at, 'text', CASE
-            WHEN getdatabaseencoding() = 'SQL_ASCII' AND length(reason) > skein_max_error_length()
-            THEN regexp_replace(left(reason, skein_max_error_length()), E'[^\\x01-\\x7f]+$', '')
-            ELSE left(reason, skein_max_error_length()) END)
+            WHEN getdatabaseencoding() = 'SQL_ASCII' AND length(reason) > _skein_max_error_length()
+            THEN regexp_replace(left(reason, _skein_max_error_length()), E'[^\\x01-\\x7f]+$', '')
+            ELSE left(reason, _skein_max_error_length()) END)
 $$;
 
--- Removes finished jobs whose retention has ended, and returns how many. If the planner believes that
--- no job has ended, sorting all of them looks as cheap as the index of their retentions.
-CREATE OR REPLACE FUNCTION skein_prune_finished(now BIGINT, max_jobs BIGINT) RETURNS BIGINT
+-- Removes finished jobs whose retention has ended, and returns how many. If the planner believes
+-- that no job has ended, sorting all of them looks as cheap as the index of their retentions.
+CREATE OR REPLACE FUNCTION _skein_prune_finished(now BIGINT, max_jobs BIGINT) RETURNS BIGINT
 LANGUAGE plpgsql SET enable_sort = off AS $$
 DECLARE
     removed_count BIGINT;
 BEGIN
     DELETE FROM skein_jobs WHERE id = ANY (ARRAY(
         SELECT j.id FROM skein_jobs j
-        WHERE j.state = skein_finished() AND j.kept_until BETWEEN skein_first_true_time(now) AND now
+        WHERE j.state = _skein_finished()
+            AND j.kept_until BETWEEN _skein_first_true_time(now) AND now
         ORDER BY j.kept_until LIMIT max_jobs FOR UPDATE SKIP LOCKED));
     GET DIAGNOSTICS removed_count = ROW_COUNT;
     RETURN removed_count;
@@ -37,14 +38,13 @@ END $$;
 --   'fail'     Makes a dead letter.
 --   'snooze'   Schedules the job again. The attempt does not count.
 --   'release'  Gives the job back. The attempt does not count.
---   'hold'     Is like 'release', but leaves the job waiting; see `skein_finish_with_lists` and
---              `skein_suspend`.
---   'lapse'    Is how programs of 0.3 release a crash suspect.
+--   'hold'     Is like 'release', but leaves the job waiting; see `_skein_finish_with_lists` and
+--              `_skein_suspend`.
 --   'extend'   Renews the lease for `seconds`. It never shares a call with other actions.
 --
 -- With `randoms`, the delay is that fraction of an exponential backoff, which starts at `delays`
 -- and ends at `max_delays`. Without it, the delay is `delays`.
-CREATE OR REPLACE FUNCTION skein_finish(clock DOUBLE PRECISION, ids BIGINT[], workers TEXT[],
+CREATE OR REPLACE FUNCTION _skein_finish(clock DOUBLE PRECISION, ids BIGINT[], workers TEXT[],
     all_attempts BIGINT[], actions TEXT[], seconds BIGINT[], reasons TEXT[],
     delays DOUBLE PRECISION[], max_delays DOUBLE PRECISION[], randoms DOUBLE PRECISION[],
     acked_queues TEXT[], results TEXT[], result_ttls BIGINT[], progresses DOUBLE PRECISION[],
@@ -54,7 +54,7 @@ LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 #variable_conflict use_column
 DECLARE
-    exact_now CONSTANT DOUBLE PRECISION := skein_instant(clock);
+    exact_now CONSTANT DOUBLE PRECISION := _skein_instant(clock);
     now CONSTANT BIGINT := floor(exact_now);
     removed_ids BIGINT[];
     changed_ids BIGINT[];
@@ -70,7 +70,8 @@ BEGIN
         SELECT f.number, false, e.lease_end, e.is_stopping
         FROM unnest(ids, workers, all_attempts, seconds, progresses, progress_texts) WITH ORDINALITY
                 AS f (id, worker, attempt, length, progress, progress_text, number),
-            skein_extend(now, f.id, f.worker, f.attempt, f.length, f.progress, f.progress_text) AS e
+            _skein_extend_job(now, f.id, f.worker, f.attempt, f.length, f.progress,
+                f.progress_text) AS e
         WHERE e.lease_end IS NOT NULL;
         RETURN;
     ELSIF 'ack' = ALL (actions) AND num_nonnulls(VARIADIC results) = 0
@@ -81,7 +82,7 @@ BEGIN
         WITH removed AS (
             DELETE FROM skein_jobs j
             WHERE j.id = ANY (ids) AND j.worker = workers[1] AND j.attempts = all_attempts[1]
-                AND j.state IN (skein_pending(), skein_processing())
+                AND j.state IN (_skein_pending(), _skein_processing())
                 AND NOT EXISTS (SELECT FROM skein_queue_settings s
                     WHERE s.queue = ANY (acked_queues) AND s.keep_finished IS NOT NULL OFFSET 0)
             RETURNING j.id, j.queue, j.limit_key, j.is_in_workflow
@@ -109,7 +110,7 @@ BEGIN
             CROSS JOIN LATERAL (
                 SELECT j.queue, j.limit_key, j.is_in_workflow FROM skein_jobs j
                 WHERE j.id = fence.id AND j.worker = fence.worker AND j.attempts = fence.attempt
-                    AND j.state IN (skein_pending(), skein_processing())
+                    AND j.state IN (_skein_pending(), _skein_processing())
                 FOR UPDATE) AS job
         )
         SELECT array_agg(l.number ORDER BY l.number), array_agg(l.queue), array_agg(l.limit_key),
@@ -122,7 +123,7 @@ BEGIN
             RETURN;
         END IF;
 
-        PERFORM skein_save_results(now, array_agg(ids[n]), array_agg(results[n]),
+        PERFORM _skein_save_results(now, array_agg(ids[n]), array_agg(results[n]),
             array_agg(result_ttls[n]))
         FROM unnest(accepted) AS n WHERE results[n] IS NOT NULL HAVING count(*) > 0;
 
@@ -130,38 +131,37 @@ BEGIN
             WHERE retention IS NULL AND actions[n] = 'ack');
         DELETE FROM skein_jobs j WHERE j.id = ANY (ARRAY(SELECT ids[n] FROM unnest(deleted) AS n));
         IF cardinality(deleted) < cardinality(accepted) THEN
-            PERFORM skein_apply_heartbeats(changed_ids, skein_max_bigint());
+            PERFORM _skein_apply_heartbeats(changed_ids, _skein_max_bigint());
         END IF;
 
         RETURN QUERY
         WITH updated AS (
             UPDATE skein_jobs j SET
                 state = CASE
-                    WHEN action = 'ack' THEN skein_finished()
+                    WHEN action = 'ack' THEN _skein_finished()
                     WHEN action = 'fail'
-                        OR action = 'retry' AND j.attempts >= j.max_attempts THEN skein_dead()
-                    WHEN action = 'hold' THEN skein_waiting()
-                    WHEN d.delay > 0 THEN skein_scheduled()
-                    WHEN j.limit_key IS NOT NULL THEN skein_held()
-                    ELSE skein_pending() END,
+                        OR action = 'retry' AND j.attempts >= j.max_attempts THEN _skein_dead()
+                    WHEN action = 'hold' THEN _skein_waiting()
+                    WHEN d.delay > 0 THEN _skein_scheduled()
+                    WHEN j.limit_key IS NOT NULL THEN _skein_held()
+                    ELSE _skein_pending() END,
                 run_at = CASE WHEN action = 'snooze'
                         OR action = 'retry' AND j.attempts < j.max_attempts
                     THEN due.run_at ELSE j.run_at END,
                 due_at = due.due_at, delayed_at = due.delayed_at,
                 worker = NULL, claimed_at = NULL, leased_until = NULL,
-                lapses = greatest(j.lapses, (action = 'lapse')::int),
-                max_attempts = CASE WHEN action IN ('release', 'snooze', 'hold', 'lapse')
-                    THEN skein_add(j.max_attempts, 1) ELSE j.max_attempts END,
-                uncounted = j.uncounted + (action IN ('release', 'snooze', 'hold', 'lapse'))::int,
+                max_attempts = CASE WHEN action IN ('release', 'snooze', 'hold')
+                    THEN _skein_add(j.max_attempts, 1) ELSE j.max_attempts END,
+                uncounted = j.uncounted + (action IN ('release', 'snooze', 'hold'))::int,
                 errors = CASE
                     WHEN action = 'retry' AND reasons[n] <> '' AND j.attempts < j.max_attempts
-                    THEN skein_add_error(j.errors, j.attempts - j.uncounted, now, reasons[n])
+                    THEN _skein_add_error(j.errors, j.attempts - j.uncounted, now, reasons[n])
                     ELSE j.errors END,
                 progress = coalesce(progresses[n], j.progress),
                 progress_text = CASE WHEN progresses[n] IS NULL
                     THEN j.progress_text ELSE progress_texts[n] END,
                 ended_at = CASE WHEN action IN ('ack', 'fail', 'retry') THEN now END,
-                kept_until = skein_add(now, retention),
+                kept_until = _skein_add(now, retention),
                 last_error = CASE action
                     WHEN 'fail' THEN reasons[n]
                     WHEN 'retry' THEN coalesce(nullif(reasons[n], ''), 'max attempts exceeded') END
@@ -169,14 +169,14 @@ BEGIN
             FROM (SELECT n, retention, actions[n] AS action
                 FROM unnest(accepted, retentions) AS a (n, retention) OFFSET 0) AS request
             CROSS JOIN LATERAL (SELECT CASE
-                WHEN action IN ('release', 'lapse') THEN 0
+                WHEN action = 'release' THEN 0
                 WHEN randoms[n] IS NULL THEN coalesce(delays[n], seconds[n])
                 ELSE randoms[n] * least(max_delays[n], delays[n] * power(2::float8, (
-                    SELECT least(greatest(a.attempts - a.uncounted, 1), skein_max_doublings()) - 1
+                    SELECT least(greatest(a.attempts - a.uncounted, 1), _skein_max_doublings()) - 1
                     FROM skein_jobs a WHERE a.id = ids[n]))) END AS delay OFFSET 0) AS d
-            CROSS JOIN LATERAL skein_due_time(exact_now, d.delay, NULL) AS due
+            CROSS JOIN LATERAL _skein_due_time(exact_now, d.delay, NULL) AS due
             WHERE j.id = ANY (ARRAY[ids[n]]) AND (action <> 'ack' OR retention IS NOT NULL)
-            RETURNING n, j.state = skein_dead() AS is_dead, j.leased_until,
+            RETURNING n, j.state = _skein_dead() AS is_dead, j.leased_until,
                 j.stopping_attempt = j.attempts AS is_stopping
         )
         SELECT * FROM updated
@@ -185,23 +185,23 @@ BEGIN
         ORDER BY 1;
 
         -- Remove up to two old finished jobs for each job of this call, so that they never pile up.
-        PERFORM skein_prune_finished(now, cardinality(accepted) * 2);
+        PERFORM _skein_prune_finished(now, cardinality(accepted) * 2);
         IF NOT actions <@ '{ack,fail}' THEN
-            PERFORM skein_wake_queues('queue ', queues);
+            PERFORM _skein_wake_queues('queue ', queues);
             IF num_nonnulls(VARIADIC keys) > 0 THEN
-                PERFORM skein_sweep_again_if_expired(changed_ids, now);
+                PERFORM _skein_sweep_again_if_expired(changed_ids, now);
             END IF;
         END IF;
     END IF;
 
     IF workflow_ids IS NOT NULL THEN
-        PERFORM skein_pass_on_ends(workflow_ids, skein_outcome_finished());
+        PERFORM _skein_pass_on_ends(workflow_ids, _skein_outcome_finished());
     END IF;
     IF num_nonnulls(VARIADIC keys) > 0 THEN
-        PERFORM skein_assign_slots(queues, keys, changed_ids, instant => exact_now);
+        PERFORM _skein_assign_slots(queues, keys, changed_ids, instant => exact_now);
     END IF;
-    PERFORM skein_announce_ends(queues, coalesce(removed_ids, changed_ids));
+    PERFORM _skein_announce_ends(queues, coalesce(removed_ids, changed_ids));
     IF actions && '{retry,fail}' THEN
-        PERFORM skein_drop_dead_letters(queues, cardinality(accepted));
+        PERFORM _skein_drop_dead_letters(queues, cardinality(accepted));
     END IF;
 END $$;

@@ -4,13 +4,13 @@
 
 -- Locks the keys of new jobs in the order of their names. Calls that locked the same keys in
 -- different orders would deadlock. Returns how many of the keys are new, and so have no job.
-CREATE OR REPLACE FUNCTION skein_lock_keys(now BIGINT, queues TEXT[], keys TEXT[]) RETURNS BIGINT
+CREATE OR REPLACE FUNCTION _skein_lock_keys(now BIGINT, queues TEXT[], keys TEXT[]) RETURNS BIGINT
 LANGUAGE plpgsql AS $$
 DECLARE
     new_count BIGINT;
 BEGIN
     INSERT INTO skein_job_keys AS k (queue, key, id, look_at)
-    SELECT DISTINCT n.queue, n.key, 0, now + skein_key_lifetime()
+    SELECT DISTINCT n.queue, n.key, 0, now + _skein_key_lifetime()
     FROM unnest(queues, keys) AS n (queue, key)
     WHERE n.key IS NOT NULL ORDER BY n.queue, n.key
     ON CONFLICT (queue, key) DO UPDATE SET id = k.id WHERE false; -- locks the row without writing
@@ -24,27 +24,28 @@ END $$;
 -- When an enqueue is skipped in favour of an existing job, that job must not start before the
 -- enqueue commits, or it would miss the other changes of that transaction. Claims skip locked rows.
 -- The lock is the weakest one, so the job can still become pending or held.
-CREATE OR REPLACE FUNCTION skein_lock_unclaimed_job(job_id BIGINT) RETURNS BOOLEAN
+CREATE OR REPLACE FUNCTION _skein_lock_unclaimed_job(job_id BIGINT) RETURNS BOOLEAN
 LANGUAGE plpgsql AS $$
 BEGIN
     PERFORM FROM skein_jobs j
     WHERE j.id = job_id
-        AND (j.state IN (skein_pending(), skein_scheduled(), skein_held(), skein_waiting())) IS TRUE
+        AND (j.state IN (_skein_pending(), _skein_scheduled(), _skein_held(),
+            _skein_waiting())) IS TRUE
     FOR KEY SHARE;
     RETURN FOUND;
 END $$;
 
 -- Whether the period of a key lasts. One that begins in the future was stored by a wrong clock, and
 -- would swallow jobs until then.
-CREATE OR REPLACE FUNCTION skein_is_in_period(taken_at BIGINT, ends_at BIGINT, now BIGINT)
+CREATE OR REPLACE FUNCTION _skein_is_in_period(taken_at BIGINT, ends_at BIGINT, now BIGINT)
 RETURNS BOOLEAN LANGUAGE sql IMMUTABLE AS $$
-    SELECT ends_at > now AND (taken_at > now + skein_max_clock_skew()) IS NOT TRUE
+    SELECT ends_at > now AND (taken_at > now + _skein_max_clock_skew()) IS NOT TRUE
 $$;
 
 -- Locks a unique key, and returns the id of the job that holds it, or NULL. If that job is not
 -- claimed yet, it stays unclaimed until this transaction ends. A job that a claim has passed over
 -- counts as claimed; see passed_jobs.sql.
-CREATE OR REPLACE FUNCTION skein_key_holder(queue_name TEXT, key_name TEXT, now BIGINT)
+CREATE OR REPLACE FUNCTION _skein_key_holder(queue_name TEXT, key_name TEXT, now BIGINT)
 RETURNS BIGINT LANGUAGE plpgsql AS $$
 DECLARE
     key_row skein_job_keys;
@@ -53,88 +54,91 @@ DECLARE
     is_processing BOOLEAN;
 BEGIN
     INSERT INTO skein_job_keys AS k (queue, key, id, look_at)
-    VALUES (queue_name, key_name, 0, now + skein_key_lifetime())
+    VALUES (queue_name, key_name, 0, now + _skein_key_lifetime())
     ON CONFLICT (queue, key) DO UPDATE SET id = k.id WHERE false;
     SELECT * INTO key_row FROM skein_job_keys k WHERE k.queue = queue_name AND k.key = key_name;
-    IF skein_is_in_period(key_row.taken_at, key_row.ends_at, now) THEN
-        PERFORM skein_lock_unclaimed_job(key_row.id) WHERE NOT skein_is_passed_over(key_row.id, now);
+    IF _skein_is_in_period(key_row.taken_at, key_row.ends_at, now) THEN
+        PERFORM _skein_lock_unclaimed_job(key_row.id)
+        WHERE NOT _skein_is_passed_over(key_row.id, now);
         RETURN key_row.id;
     END IF;
     LOOP -- search again after the lock, since a claim may come between the two
-        SELECT j.id, j.state = skein_processing() OR skein_is_passed_over(j.id, now)
+        SELECT j.id, j.state = _skein_processing() OR _skein_is_passed_over(j.id, now)
         INTO holder_id, is_processing FROM skein_jobs j
-        WHERE j.queue = queue_name AND j.unique_key = key_name AND j.state < skein_finished()
-            AND (j.state <> skein_processing() AND j.worker IS NULL AND j.attempts < j.max_attempts
+        WHERE j.queue = queue_name AND j.unique_key = key_name AND j.state < _skein_finished()
+            AND (j.state <> _skein_processing() AND j.worker IS NULL AND j.attempts < j.max_attempts
                     AND (j.expires_at IS NULL OR j.expires_at > now)
-                    AND NOT skein_is_passed_over(j.id, now)
-                OR j.is_unique_running AND (j.state = skein_processing()
-                        AND skein_is_leased(j.id, j.attempts, j.leased_until, now)
+                    AND NOT _skein_is_passed_over(j.id, now)
+                OR j.is_unique_running AND (j.state = _skein_processing()
+                        AND _skein_is_leased(j.id, j.attempts, j.leased_until, now)
                     OR j.attempts < j.max_attempts
                         AND (j.expires_at IS NULL OR j.expires_at > now)))
-            AND CASE WHEN skein_is_held_for_jobs(j.state, j.hold_reason)
-                THEN skein_dependency_error(j.id) IS NULL ELSE true END
+            AND CASE WHEN _skein_is_held_for_jobs(j.state, j.hold_reason)
+                THEN _skein_dependency_error(j.id) IS NULL ELSE true END
         ORDER BY j.id <> key_row.id, j.id LIMIT 1;
         IF holder_id IS NULL OR is_processing OR holder_id = locked_id THEN
             RETURN holder_id;
         END IF;
-        locked_id := CASE WHEN skein_lock_unclaimed_job(holder_id) THEN holder_id END;
+        locked_id := CASE WHEN _skein_lock_unclaimed_job(holder_id) THEN holder_id END;
     END LOOP;
 END $$;
 
 -- Whether the job that holds a locked key would still hold it after its claim.
-CREATE OR REPLACE FUNCTION skein_key_outlasts_claim(queue_name TEXT, key_name TEXT, job_id BIGINT,
+CREATE OR REPLACE FUNCTION _skein_key_outlasts_claim(queue_name TEXT, key_name TEXT, job_id BIGINT,
     now BIGINT)
 RETURNS BOOLEAN LANGUAGE plpgsql STABLE AS $$
 BEGIN
     RETURN EXISTS (SELECT FROM skein_jobs j WHERE j.id = job_id AND j.is_unique_running)
         OR EXISTS (SELECT FROM skein_job_keys k
             WHERE k.queue = queue_name AND k.key = key_name
-                AND skein_is_in_period(k.taken_at, k.ends_at, now));
+                AND _skein_is_in_period(k.taken_at, k.ends_at, now));
 END $$;
 
 -- Gives a locked key to a new job. `first_request` is in microseconds.
-CREATE OR REPLACE FUNCTION skein_give_key(queue_name TEXT, key_name TEXT, job_id BIGINT,
+CREATE OR REPLACE FUNCTION _skein_give_key(queue_name TEXT, key_name TEXT, job_id BIGINT,
     period_end BIGINT, now BIGINT, first_request BIGINT = NULL)
 RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
     UPDATE skein_job_keys k
     SET id = job_id, taken_at = now, ends_at = period_end, requested_at = first_request,
-        look_at = greatest(now + skein_key_lifetime(), period_end)
+        look_at = greatest(now + _skein_key_lifetime(), period_end)
     WHERE k.queue = queue_name AND k.key = key_name;
 END $$;
 
 -- The same for a key that may have had a job before.
-CREATE OR REPLACE FUNCTION skein_pass_key(queue_name TEXT, key_name TEXT, job_id BIGINT,
+CREATE OR REPLACE FUNCTION _skein_pass_key(queue_name TEXT, key_name TEXT, job_id BIGINT,
     period_end BIGINT, now BIGINT, first_request BIGINT = NULL)
 RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
     UPDATE skein_jobs j SET is_unique_running = false
-    WHERE j.is_unique_running AND j.state <> skein_dead() AND j.id = (
+    WHERE j.is_unique_running AND j.state <> _skein_dead() AND j.id = (
         SELECT k.id FROM skein_job_keys k WHERE k.queue = queue_name AND k.key = key_name);
-    PERFORM skein_give_key(queue_name, key_name, job_id, period_end, now, first_request);
+    PERFORM _skein_give_key(queue_name, key_name, job_id, period_end, now, first_request);
 END $$;
 
 -- Removes the rows of keys that have no jobs, and returns the number of unique keys removed.
 --
 -- An enqueue moves `look_at` into the future before it adds a job. So a row that is due here has no
 -- job that this transaction cannot see.
-CREATE OR REPLACE FUNCTION skein_forget_keys(queue_name TEXT, now BIGINT) RETURNS BIGINT
+CREATE OR REPLACE FUNCTION _skein_forget_keys(queue_name TEXT, now BIGINT) RETURNS BIGINT
 LANGUAGE plpgsql AS $$
 DECLARE
     recheck_interval CONSTANT BIGINT := 3600; -- for keys that are still in use
     removed_count BIGINT;
 BEGIN
-    IF NOT EXISTS (SELECT FROM skein_job_keys k WHERE k.queue COLLATE "C" = queue_name AND k.look_at <= now)
-        AND NOT EXISTS (SELECT FROM skein_job_limits l WHERE l.queue COLLATE "C" = queue_name AND l.look_at <= now)
+    IF NOT EXISTS (SELECT FROM skein_job_keys k
+        WHERE k.queue COLLATE "C" = queue_name AND k.look_at <= now)
+        AND NOT EXISTS (SELECT FROM skein_job_limits l
+            WHERE l.queue COLLATE "C" = queue_name AND l.look_at <= now)
     THEN
         RETURN 0; -- as in most sweeps
     END IF;
     WITH due AS (
         SELECT k.ctid AS tid, EXISTS (SELECT FROM skein_jobs j
-            WHERE j.queue = queue_name AND j.unique_key = k.key AND j.state < skein_finished()
+            WHERE j.queue = queue_name AND j.unique_key = k.key AND j.state < _skein_finished()
             OFFSET 0) AS is_used
         FROM skein_job_keys k WHERE k.queue COLLATE "C" = queue_name AND k.look_at <= now
-        ORDER BY k.look_at LIMIT skein_sweep_size() FOR UPDATE SKIP LOCKED
+        ORDER BY k.look_at LIMIT _skein_sweep_size() FOR UPDATE SKIP LOCKED
     ), kept AS (
         UPDATE skein_job_keys k SET look_at = now + recheck_interval FROM due d
         WHERE d.is_used AND k.ctid = d.tid
@@ -146,7 +150,7 @@ BEGIN
         SELECT l.ctid AS tid, EXISTS (SELECT FROM skein_jobs j
             WHERE j.queue = queue_name AND j.limit_key = l.key OFFSET 0) AS is_used
         FROM skein_job_limits l WHERE l.queue COLLATE "C" = queue_name AND l.look_at <= now
-        ORDER BY l.look_at LIMIT skein_sweep_size() FOR UPDATE SKIP LOCKED
+        ORDER BY l.look_at LIMIT _skein_sweep_size() FOR UPDATE SKIP LOCKED
     ), kept AS (
         UPDATE skein_job_limits l SET look_at = now + recheck_interval FROM due d
         WHERE d.is_used AND l.ctid = d.tid

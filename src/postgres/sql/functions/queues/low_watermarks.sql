@@ -1,129 +1,133 @@
 -- The low watermarks of queues; `functions/common/low_watermarks.sql` explains how they move.
 --
 -- A position is `(~priority, run_at, id)`, which sorts like the index of pending jobs. A job's turn
--- replaces the last two; see turns.sql. Each range ends with a whole priority. A queue in steady use
--- has these ranges, however many priorities it has had:
+-- replaces the last two; see turns.sql. Each range ends with a whole priority. A queue in steady
+-- use has these ranges, however many priorities it has had:
 --
 -- * the priorities above and below all that were claimed;
 -- * what is enqueued from now on with the priority 0;
 -- * the jobs that are pending.
 
-CREATE OR REPLACE FUNCTION skein_job_position(priority BIGINT, run_at BIGINT, id BIGINT)
+CREATE OR REPLACE FUNCTION _skein_job_position(priority BIGINT, run_at BIGINT, id BIGINT)
 RETURNS BIGINT[] LANGUAGE sql IMMUTABLE AS $$
     SELECT ARRAY[~priority, run_at, id]
 $$;
 
 -- The position of a pending job among those of its queue.
-CREATE OR REPLACE FUNCTION skein_ready_position(job skein_jobs) RETURNS BIGINT[]
+CREATE OR REPLACE FUNCTION _skein_ready_position(job skein_jobs) RETURNS BIGINT[]
 LANGUAGE sql IMMUTABLE AS $$
     SELECT ARRAY[~job.priority, coalesce(job.released_at, job.run_at),
         coalesce(job.release_number, job.id)]
 $$;
 
 -- The range from a position to the end of its priority.
-CREATE OR REPLACE FUNCTION skein_rest_of_priority(priority BIGINT, run_at BIGINT, id BIGINT)
+CREATE OR REPLACE FUNCTION _skein_rest_of_priority(priority BIGINT, run_at BIGINT, id BIGINT)
 RETURNS skein_range LANGUAGE sql IMMUTABLE AS $$
     SELECT skein_range(ARRAY[~priority, run_at, id],
-        ARRAY[~priority, skein_max_bigint(), skein_max_bigint()])
+        ARRAY[~priority, _skein_max_bigint(), _skein_max_bigint()])
 $$;
 
 -- The index scans that cover some ranges, in claim order. The columns of the index differ in their
 -- direction, so each range needs two: for the rest of its first priority, and for the others.
-CREATE OR REPLACE FUNCTION skein_job_scans(ranges skein_ranges)
+CREATE OR REPLACE FUNCTION _skein_job_scans(ranges skein_ranges)
 RETURNS TABLE (high BIGINT, low BIGINT, run_at BIGINT, id BIGINT) LANGUAGE sql IMMUTABLE AS $$
     SELECT scan.* FROM unnest(ranges) AS r CROSS JOIN LATERAL (VALUES
         (~(lower(r))[1], ~(lower(r))[1], (lower(r))[2], (lower(r))[3]),
-        (CASE WHEN lower_inf(r) THEN skein_max_bigint()
-            WHEN (lower(r))[1] < skein_max_bigint() THEN ~((lower(r))[1] + 1) END,
-            coalesce(~(upper(r))[1], skein_min_bigint()), skein_min_bigint(), 0)
+        (CASE WHEN lower_inf(r) THEN _skein_max_bigint()
+            WHEN (lower(r))[1] < _skein_max_bigint() THEN ~((lower(r))[1] + 1) END,
+            coalesce(~(upper(r))[1], _skein_min_bigint()), _skein_min_bigint(), 0)
     ) AS scan (high, low, run_at, id)
     WHERE scan.high >= scan.low
 $$;
 
 -- The position of the first pending job of such a scan.
-CREATE OR REPLACE FUNCTION skein_first_pending(queue_name TEXT, high BIGINT, low BIGINT,
+CREATE OR REPLACE FUNCTION _skein_first_pending(queue_name TEXT, high BIGINT, low BIGINT,
     first_run_at BIGINT, first_id BIGINT)
 RETURNS TABLE (priority BIGINT, run_at BIGINT, id BIGINT) LANGUAGE sql STABLE AS $$
-    SELECT j.priority, coalesce(j.released_at, j.run_at), coalesce(j.release_number, j.id) FROM skein_jobs j
-    WHERE j.queue = queue_name AND j.state = skein_pending() AND j.priority BETWEEN low AND high
-        AND (coalesce(j.released_at, j.run_at), coalesce(j.release_number, j.id)) >= (first_run_at, first_id)
+    SELECT j.priority, coalesce(j.released_at, j.run_at), coalesce(j.release_number, j.id)
+    FROM skein_jobs j
+    WHERE j.queue = queue_name AND j.state = _skein_pending() AND j.priority BETWEEN low AND high
+        AND (coalesce(j.released_at, j.run_at), coalesce(j.release_number, j.id))
+            >= (first_run_at, first_id)
     ORDER BY 1 DESC, 2, 3 LIMIT 1
 $$;
 
 -- The first pending jobs in some ranges, in claim order, including those that have expired.
-CREATE OR REPLACE FUNCTION skein_first_jobs(queue_name TEXT, ranges skein_ranges, max_jobs BIGINT)
+CREATE OR REPLACE FUNCTION _skein_first_jobs(queue_name TEXT, ranges skein_ranges, max_jobs BIGINT)
 RETURNS TABLE (job_position BIGINT[], id BIGINT, attempts BIGINT, expires_at BIGINT, limit_key TEXT,
     is_lapsed BOOLEAN, is_suspect BOOLEAN)
 LANGUAGE sql STABLE AS $$
-    SELECT job.* FROM skein_job_scans(ranges) AS scan CROSS JOIN LATERAL (
-        SELECT skein_ready_position(j), j.id, j.attempts, j.expires_at, j.limit_key, j.worker IS NOT NULL,
-            skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker)
+    SELECT job.* FROM _skein_job_scans(ranges) AS scan CROSS JOIN LATERAL (
+        SELECT _skein_ready_position(j), j.id, j.attempts, j.expires_at, j.limit_key,
+            j.worker IS NOT NULL, _skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker)
         FROM skein_jobs j
-        WHERE j.queue = queue_name AND j.state = skein_pending()
+        WHERE j.queue = queue_name AND j.state = _skein_pending()
             AND j.priority BETWEEN scan.low AND scan.high
-            AND (coalesce(j.released_at, j.run_at), coalesce(j.release_number, j.id)) >= (scan.run_at, scan.id)
-        ORDER BY j.priority DESC, coalesce(j.released_at, j.run_at), coalesce(j.release_number, j.id)
+            AND (coalesce(j.released_at, j.run_at), coalesce(j.release_number, j.id))
+                >= (scan.run_at, scan.id)
+        ORDER BY j.priority DESC, coalesce(j.released_at, j.run_at),
+            coalesce(j.release_number, j.id)
         LIMIT max_jobs) AS job
     LIMIT max_jobs
 $$;
 
--- The pending jobs of a queue whose leases have lapsed, with the columns of `skein_first_jobs`.
-CREATE OR REPLACE FUNCTION skein_lapsed_jobs(queue_name TEXT)
+-- The pending jobs of a queue whose leases have lapsed, with the columns of `_skein_first_jobs`.
+CREATE OR REPLACE FUNCTION _skein_lapsed_jobs(queue_name TEXT)
 RETURNS TABLE (job_position BIGINT[], id BIGINT, attempts BIGINT, expires_at BIGINT, limit_key TEXT,
     is_lapsed BOOLEAN, is_suspect BOOLEAN)
 LANGUAGE sql STABLE AS $$
-    SELECT skein_ready_position(j), j.id, j.attempts, j.expires_at, j.limit_key, true,
-        skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker)
+    SELECT _skein_ready_position(j), j.id, j.attempts, j.expires_at, j.limit_key, true,
+        _skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker)
     FROM skein_jobs j
-    WHERE j.queue = queue_name AND (j.state = skein_pending() AND j.worker IS NOT NULL) IS TRUE
+    WHERE j.queue = queue_name AND (j.state = _skein_pending() AND j.worker IS NOT NULL) IS TRUE
 $$;
 
 -- Lowers the watermarks to new jobs that are due now. The arrays have an element for each job. A
 -- few priorities of a queue get a range each, and many share one.
-CREATE OR REPLACE FUNCTION skein_cover_new_jobs(queues TEXT[], priorities BIGINT[], now BIGINT,
+CREATE OR REPLACE FUNCTION _skein_cover_new_jobs(queues TEXT[], priorities BIGINT[], now BIGINT,
     first_id BIGINT)
 RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
     IF queues[1] = ALL (queues) AND priorities[1] = ALL (priorities) THEN -- the usual call
-        PERFORM skein_lower_watermark('queue ' || queues[1],
-            skein_rest_of_priority(priorities[1], now, first_id), priorities[1] = 0);
+        PERFORM _skein_lower_watermark('queue ' || queues[1],
+            _skein_rest_of_priority(priorities[1], now, first_id), priorities[1] = 0);
         RETURN;
     END IF;
-    PERFORM skein_lower_watermark('queue ' || new.queue,
-        range_merge(skein_rest_of_priority(max(new.priority), now, first_id),
-            skein_rest_of_priority(min(new.priority), now, first_id)),
+    PERFORM _skein_lower_watermark('queue ' || new.queue,
+        range_merge(_skein_rest_of_priority(max(new.priority), now, first_id),
+            _skein_rest_of_priority(min(new.priority), now, first_id)),
         bool_and(new.priority = 0))
-    FROM (SELECT n.*, count(*) OVER (PARTITION BY n.queue) > skein_max_ranges() / 2 AS are_many
+    FROM (SELECT n.*, count(*) OVER (PARTITION BY n.queue) > _skein_max_ranges() / 2 AS are_many
         FROM (SELECT DISTINCT unnest(queues) AS queue, unnest(priorities) AS priority) AS n) AS new
     GROUP BY new.queue, CASE WHEN NOT new.are_many THEN new.priority END;
 END $$;
 
-CREATE OR REPLACE FUNCTION skein_lower_job_watermark() RETURNS TRIGGER LANGUAGE plpgsql
+CREATE OR REPLACE FUNCTION _skein_lower_job_watermark() RETURNS TRIGGER LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT :=
         set_config('search_path', quote_ident(TG_TABLE_SCHEMA) || ', pg_temp', true);
 BEGIN
-    PERFORM skein_lower_watermark('queue ' || NEW.queue,
-        skein_rest_of_priority(NEW.priority, coalesce(NEW.released_at, NEW.run_at),
+    PERFORM _skein_lower_watermark('queue ' || NEW.queue,
+        _skein_rest_of_priority(NEW.priority, coalesce(NEW.released_at, NEW.run_at),
             coalesce(NEW.release_number, NEW.id)));
     RETURN NULL;
 END $$;
 
--- Both triggers spell out the value of `skein_pending()`. PostgreSQL compiles the condition of a
+-- Both triggers spell out the value of `_skein_pending()`. PostgreSQL compiles the condition of a
 -- trigger anew for each statement, so a call of the function would slow down every claim.
 CREATE OR REPLACE TRIGGER skein_jobs_early AFTER INSERT ON skein_jobs
 FOR EACH ROW WHEN (NEW.state = 0 /* pending */ AND NEW.run_at < NEW.created_at)
-EXECUTE FUNCTION skein_lower_job_watermark();
+EXECUTE FUNCTION _skein_lower_job_watermark();
 
 CREATE OR REPLACE TRIGGER skein_jobs_ready_again
 AFTER UPDATE OF state, priority, run_at ON skein_jobs
 FOR EACH ROW WHEN (NEW.state = 0 /* pending */
     AND (OLD.state <> NEW.state OR NEW.priority <> OLD.priority OR NEW.run_at < OLD.run_at))
-EXECUTE FUNCTION skein_lower_job_watermark();
+EXECUTE FUNCTION _skein_lower_job_watermark();
 
 -- Ranges that cover the pending jobs. They are exact for the first few priorities.
-CREATE OR REPLACE FUNCTION skein_pending_ranges(queue_name TEXT, ranges skein_ranges)
+CREATE OR REPLACE FUNCTION _skein_pending_ranges(queue_name TEXT, ranges skein_ranges)
 RETURNS skein_ranges LANGUAGE plpgsql STABLE AS $$
 DECLARE
     priorities_left INT := 4;
@@ -131,17 +135,17 @@ DECLARE
     job RECORD;
     seen skein_ranges := '{}';
 BEGIN
-    FOR scan IN SELECT * FROM skein_job_scans(ranges) LOOP
+    FOR scan IN SELECT * FROM _skein_job_scans(ranges) LOOP
         LOOP
             SELECT * INTO job
-            FROM skein_first_pending(queue_name, scan.high, scan.low, scan.run_at, scan.id);
+            FROM _skein_first_pending(queue_name, scan.high, scan.low, scan.run_at, scan.id);
             EXIT WHEN NOT FOUND;
             priorities_left := priorities_left - 1;
             IF priorities_left = 0 THEN
                 RETURN seen + skein_ranges(
-                    skein_range(skein_job_position(job.priority, job.run_at, job.id), NULL));
+                    skein_range(_skein_job_position(job.priority, job.run_at, job.id), NULL));
             END IF;
-            seen := seen + skein_ranges(skein_rest_of_priority(job.priority, job.run_at, job.id));
+            seen := seen + skein_ranges(_skein_rest_of_priority(job.priority, job.run_at, job.id));
             EXIT WHEN job.priority = scan.low;
             scan.high := job.priority - 1;
         END LOOP;
@@ -149,43 +153,44 @@ BEGIN
     RETURN seen;
 END $$;
 
--- Takes one step in raising the watermark of a queue, after a claim of jobs with the priorities from
--- `high` to `low`. New jobs have higher ids than `claimed_id`, which is that of one of them. If these
--- three are NULL, it only carries on with the current proposal.
-CREATE OR REPLACE FUNCTION skein_raise_job_watermark(queue_name TEXT, now BIGINT, high BIGINT,
+-- Takes one step in raising the watermark of a queue, after a claim of jobs with the priorities
+-- from `high` to `low`. New jobs have higher ids than `claimed_id`, which is that of one of them.
+-- If these three are NULL, it only carries on with the current proposal.
+CREATE OR REPLACE FUNCTION _skein_raise_job_watermark(queue_name TEXT, now BIGINT, high BIGINT,
     low BIGINT, claimed_id BIGINT)
 RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
-    watermark CONSTANT skein_watermarks := skein_lock_watermark('queue ' || queue_name, 'skein_jobs');
-    expected skein_ranges := coalesce(watermark.proposed, watermark.ranges); -- where jobs may appear
+    watermark CONSTANT skein_watermarks :=
+        _skein_lock_watermark('queue ' || queue_name, 'skein_jobs');
+    -- Where jobs may appear.
+    expected skein_ranges := coalesce(watermark.proposed, watermark.ranges);
 BEGIN
     IF watermark.list IS NULL THEN
         RETURN;
     ELSIF high IS NOT NULL THEN
         SELECT range_agg(part) INTO expected FROM (
-            SELECT r * skein_range(NULL, upper(skein_rest_of_priority(skein_add(high, 1), 0, 0)))
+            SELECT r * skein_range(NULL, upper(_skein_rest_of_priority(_skein_add(high, 1), 0, 0)))
             FROM unnest(expected) AS r WHERE lower_inf(r)
             UNION ALL
-            SELECT skein_range(skein_job_position(least(low, ~(lower(r))[1]), now, claimed_id), NULL)
+            SELECT skein_range(_skein_job_position(least(low, ~(lower(r))[1]), now, claimed_id),
+                NULL)
             FROM unnest(expected) AS r WHERE upper_inf(r)
             UNION ALL
-            SELECT skein_rest_of_priority(0, now, claimed_id)) AS parts (part);
+            SELECT _skein_rest_of_priority(0, now, claimed_id)) AS parts (part);
     END IF;
-    PERFORM skein_raise_watermark(watermark,
-        expected + skein_pending_ranges(queue_name, watermark.ranges));
+    PERFORM _skein_raise_watermark(watermark,
+        expected + _skein_pending_ranges(queue_name, watermark.ranges));
 END $$;
 
 -- Lowers the watermark of a queue to any pending jobs that it hides. A transaction with an old
 -- snapshot can put a job there if the clock steps back while it is open.
-CREATE OR REPLACE FUNCTION skein_repair_job_watermarks(queue_name TEXT) RETURNS VOID
+CREATE OR REPLACE FUNCTION _skein_repair_job_watermarks(queue_name TEXT) RETURNS VOID
 LANGUAGE plpgsql AS $$
 BEGIN
-    PERFORM skein_lower_watermark('queue ' || queue_name,
-        skein_range(skein_job_position(job.priority, job.run_at, job.id), NULL))
-    FROM skein_read_watermark('queue ' || queue_name) AS m,
-        skein_job_scans('{(,)}' - m.ranges) AS scan,
-        skein_first_pending(queue_name, scan.high, scan.low, scan.run_at, scan.id) AS job
-    WHERE NOT m.ranges @> skein_job_position(job.priority, job.run_at, job.id);
+    PERFORM _skein_lower_watermark('queue ' || queue_name,
+        skein_range(_skein_job_position(job.priority, job.run_at, job.id), NULL))
+    FROM _skein_read_watermark('queue ' || queue_name) AS m,
+        _skein_job_scans('{(,)}' - m.ranges) AS scan,
+        _skein_first_pending(queue_name, scan.high, scan.low, scan.run_at, scan.id) AS job
+    WHERE NOT m.ranges @> _skein_job_position(job.priority, job.run_at, job.id);
 END $$;
-
-SELECT skein_drop_old_marks('queues');

@@ -2,26 +2,27 @@
 
 -- Whether a result or a signal is kept in the second `moment`, which by default is `now`. An expiry
 -- from before the clock was set does not count.
-CREATE OR REPLACE FUNCTION skein_is_kept(created_at BIGINT, expires_at BIGINT, now BIGINT,
+CREATE OR REPLACE FUNCTION _skein_is_kept(created_at BIGINT, expires_at BIGINT, now BIGINT,
     moment BIGINT = NULL)
 RETURNS BOOLEAN LANGUAGE sql IMMUTABLE AS $$
     SELECT expires_at IS NULL OR expires_at > coalesce(moment, now)
-        OR created_at < expires_at AND expires_at < skein_first_true_time(now)
+        OR created_at < expires_at AND expires_at < _skein_first_true_time(now)
 $$;
 
 -- Saves results, each for its element of `ttls` in seconds; 0 keeps it until it is pruned. It also
 -- removes up to two expired results for each new one, so that they never pile up.
-CREATE OR REPLACE FUNCTION skein_save_results(now BIGINT, ids BIGINT[], results TEXT[],
+CREATE OR REPLACE FUNCTION _skein_save_results(now BIGINT, ids BIGINT[], results TEXT[],
     ttls BIGINT[])
 RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
     INSERT INTO skein_job_results (id, result, created_at, expires_at)
-    SELECT r.id, r.result, now, skein_add(now, nullif(r.ttl, 0))
+    SELECT r.id, r.result, now, _skein_add(now, nullif(r.ttl, 0))
     FROM unnest(ids, results, ttls) AS r (id, result, ttl)
     ON CONFLICT (id) DO UPDATE SET result = EXCLUDED.result, expires_at = EXCLUDED.expires_at;
 
     DELETE FROM skein_job_results WHERE id = ANY (ARRAY(
-        SELECT id FROM skein_job_results WHERE expires_at BETWEEN skein_first_true_time(now) AND now
+        SELECT id FROM skein_job_results
+        WHERE expires_at BETWEEN _skein_first_true_time(now) AND now
         ORDER BY expires_at LIMIT cardinality(ids) * 2 FOR UPDATE SKIP LOCKED));
 END $$;
 
@@ -29,7 +30,7 @@ END $$;
 --
 -- Only the newest records are kept, and of the older ones that with the highest id. It marks the
 -- ids up to which a missing record does not prove that the job has finished.
-CREATE OR REPLACE FUNCTION skein_record_ends(ids BIGINT[], death_times BIGINT[]) RETURNS VOID
+CREATE OR REPLACE FUNCTION _skein_record_ends(ids BIGINT[], death_times BIGINT[]) RETURNS VOID
 LANGUAGE sql AS $$
     INSERT INTO skein_job_ends (id, died_at) SELECT * FROM unnest(ids, death_times)
     ON CONFLICT (id) DO UPDATE SET died_at = EXCLUDED.died_at;
@@ -37,23 +38,23 @@ LANGUAGE sql AS $$
     DELETE FROM skein_job_ends WHERE number = ANY (ARRAY(
         SELECT number FROM skein_job_ends WHERE number = ANY (ARRAY(
             SELECT number FROM skein_job_ends
-            WHERE number <= (SELECT max(number) - skein_kept_ends() FROM skein_job_ends)
+            WHERE number <= (SELECT max(number) - _skein_kept_ends() FROM skein_job_ends)
             ORDER BY id + 0 DESC OFFSET 1)) -- the addition keeps the plan off the index of ids
         FOR UPDATE SKIP LOCKED));
 $$;
 
--- Of the drops that lie a million ids before the last one, only the highest is kept. It marks the ids
--- below which a missing record proves nothing. NULL if there is no such drop.
-CREATE OR REPLACE FUNCTION skein_last_old_drop() RETURNS BIGINT LANGUAGE plpgsql STABLE AS $$
+-- Of the drops that lie a million ids before the last one, only the highest is kept. It marks the
+-- ids below which a missing record proves nothing. NULL if there is no such drop.
+CREATE OR REPLACE FUNCTION _skein_last_old_drop() RETURNS BIGINT LANGUAGE plpgsql STABLE AS $$
 BEGIN
     RETURN (SELECT d.id FROM skein_dropped_jobs d
         WHERE d.id < (SELECT l.id - 1000000 FROM skein_dropped_jobs l ORDER BY l.id DESC LIMIT 1)
         ORDER BY d.id DESC LIMIT 1);
 END $$;
 
-CREATE OR REPLACE FUNCTION skein_record_drops(ids BIGINT[]) RETURNS VOID LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION _skein_record_drops(ids BIGINT[]) RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
-    last_old_id CONSTANT BIGINT := skein_last_old_drop();
+    last_old_id CONSTANT BIGINT := _skein_last_old_drop();
 BEGIN
     DELETE FROM skein_dropped_jobs WHERE id = ANY (ARRAY(
         SELECT d.id FROM skein_dropped_jobs d WHERE d.id < last_old_id
@@ -64,37 +65,37 @@ END $$;
 -- An ack leaves no trace, so a job that cannot be seen looks finished. A transaction that gives out
 -- the ids of its jobs before its commit therefore holds advisory locks on them. The server has room
 -- for few locks, so after its first jobs it locks whole blocks of ids.
-CREATE OR REPLACE FUNCTION skein_new_job_lock(job_id BIGINT, is_block BOOLEAN) RETURNS BIGINT
+CREATE OR REPLACE FUNCTION _skein_new_job_lock(job_id BIGINT, is_block BOOLEAN) RETURNS BIGINT
 LANGUAGE sql STABLE AS $$
     SELECT hashint8extended(CASE WHEN is_block THEN ~(job_id / 16384) ELSE job_id END,
         'skein_jobs'::regclass::oid::bigint)
 $$;
 
-CREATE OR REPLACE FUNCTION skein_lock_new_jobs(ids BIGINT[]) RETURNS VOID LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION _skein_lock_new_jobs(ids BIGINT[]) RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
     max_single_locks CONSTANT BIGINT := 16;
     job_count CONSTANT BIGINT :=
         coalesce(nullif(current_setting('skein.new_jobs', true), '')::bigint, 0) + cardinality(ids);
 BEGIN
     IF job_count <= max_single_locks THEN
-        PERFORM pg_advisory_xact_lock(skein_new_job_lock(id, false)),
+        PERFORM pg_advisory_xact_lock(_skein_new_job_lock(id, false)),
             set_config('skein.new_jobs', job_count::text, true)
         FROM unnest(ids) AS id;
     ELSE
-        PERFORM pg_advisory_xact_lock_shared(skein_new_job_lock(id, true)) FROM unnest(ids) AS id;
+        PERFORM pg_advisory_xact_lock_shared(_skein_new_job_lock(id, true)) FROM unnest(ids) AS id;
     END IF;
 END $$;
 
 -- Whether another transaction holds such a lock. The exception releases the locks that test this.
-CREATE OR REPLACE FUNCTION skein_may_be_uncommitted(job_id BIGINT) RETURNS BOOLEAN
+CREATE OR REPLACE FUNCTION _skein_may_be_uncommitted(job_id BIGINT) RETURNS BOOLEAN
 LANGUAGE plpgsql AS $$
 DECLARE
     is_locked BOOLEAN;
 BEGIN
     -- One test of a block at a time, or each would take the other for a writer.
-    PERFORM pg_advisory_xact_lock(skein_new_job_lock(job_id, true) # 1);
-    is_locked := NOT (pg_try_advisory_xact_lock_shared(skein_new_job_lock(job_id, false))
-        AND pg_try_advisory_xact_lock(skein_new_job_lock(job_id, true)));
+    PERFORM pg_advisory_xact_lock(_skein_new_job_lock(job_id, true) # 1);
+    is_locked := NOT (pg_try_advisory_xact_lock_shared(_skein_new_job_lock(job_id, false))
+        AND pg_try_advisory_xact_lock(_skein_new_job_lock(job_id, true)));
     RAISE no_data_found;
 EXCEPTION WHEN no_data_found THEN
     RETURN is_locked;
@@ -102,13 +103,13 @@ END $$;
 
 -- Reports how a job has ended. While the job is live, `outcome` is NULL and the last four results
 -- are set: `pause` is the seconds until time alone may end the job, or NULL if it cannot.
-CREATE OR REPLACE FUNCTION skein_find_end(clock DOUBLE PRECISION, job_id BIGINT,
+CREATE OR REPLACE FUNCTION _skein_find_end(clock DOUBLE PRECISION, job_id BIGINT,
     OUT outcome BIGINT, OUT result TEXT, OUT last_error TEXT, OUT died_at BIGINT,
     OUT progress DOUBLE PRECISION, OUT progress_text TEXT, OUT pause DOUBLE PRECISION,
     OUT queue TEXT)
 LANGUAGE plpgsql AS $$
 DECLARE
-    now CONSTANT BIGINT := skein_now(clock);
+    now CONSTANT BIGINT := _skein_now(clock);
     job skein_jobs;
     job_end skein_job_ends;
     heartbeat skein_heartbeats;
@@ -116,47 +117,51 @@ DECLARE
 BEGIN
     SELECT * INTO job FROM skein_jobs j WHERE j.id = job_id;
     IF NOT FOUND AND job_id IS NOT NULL THEN
-        may_be_uncommitted := skein_may_be_uncommitted(job_id);
+        may_be_uncommitted := _skein_may_be_uncommitted(job_id);
         SELECT * INTO job FROM skein_jobs j WHERE j.id = job_id; -- it may just have been committed
     END IF;
-    IF FOUND AND job.state < skein_finished()
+    IF FOUND AND job.state < _skein_finished()
         AND (job.expires_at <= now OR job.attempts >= job.max_attempts)
-        AND (job.state <> skein_processing()
-            OR skein_lease_end(job_id, job.attempts, job.leased_until) < now)
+        AND (job.state <> _skein_processing()
+            OR _skein_lease_end(job_id, job.attempts, job.leased_until) < now)
     THEN -- the job can never run again, and no claim may come to sweep it
-        PERFORM skein_dead_letter_expired(job.queue, skein_min_bigint(), now, skein_slice_size());
+        PERFORM _skein_dead_letter_expired(job.queue, _skein_min_bigint(), now,
+            _skein_slice_size());
         SELECT * INTO job FROM skein_jobs j WHERE j.id = job_id;
-        PERFORM skein_drop_dead_letters(ARRAY[job.queue], skein_slice_size());
-    ELSIF skein_is_held_for_jobs(job.state, job.hold_reason) AND skein_dependency_error(job_id) IS NOT NULL
+        PERFORM _skein_drop_dead_letters(ARRAY[job.queue], _skein_slice_size());
+    ELSIF _skein_is_held_for_jobs(job.state, job.hold_reason)
+        AND _skein_dependency_error(job_id) IS NOT NULL
     THEN -- likewise
-        PERFORM skein_review_jobs(job.queue, ARRAY[job_id], clock);
+        PERFORM _skein_review_jobs(job.queue, ARRAY[job_id], clock);
         SELECT * INTO job FROM skein_jobs j WHERE j.id = job_id;
-        PERFORM skein_drop_dead_letters(ARRAY[job.queue], 1);
+        PERFORM _skein_drop_dead_letters(ARRAY[job.queue], 1);
     END IF;
-    IF job.state = skein_processing() THEN
-        SELECT * INTO heartbeat FROM skein_heartbeats h WHERE h.id = job_id AND h.attempt = job.attempts;
+    IF job.state = _skein_processing() THEN
+        SELECT * INTO heartbeat FROM skein_heartbeats h
+        WHERE h.id = job_id AND h.attempt = job.attempts;
         job.leased_until := greatest(job.leased_until, heartbeat.leased_until);
     END IF;
 
     -- Read the result after the job, since an ack may commit between the two statements.
     SELECT r.result INTO result FROM skein_job_results r
-    WHERE r.id = job_id AND skein_is_kept(r.created_at, r.expires_at, now);
-    IF FOUND OR job.state = skein_finished() THEN
-        outcome := skein_outcome_finished();
-    ELSIF job.state = skein_dead() THEN
-        outcome := skein_outcome_dead();
+    WHERE r.id = job_id AND _skein_is_kept(r.created_at, r.expires_at, now);
+    IF FOUND OR job.state = _skein_finished() THEN
+        outcome := _skein_outcome_finished();
+    ELSIF job.state = _skein_dead() THEN
+        outcome := _skein_outcome_dead();
         last_error := job.last_error;
         died_at := job.ended_at;
     ELSIF job.id IS NOT NULL THEN
         progress := coalesce(heartbeat.progress, job.progress);
         progress_text :=
-            CASE WHEN heartbeat.progress IS NULL THEN job.progress_text ELSE heartbeat.progress_text END;
+            CASE WHEN heartbeat.progress IS NULL THEN job.progress_text
+                ELSE heartbeat.progress_text END;
         queue := job.queue;
         IF job.attempts >= job.max_attempts OR job.expires_at IS NOT NULL THEN
             pause := greatest(now + 1, -- another transaction may keep it from ending now
-                CASE WHEN job.state = skein_processing() THEN skein_add(job.leased_until, 1) END,
+                CASE WHEN job.state = _skein_processing() THEN _skein_add(job.leased_until, 1) END,
                 CASE WHEN job.attempts < job.max_attempts THEN job.expires_at END
-            ) - skein_instant(clock);
+            ) - _skein_instant(clock);
         END IF;
     ELSE
         -- An ack leaves no trace. So a job without a record has finished if its id was ever drawn,
@@ -164,29 +169,29 @@ BEGIN
         -- sequence.
         SELECT * INTO job_end FROM skein_job_ends e WHERE e.id = job_id;
         IF EXISTS (SELECT FROM skein_dropped_jobs d WHERE d.id = job_id) THEN
-            outcome := skein_outcome_dropped();
+            outcome := _skein_outcome_dropped();
             RETURN;
         ELSIF NOT FOUND AND may_be_uncommitted THEN
             pause := 1; -- its queue, whose notifications would tell, is not known yet
             RETURN;
         END IF;
         outcome := CASE
-            WHEN job_end.id IS NOT NULL AND job_end.died_at IS NULL THEN skein_outcome_cancelled()
-            WHEN job_end.id IS NOT NULL THEN skein_outcome_dead()
+            WHEN job_end.id IS NOT NULL AND job_end.died_at IS NULL THEN _skein_outcome_cancelled()
+            WHEN job_end.id IS NOT NULL THEN _skein_outcome_dead()
             WHEN row_security_active('skein_jobs') OR row_security_active('skein_job_ends')
-                THEN skein_outcome_unknown()
+                THEN _skein_outcome_unknown()
             WHEN EXISTS (SELECT FROM skein_home h WHERE h.skipped_job_ids @> job_id)
-                THEN skein_outcome_unknown()
+                THEN _skein_outcome_unknown()
             WHEN job_id BETWEEN 1 AND (SELECT max(e.id + 0) FROM skein_job_ends e
-                WHERE e.number <= (SELECT max(number) - skein_kept_ends() FROM skein_job_ends))
-                THEN skein_outcome_gone()
-            WHEN job_id BETWEEN 1 AND skein_last_old_drop() THEN skein_outcome_gone()
+                WHERE e.number <= (SELECT max(number) - _skein_kept_ends() FROM skein_job_ends))
+                THEN _skein_outcome_gone()
+            WHEN job_id BETWEEN 1 AND _skein_last_old_drop() THEN _skein_outcome_gone()
             WHEN NOT has_sequence_privilege(pg_get_serial_sequence('skein_jobs', 'id'),
-                'SELECT, USAGE') THEN skein_outcome_gone()
+                'SELECT, USAGE') THEN _skein_outcome_gone()
             WHEN job_id BETWEEN 1 AND coalesce(pg_sequence_last_value(
                 pg_get_serial_sequence('skein_jobs', 'id')::regclass), 0)
-                THEN skein_outcome_finished()
-            ELSE skein_outcome_unknown() END;
+                THEN _skein_outcome_finished()
+            ELSE _skein_outcome_unknown() END;
         died_at := job_end.died_at;
     END IF;
 END $$;

@@ -1,43 +1,45 @@
 -- Concurrency keys.
 --
 -- A key has a number of slots. Its pending and processing jobs each occupy one, and its other due
--- jobs are held. So claims need not know about keys: they take any pending job. Whoever adds, changes
--- or ends a job of a key calls `skein_assign_slots` afterwards. The number of slots is the producer's
--- limit, unless settings.sql says otherwise.
+-- jobs are held. So claims need not know about keys: they take any pending job. Whoever adds,
+-- changes or ends a job of a key calls `_skein_assign_slots` afterwards. The number of slots is the
+-- producer's limit, unless settings.sql says otherwise.
 --
--- Assigning slots locks the key's row in `skein_job_limits`, and every ack of the key needs that lock.
--- So who does it depends on the caller:
+-- Assigning slots locks the key's row in `skein_job_limits`, and every ack of the key needs that
+-- lock. So who does it depends on the caller:
 --
 --     a call that commits at once        does it at once
 --     a longer transaction               does it in its commit
 --     one with a snapshot of its own     leaves it to the next claim, as it would count wrongly
---     one that has changed its role      leaves it to the next claim, too; see `skein_can_defer`
+--     one that has changed its role      leaves it to the next claim, too; see `_skein_can_defer`
 --
--- The last three record what is to be done in `skein_slot_requests`. The commit's part is a deferred
--- trigger: it runs with the role that commits, and at once after SET CONSTRAINTS ALL IMMEDIATE.
+-- The last three record what is to be done in `skein_slot_requests`. The commit's part is a
+-- deferred trigger: it runs with the role that commits, and at once after SET CONSTRAINTS ALL
+-- IMMEDIATE.
 --
 -- The row is seldom rewritten, since each lookup would walk over its old versions beside a backup.
 -- Its column `first` is a low watermark: none of the key's due jobs sorts before that position.
 
 -- The first jobs of a key in one state. The subquery hides the state from the planner, which could
 -- otherwise choose the index of all pending jobs.
-CREATE OR REPLACE FUNCTION skein_jobs_of_key(queue_name TEXT, key_name TEXT, first BIGINT[],
+CREATE OR REPLACE FUNCTION _skein_jobs_of_key(queue_name TEXT, key_name TEXT, first BIGINT[],
     job_state INTEGER, max_jobs BIGINT)
 RETURNS TABLE (id BIGINT, worker TEXT, job_position BIGINT[]) LANGUAGE sql STABLE AS $$
-    SELECT job.id, job.worker, skein_job_position(job.priority, job.run_at, job.id)
-    FROM (VALUES (~first[1], ~first[1], first[2], first[3]), -- as in `skein_job_scans`
-        (~(nullif(first[1], skein_max_bigint()) + 1), skein_min_bigint(), skein_min_bigint(), 0)
+    SELECT job.id, job.worker, _skein_job_position(job.priority, job.run_at, job.id)
+    FROM (VALUES (~first[1], ~first[1], first[2], first[3]), -- as in `_skein_job_scans`
+        (~(nullif(first[1], _skein_max_bigint()) + 1), _skein_min_bigint(), _skein_min_bigint(), 0)
     ) AS scan (high, low, run_at, id) CROSS JOIN LATERAL (
         SELECT j.id, j.priority, j.run_at, j.worker FROM skein_jobs j
         WHERE j.queue = queue_name AND j.limit_key = key_name AND j.state = (SELECT job_state)
-            AND j.priority BETWEEN scan.low AND scan.high AND (j.run_at, j.id) >= (scan.run_at, scan.id)
+            AND j.priority BETWEEN scan.low AND scan.high
+            AND (j.run_at, j.id) >= (scan.run_at, scan.id)
         ORDER BY j.priority DESC, j.run_at, j.id LIMIT max_jobs) AS job
     LIMIT max_jobs
 $$;
 
 -- Locks the row of a key, applies a request to it, and returns it with the key's present number of
--- slots in `most`. The row is NULL if the key's first request is still to be served.
-CREATE OR REPLACE FUNCTION skein_lock_limit(request skein_slot_requests, instant DOUBLE PRECISION,
+-- slots in `slot_count`. The row is NULL if the key's first request is still to be served.
+CREATE OR REPLACE FUNCTION _skein_lock_limit(request skein_slot_requests, instant DOUBLE PRECISION,
     has_settings BOOLEAN)
 RETURNS skein_job_limits LANGUAGE plpgsql AS $$
 DECLARE
@@ -48,69 +50,73 @@ BEGIN
         SELECT * INTO stored FROM skein_job_limits l
         WHERE l.queue = request.queue AND l.key = request.key FOR NO KEY UPDATE;
         EXIT WHEN FOUND OR request.slots IS NULL;
-        INSERT INTO skein_job_limits (queue, key, most, look_at)
-        VALUES (request.queue, request.key, request.slots, request.enqueued_at + skein_key_lifetime())
+        INSERT INTO skein_job_limits (queue, key, slot_count, look_at)
+        VALUES (request.queue, request.key, request.slots,
+            request.enqueued_at + _skein_key_lifetime())
         ON CONFLICT DO NOTHING;
     END LOOP;
-    IF stored.most <> request.slots OR request.first < stored.first
-        OR stored.look_at < request.enqueued_at + skein_key_lifetime() / 2
+    IF stored.slot_count <> request.slots OR request.first < stored.first
+        OR stored.look_at < request.enqueued_at + _skein_key_lifetime() / 2
     THEN
-        is_lowered := request.slots < stored.most;
-        UPDATE skein_job_limits l SET most = coalesce(request.slots, l.most),
+        is_lowered := request.slots < stored.slot_count;
+        UPDATE skein_job_limits l SET slot_count = coalesce(request.slots, l.slot_count),
             first = least(l.first, request.first),
-            look_at = CASE WHEN l.look_at < request.enqueued_at + skein_key_lifetime() / 2
-                THEN request.enqueued_at + skein_key_lifetime() ELSE l.look_at END
+            look_at = CASE WHEN l.look_at < request.enqueued_at + _skein_key_lifetime() / 2
+                THEN request.enqueued_at + _skein_key_lifetime() ELSE l.look_at END
         WHERE l.queue = request.queue AND l.key = request.key RETURNING * INTO stored;
     END IF;
     IF has_settings OR stored.wakes_at IS NOT NULL THEN
-        stored.most := skein_slots_by_settings(stored, instant, request.has_new_settings);
+        stored.slot_count := _skein_slots_by_settings(stored, instant, request.has_new_settings);
     END IF;
     IF is_lowered OR request.has_new_settings THEN
-        PERFORM skein_hold_displaced(stored);
+        PERFORM _skein_hold_displaced(stored);
     END IF;
     RETURN stored;
 END $$;
 
--- Holds the pending jobs of a key that are not among its first in claim order, and returns how many.
--- Jobs that have a worker keep their slots. So do locked ones, which may be in the middle of a claim.
--- The lock of a skipped duplicate does not count: it stays on the held job.
-CREATE OR REPLACE FUNCTION skein_hold_displaced(stored skein_job_limits) RETURNS BIGINT
+-- Holds the pending jobs of a key that are not among its first in claim order, and returns how
+-- many. Jobs that have a worker keep their slots. So do locked ones, which may be in the middle of
+-- a claim. The lock of a skipped duplicate does not count: it stays on the held job.
+CREATE OR REPLACE FUNCTION _skein_hold_displaced(stored skein_job_limits) RETURNS BIGINT
 LANGUAGE plpgsql AS $$
 DECLARE
     displaced_ids CONSTANT BIGINT[] := ARRAY(
         SELECT job.id
-        FROM (VALUES (skein_pending(), NULL), (skein_processing(), NULL), (skein_held(), stored.most))
+        FROM (VALUES (_skein_pending(), NULL), (_skein_processing(), NULL),
+            (_skein_held(), stored.slot_count))
             AS s (state, max_jobs),
-            skein_jobs_of_key(stored.queue, stored.key, stored.first, s.state, s.max_jobs) AS job
-        ORDER BY job.worker IS NULL, job.job_position OFFSET stored.most);
+            _skein_jobs_of_key(stored.queue, stored.key, stored.first, s.state, s.max_jobs) AS job
+        ORDER BY job.worker IS NULL, job.job_position OFFSET stored.slot_count);
     held_count BIGINT;
 BEGIN
-    UPDATE skein_jobs SET state = skein_held() WHERE id = ANY (ARRAY(
+    UPDATE skein_jobs SET state = _skein_held() WHERE id = ANY (ARRAY(
         SELECT j.id FROM skein_jobs j
-        WHERE j.id = ANY (displaced_ids) AND (j.state = skein_pending() AND j.worker IS NULL) IS TRUE
+        WHERE j.id = ANY (displaced_ids)
+            AND (j.state = _skein_pending() AND j.worker IS NULL) IS TRUE
         FOR NO KEY UPDATE SKIP LOCKED));
     GET DIAGNOSTICS held_count = ROW_COUNT;
     RETURN held_count;
 END $$;
 
-CREATE OR REPLACE FUNCTION skein_end_reservation(queue_name TEXT, key_name TEXT) RETURNS VOID
+CREATE OR REPLACE FUNCTION _skein_end_reservation(queue_name TEXT, key_name TEXT) RETURNS VOID
 LANGUAGE plpgsql AS $$
 BEGIN
     UPDATE skein_job_limits l SET reserved_ids = NULL, max_holders = NULL
     WHERE l.queue = queue_name AND l.key = key_name AND l.reserved_ids IS NOT NULL;
 END $$;
 
--- Whether a locked key has slots for all of `held_ids`. If those are empty or it has not, the caller
--- must count the jobs that have slots.
+-- Whether a locked key has slots for all of `held_ids`. If those are empty or it has not, the
+-- caller must count the jobs that have slots.
 --
--- With a high limit, that count would make each enqueue as slow as the backlog is long. So a count that
--- finds many free slots reserves half of them for the next ids. No two jobs share an id, so however many
--- jobs of `reserved_ids` get slots, no more than `max_holders` jobs have one. Every grant to another job
--- checks that this is still true, or else renews or ends the reservation.
-CREATE OR REPLACE FUNCTION skein_reserve_slots(stored skein_job_limits, held_ids BIGINT[])
+-- With a high limit, that count would make each enqueue as slow as the backlog is long. So a count
+-- that finds many free slots reserves half of them for the next ids. No two jobs share an id, so
+-- however many jobs of `reserved_ids` get slots, no more than `max_holders` jobs have one. Every
+-- grant to another job checks that this is still true, or else renews or ends the reservation.
+CREATE OR REPLACE FUNCTION _skein_reserve_slots(stored skein_job_limits, held_ids BIGINT[])
 RETURNS BOOLEAN LANGUAGE plpgsql AS $$
 DECLARE
-    reserved CONSTANT INT8RANGE := CASE WHEN stored.max_holders <= stored.most THEN stored.reserved_ids END;
+    reserved CONSTANT INT8RANGE :=
+        CASE WHEN stored.max_holders <= stored.slot_count THEN stored.reserved_ids END;
     holders BIGINT;
     unreserved_holders BIGINT;
     last_id BIGINT;
@@ -120,10 +126,11 @@ BEGIN
         IF reserved @> ALL (held_ids) THEN
             RETURN true;
         END IF;
-        SELECT count(*), count(*) FILTER (WHERE NOT reserved @> id), max(id), (max(id) - min(id)) / count(*)
+        SELECT count(*), count(*) FILTER (WHERE NOT reserved @> id), max(id),
+            (max(id) - min(id)) / count(*)
         INTO holders, unreserved_holders, last_id, id_spacing
-        FROM (SELECT job.id FROM (VALUES (skein_pending()), (skein_processing())) AS s (state),
-                skein_jobs_of_key(stored.queue, stored.key, stored.first, s.state, NULL) AS job
+        FROM (SELECT job.id FROM (VALUES (_skein_pending()), (_skein_processing())) AS s (state),
+                _skein_jobs_of_key(stored.queue, stored.key, stored.first, s.state, NULL) AS job
             UNION ALL SELECT unnest(held_ids)) AS jobs;
         IF last_id < upper(reserved)
             AND upper(reserved) - lower(reserved) <= stored.max_holders - unreserved_holders
@@ -132,79 +139,91 @@ BEGIN
         END IF;
     END IF;
     -- Other keys draw from the same ids. If they would use up the range, it is not worth a write.
-    IF least(holders, (stored.most - holders) / greatest(id_spacing, 1)) >= skein_min_reservation() THEN
-        UPDATE skein_job_limits l SET max_holders = stored.most,
-            reserved_ids = int8range(last_id + 1, skein_add(last_id + 1, (stored.most - holders) / 2))
+    IF least(holders, (stored.slot_count - holders) / greatest(id_spacing, 1))
+        >= _skein_min_reservation()
+    THEN
+        UPDATE skein_job_limits l SET max_holders = stored.slot_count,
+            reserved_ids = int8range(last_id + 1,
+                _skein_add(last_id + 1, (stored.slot_count - holders) / 2))
         WHERE l.queue = stored.queue AND l.key = stored.key;
     ELSIF stored.reserved_ids IS NOT NULL THEN
-        PERFORM skein_end_reservation(stored.queue, stored.key);
+        PERFORM _skein_end_reservation(stored.queue, stored.key);
     END IF;
-    RETURN (holders <= stored.most) IS TRUE;
+    RETURN (holders <= stored.slot_count) IS TRUE;
 END $$;
 
 -- Gives the slot of a held job that another transaction has locked to a later job of its key. If
 -- there is none, the next claim tries again, since that transaction may roll back.
-CREATE OR REPLACE FUNCTION skein_grant_stand_in(queue_name TEXT, key_name TEXT, arrivals BIGINT[],
+CREATE OR REPLACE FUNCTION _skein_grant_stand_in(queue_name TEXT, key_name TEXT, arrivals BIGINT[],
     now BIGINT)
 RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
     stand_in CONSTANT BIGINT := (
         SELECT j.id FROM skein_jobs j
-        WHERE j.queue = queue_name AND j.limit_key = key_name AND j.state = skein_held()
-            AND skein_job_position(j.priority, j.run_at, j.id) >= (
-                SELECT l.first FROM skein_job_limits l WHERE l.queue = queue_name AND l.key = key_name)
+        WHERE j.queue = queue_name AND j.limit_key = key_name AND j.state = _skein_held()
+            AND _skein_job_position(j.priority, j.run_at, j.id) >= (
+                SELECT l.first FROM skein_job_limits l
+                WHERE l.queue = queue_name AND l.key = key_name)
         ORDER BY j.priority DESC, j.run_at, j.id LIMIT 1 FOR NO KEY UPDATE SKIP LOCKED);
 BEGIN
     IF stand_in IS NOT NULL THEN
-        PERFORM skein_release_jobs(ARRAY[stand_in], CASE WHEN stand_in <> ALL (arrivals) THEN now END),
-            skein_end_reservation(queue_name, key_name), skein_wake('queue ' || queue_name);
+        PERFORM _skein_release_jobs(ARRAY[stand_in],
+            CASE WHEN stand_in <> ALL (arrivals) THEN now END),
+            _skein_end_reservation(queue_name, key_name), _skein_wake('queue ' || queue_name);
     ELSE
-        INSERT INTO skein_slot_requests (queue, key, is_for_claims) VALUES (queue_name, key_name, true);
+        INSERT INTO skein_slot_requests (queue, key, is_for_claims)
+        VALUES (queue_name, key_name, true);
     END IF;
 END $$;
 
 -- Gives the slots of locked keys to their first jobs in claim order, and holds the others. All keys
 -- share the statements, and one without held jobs costs a single lookup.
 --
--- `arrivals` are the jobs that have only just become held. They have not waited, so they get no turn.
--- If a higher limit would release more than a slice of other jobs, claims release the rest.
-CREATE OR REPLACE FUNCTION skein_grant_slots(limits skein_job_limits[], arrivals BIGINT[], now BIGINT)
+-- `arrivals` are the jobs that have only just become held. They have not waited, so they get no
+-- turn. If a higher limit would release more than a slice of other jobs, claims release the rest.
+CREATE OR REPLACE FUNCTION _skein_grant_slots(limits skein_job_limits[],
+    arrivals BIGINT[], now BIGINT)
 RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
-    max_jobs CONSTANT BIGINT := skein_slice_size() + cardinality(limits) - 1 + cardinality(arrivals);
+    max_jobs CONSTANT BIGINT :=
+        _skein_slice_size() + cardinality(limits) - 1 + cardinality(arrivals);
     next RECORD;
     granted_ids BIGINT[];
 BEGIN
     SELECT array_agg(id) AS ids, array_agg(queue) AS queues, array_agg(key) AS keys INTO next FROM (
         SELECT job.id, l.queue, l.key FROM unnest(limits) AS l,
-            skein_jobs_of_key(l.queue, l.key, l.first, skein_held(), 1) AS first_held,
+            _skein_jobs_of_key(l.queue, l.key, l.first, _skein_held(), 1) AS first_held,
             LATERAL (SELECT CASE
-                WHEN (l.most > 2 * skein_min_reservation() OR l.reserved_ids IS NOT NULL)
-                    AND skein_reserve_slots(l, ARRAY(SELECT held.id FROM skein_jobs_of_key(l.queue, l.key,
-                            first_held.job_position, skein_held(), max_jobs) AS held
-                        WHERE first_held.id = ANY (arrivals))) -- otherwise the key is probably full
+                WHEN (l.slot_count > 2 * _skein_min_reservation() OR l.reserved_ids IS NOT NULL)
+                    AND _skein_reserve_slots(l,
+                        ARRAY(SELECT held.id FROM _skein_jobs_of_key(l.queue, l.key,
+                                first_held.job_position, _skein_held(), max_jobs) AS held
+                            -- Otherwise the key is probably full.
+                            WHERE first_held.id = ANY (arrivals)))
                 THEN max_jobs
-                ELSE (SELECT l.most - count(*) + CASE WHEN count(*) > l.most OR EXISTS (SELECT
-                            FROM skein_jobs_of_key(l.queue, l.key, first_held.job_position, skein_pending(), 1))
-                        THEN skein_hold_displaced(l) ELSE 0 END
-                    FROM (VALUES (skein_pending()), (skein_processing())) AS s (state),
-                        skein_jobs_of_key(l.queue, l.key, l.first, s.state, NULL) AS holder)
+                ELSE (SELECT l.slot_count - count(*) + CASE
+                        WHEN count(*) > l.slot_count OR EXISTS (SELECT FROM _skein_jobs_of_key(
+                            l.queue, l.key, first_held.job_position, _skein_pending(), 1))
+                        THEN _skein_hold_displaced(l) ELSE 0 END
+                    FROM (VALUES (_skein_pending()), (_skein_processing())) AS s (state),
+                        _skein_jobs_of_key(l.queue, l.key, l.first, s.state, NULL) AS holder)
                 END AS free OFFSET 0) AS slots,
-            skein_jobs_of_key(l.queue, l.key, first_held.job_position, skein_held(),
+            _skein_jobs_of_key(l.queue, l.key, first_held.job_position, _skein_held(),
                 greatest(slots.free, 0)) AS job
         LIMIT max_jobs) AS with_slots;
     IF next.ids IS NULL THEN
         RETURN;
     END IF;
 
-    SELECT skein_release_jobs(ARRAY(SELECT unnest(next.ids) INTERSECT SELECT unnest(arrivals)), NULL)
-        || skein_release_jobs(ARRAY(SELECT unnest(next.ids) EXCEPT SELECT unnest(arrivals)), now)
+    SELECT _skein_release_jobs(ARRAY(SELECT unnest(next.ids)
+        INTERSECT SELECT unnest(arrivals)), NULL)
+        || _skein_release_jobs(ARRAY(SELECT unnest(next.ids) EXCEPT SELECT unnest(arrivals)), now)
     INTO granted_ids;
     IF granted_ids <> '{}' THEN
-        PERFORM skein_wake_queues('queue ', next.queues);
+        PERFORM _skein_wake_queues('queue ', next.queues);
     END IF;
     IF cardinality(granted_ids) < cardinality(next.ids) THEN
-        PERFORM skein_grant_stand_in(n.queue, n.key, arrivals, now)
+        PERFORM _skein_grant_stand_in(n.queue, n.key, arrivals, now)
         FROM unnest(next.ids, next.queues, next.keys) AS n (id, queue, key)
         WHERE n.id <> ALL (granted_ids);
     END IF;
@@ -212,20 +231,20 @@ BEGIN
         INSERT INTO skein_slot_requests (queue, key, is_for_claims)
         SELECT l.queue, l.key, true FROM unnest(limits) AS l WHERE l.key IS NOT NULL;
     END IF;
-    IF skein_is_time_to_raise(next.ids[1], cardinality(next.ids),
-        cardinality(limits) * skein_jobs_per_watermark_step())
+    IF _skein_is_time_to_raise(next.ids[1], cardinality(next.ids),
+        cardinality(limits) * _skein_jobs_per_watermark_step())
     THEN
-        PERFORM skein_raise_key_watermark(l) FROM unnest(limits) AS l;
+        PERFORM _skein_raise_key_watermark(l) FROM unnest(limits) AS l;
     END IF;
 END $$;
 
 -- Raises the low watermark of a locked key to its first due job.
-CREATE OR REPLACE FUNCTION skein_raise_key_watermark(stored skein_job_limits) RETURNS VOID
+CREATE OR REPLACE FUNCTION _skein_raise_key_watermark(stored skein_job_limits) RETURNS VOID
 LANGUAGE plpgsql AS $$
 DECLARE
     first_job CONSTANT BIGINT[] := (SELECT min(job.job_position)
-        FROM (VALUES (skein_pending()), (skein_processing()), (skein_held())) AS s (state),
-            skein_jobs_of_key(stored.queue, stored.key, stored.first, s.state, 1) AS job);
+        FROM (VALUES (_skein_pending()), (_skein_processing()), (_skein_held())) AS s (state),
+            _skein_jobs_of_key(stored.queue, stored.key, stored.first, s.state, 1) AS job);
 BEGIN
     IF first_job > stored.first THEN
         UPDATE skein_job_limits l SET first = first_job
@@ -234,64 +253,67 @@ BEGIN
 END $$;
 
 -- Serves one request for each of some keys, which must be in the order of their names.
-CREATE OR REPLACE FUNCTION skein_serve_slot_requests(requests skein_slot_requests[],
+CREATE OR REPLACE FUNCTION _skein_serve_slot_requests(requests skein_slot_requests[],
     clock DOUBLE PRECISION)
 RETURNS VOID LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan AS $$
 DECLARE
     queues TEXT[];
 BEGIN
     SELECT array_agg(DISTINCT r.queue) INTO queues FROM unnest(requests) AS r
-    WHERE pg_advisory_xact_lock_shared(skein_keys_lock(r.queue)) IS NOT NULL;
-    PERFORM skein_grant_slots(
-        ARRAY(SELECT skein_lock_limit(r, clock, EXISTS (SELECT FROM unnest(queues) AS q
+    WHERE pg_advisory_xact_lock_shared(_skein_keys_lock(r.queue)) IS NOT NULL;
+    PERFORM _skein_grant_slots(
+        ARRAY(SELECT _skein_lock_limit(r, clock, EXISTS (SELECT FROM unnest(queues) AS q
                 WHERE EXISTS (SELECT FROM skein_queue_settings s
                         WHERE s.queue = q AND s.key_concurrency IS NOT NULL OFFSET 0)
-                    OR EXISTS (SELECT FROM skein_key_settings s -- its test rules out a whole index-only scan
+                    -- Its test rules out a whole index-only scan.
+                    OR EXISTS (SELECT FROM skein_key_settings s
                         WHERE s.queue = q AND num_nonnulls(s.concurrency, s.permits) > 0 OFFSET 0)))
             FROM unnest(requests) AS r),
-        ARRAY(SELECT unnest(r.arrivals) FROM unnest(requests) AS r), skein_now(clock));
+        ARRAY(SELECT unnest(r.arrivals) FROM unnest(requests) AS r), _skein_now(clock));
 END $$;
 
--- Whether the role that will commit has the privileges of the current one. Inside a SECURITY DEFINER
--- function or after SET ROLE it may not, and a deferred trigger would then fail. Such a trigger could
--- run as its definer, but would resolve names in a schema to which other roles may add functions.
-CREATE OR REPLACE FUNCTION skein_can_defer() RETURNS BOOLEAN LANGUAGE plpgsql STABLE AS $$
+-- Whether the role that will commit has the privileges of the current one. Inside a SECURITY
+-- DEFINER function or after SET ROLE it may not, and a deferred trigger would then fail. Such a
+-- trigger could run as its definer, but would resolve names in a schema to which other roles may
+-- add functions.
+CREATE OR REPLACE FUNCTION _skein_can_defer() RETURNS BOOLEAN LANGUAGE plpgsql STABLE AS $$
 BEGIN
     RETURN pg_has_role(session_user, current_user, 'USAGE') AND pg_has_role(
-        coalesce(nullif(current_setting('role'), 'none')::name, session_user), current_user, 'USAGE');
+        coalesce(nullif(current_setting('role'), 'none')::name, session_user),
+        current_user, 'USAGE');
 END $$;
 
 -- Serves such requests now, or records them for later.
-CREATE OR REPLACE FUNCTION skein_submit_slot_requests(requests skein_slot_requests[],
+CREATE OR REPLACE FUNCTION _skein_submit_slot_requests(requests skein_slot_requests[],
     clock DOUBLE PRECISION)
 RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
     are_for_claims BOOLEAN;
 BEGIN
-    IF skein_commits_at_once() THEN
-        PERFORM skein_serve_slot_requests(requests, clock);
+    IF _skein_commits_at_once() THEN
+        PERFORM _skein_serve_slot_requests(requests, clock);
     ELSE
         are_for_claims :=
-            current_setting('transaction_isolation') <> 'read committed' OR NOT skein_can_defer();
+            current_setting('transaction_isolation') <> 'read committed' OR NOT _skein_can_defer();
         INSERT INTO skein_slot_requests (queue, key, slots, first, enqueued_at, arrivals,
             has_new_settings, instant, is_for_claims)
         SELECT r.queue, r.key, r.slots, r.first, r.enqueued_at, r.arrivals, r.has_new_settings,
             clock, are_for_claims
         FROM unnest(requests) AS r;
-        PERFORM skein_wake('queue ' || r.queue) FROM unnest(requests) AS r WHERE are_for_claims;
+        PERFORM _skein_wake('queue ' || r.queue) FROM unnest(requests) AS r WHERE are_for_claims;
     END IF;
 END $$;
 
 -- Assigns the slots of each key that is not NULL, now or later. The arrays have an element for each
 -- job. `ids` only matter for jobs that the caller has made held. An enqueue also passes the keys'
 -- `limits`. `instant` is the caller's time, or NULL for the server's.
-CREATE OR REPLACE FUNCTION skein_assign_slots(queues TEXT[], keys TEXT[], ids BIGINT[] = '{}',
+CREATE OR REPLACE FUNCTION _skein_assign_slots(queues TEXT[], keys TEXT[], ids BIGINT[] = '{}',
     limits BIGINT[] = '{}', instant DOUBLE PRECISION = NULL)
 RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
-    PERFORM skein_submit_slot_requests(ARRAY(
+    PERFORM _skein_submit_slot_requests(ARRAY(
         SELECT ROW(NULL, n.queue, n.key, (max(ARRAY[n.number, n.slots]))[2],
-            min((SELECT skein_job_position(j.priority, j.run_at, j.id) FROM skein_jobs j
+            min((SELECT _skein_job_position(j.priority, j.run_at, j.id) FROM skein_jobs j
                 WHERE j.id = n.id)), CASE WHEN count(n.slots) > 0 THEN floor(instant) END,
             NULL, NULL, NULL, array_remove(array_agg(n.id), NULL), false, NULL)::skein_slot_requests
         FROM unnest(queues, keys, ids, limits) WITH ORDINALITY AS n (queue, key, id, slots, number)
@@ -299,18 +321,19 @@ BEGIN
 END $$;
 
 -- Requests for keys of one queue whose jobs have not changed, in the order of their names.
-CREATE OR REPLACE FUNCTION skein_requests_for(queue_name TEXT, keys TEXT[], has_new_settings BOOLEAN)
+CREATE OR REPLACE FUNCTION _skein_requests_for(queue_name TEXT, keys TEXT[],
+    has_new_settings BOOLEAN)
 RETURNS skein_slot_requests[] LANGUAGE plpgsql AS $$
 BEGIN
     RETURN ARRAY(
-        SELECT ROW(NULL, queue_name, n.key, NULL, NULL, NULL, NULL, NULL, NULL, NULL, has_new_settings,
-            NULL)::skein_slot_requests
+        SELECT ROW(NULL, queue_name, n.key, NULL, NULL, NULL, NULL, NULL, NULL, NULL,
+            has_new_settings, NULL)::skein_slot_requests
         FROM unnest(keys) AS n (key) GROUP BY n.key ORDER BY n.key);
 END $$;
 
--- Merges recorded requests into one for each key, in the order of their names. Their times advance by
--- the seconds that they have waited, since `skein_forget_keys` relies on recent ones.
-CREATE OR REPLACE FUNCTION skein_merge_slot_requests(requests skein_slot_requests[])
+-- Merges recorded requests into one for each key, in the order of their names. Their times advance
+-- by the seconds that they have waited, since `_skein_forget_keys` relies on recent ones.
+CREATE OR REPLACE FUNCTION _skein_merge_slot_requests(requests skein_slot_requests[])
 RETURNS skein_slot_requests[] LANGUAGE plpgsql AS $$
 BEGIN
     RETURN ARRAY(
@@ -323,8 +346,9 @@ BEGIN
         GROUP BY r.queue, r.key ORDER BY r.queue, r.key);
 END $$;
 
--- The first call serves all requests of the transaction, so that commits lock keys in the same order.
-CREATE OR REPLACE FUNCTION skein_serve_slot_request_in_commit() RETURNS TRIGGER LANGUAGE plpgsql
+-- The first call serves all requests of the transaction, so that commits lock keys in the same
+-- order.
+CREATE OR REPLACE FUNCTION _skein_serve_slot_request_in_commit() RETURNS TRIGGER LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
@@ -338,7 +362,7 @@ BEGIN
             WHERE r.transaction_id = NEW.transaction_id AND NOT r.is_for_claims RETURNING r
         )
         SELECT array_agg(r) AS requests, max((r).instant) AS instant INTO own FROM taken;
-        PERFORM skein_serve_slot_requests(skein_merge_slot_requests(own.requests), own.instant);
+        PERFORM _skein_serve_slot_requests(_skein_merge_slot_requests(own.requests), own.instant);
     END IF;
     RETURN NULL;
 END $$;
@@ -347,25 +371,26 @@ DO $$
 BEGIN
     CREATE CONSTRAINT TRIGGER skein_slots_in_commit AFTER INSERT ON skein_slot_requests
     INITIALLY DEFERRED FOR EACH ROW WHEN (NOT NEW.is_for_claims)
-    EXECUTE FUNCTION skein_serve_slot_request_in_commit();
+    EXECUTE FUNCTION _skein_serve_slot_request_in_commit();
 EXCEPTION WHEN duplicate_object THEN
     NULL; -- such a trigger cannot be replaced
 END $$;
 
--- Submits the requests of a claim. A claim that cannot defer them serves them at once, because the next
--- claim may be no better off.
-CREATE OR REPLACE FUNCTION skein_serve_in_claim(requests skein_slot_requests[], clock DOUBLE PRECISION)
+-- Submits the requests of a claim. A claim that cannot defer them serves them at once, because the
+-- next claim may be no better off.
+CREATE OR REPLACE FUNCTION _skein_serve_in_claim(requests skein_slot_requests[],
+    clock DOUBLE PRECISION)
 RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
-    IF current_setting('transaction_isolation') = 'read committed' AND NOT skein_can_defer() THEN
-        PERFORM skein_serve_slot_requests(requests, clock);
+    IF current_setting('transaction_isolation') = 'read committed' AND NOT _skein_can_defer() THEN
+        PERFORM _skein_serve_slot_requests(requests, clock);
     ELSE
-        PERFORM skein_submit_slot_requests(requests, clock);
+        PERFORM _skein_submit_slot_requests(requests, clock);
     END IF;
 END $$;
 
 -- Takes up the requests that were left to claims.
-CREATE OR REPLACE FUNCTION skein_take_slot_requests(queue_name TEXT, clock DOUBLE PRECISION = NULL)
+CREATE OR REPLACE FUNCTION _skein_take_slot_requests(queue_name TEXT, clock DOUBLE PRECISION = NULL)
 RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
     requests skein_slot_requests[];
@@ -373,46 +398,48 @@ BEGIN
     WITH taken AS (
         DELETE FROM skein_slot_requests WHERE id = ANY (ARRAY(
             SELECT r.id FROM skein_slot_requests r WHERE r.queue = queue_name AND r.is_for_claims
-            LIMIT skein_sweep_size() FOR UPDATE SKIP LOCKED))
+            LIMIT _skein_sweep_size() FOR UPDATE SKIP LOCKED))
         RETURNING skein_slot_requests AS r
     )
     SELECT array_agg(r) INTO requests FROM taken;
-    PERFORM skein_serve_in_claim(skein_merge_slot_requests(requests), clock);
+    PERFORM _skein_serve_in_claim(_skein_merge_slot_requests(requests), clock);
 END $$;
 
 -- A job whose lease has lapsed keeps its slot and its worker until a held job comes before it in
--- claim order, or until its key has more jobs with workers than a lowered limit allows. This takes both
--- from such jobs, so that they compete for slots again.
-CREATE OR REPLACE FUNCTION skein_hold_overtaken(queue_name TEXT, clock DOUBLE PRECISION = NULL)
+-- claim order, or until its key has more jobs with workers than a lowered limit allows. This takes
+-- both from such jobs, so that they compete for slots again.
+CREATE OR REPLACE FUNCTION _skein_hold_overtaken(queue_name TEXT, clock DOUBLE PRECISION = NULL)
 RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
     ids_over_limit CONSTANT BIGINT[] := ARRAY(
         SELECT unnest(lapsed.ids) FROM (
-            SELECT array_agg(j.id) AS ids FROM skein_lapsed_jobs(queue_name) AS j
-            WHERE num_nonnulls(j.limit_key) = 1 GROUP BY j.limit_key || '' -- rules out the index of keys
-            HAVING count(*) > skein_key_places(queue_name, j.limit_key || '')) AS lapsed);
+            SELECT array_agg(j.id) AS ids FROM _skein_lapsed_jobs(queue_name) AS j
+            -- This form rules out the index of keys.
+            WHERE num_nonnulls(j.limit_key) = 1 GROUP BY j.limit_key || ''
+            HAVING count(*) > _skein_key_places(queue_name, j.limit_key || '')) AS lapsed);
     ids BIGINT[];
     keys TEXT[];
 BEGIN
     WITH overtaken AS (
         UPDATE skein_jobs j
-        SET state = skein_held(), worker = NULL, leased_until = NULL, claimed_at = NULL,
+        SET state = _skein_held(), worker = NULL, leased_until = NULL, claimed_at = NULL,
             lapses = j.lapses + 1
         WHERE j.id = ANY (ARRAY(
             SELECT lapsed.id FROM skein_jobs lapsed
             WHERE lapsed.queue = queue_name AND num_nonnulls(lapsed.limit_key) = 1
-                AND (lapsed.state = skein_pending() AND lapsed.worker IS NOT NULL) IS TRUE
-                AND (lapsed.id = ANY (ids_over_limit) OR (-lapsed.priority::numeric, lapsed.run_at, lapsed.id) > (
-                    SELECT -held.priority::numeric, held.run_at, held.id FROM skein_jobs held
-                    WHERE held.queue = queue_name AND held.limit_key = lapsed.limit_key
-                        AND held.state = skein_held()
-                    ORDER BY held.priority DESC, held.run_at, held.id LIMIT 1))
+                AND (lapsed.state = _skein_pending() AND lapsed.worker IS NOT NULL) IS TRUE
+                AND (lapsed.id = ANY (ids_over_limit)
+                    OR (-lapsed.priority::numeric, lapsed.run_at, lapsed.id) > (
+                        SELECT -held.priority::numeric, held.run_at, held.id FROM skein_jobs held
+                        WHERE held.queue = queue_name AND held.limit_key = lapsed.limit_key
+                            AND held.state = _skein_held()
+                        ORDER BY held.priority DESC, held.run_at, held.id LIMIT 1))
             FOR UPDATE SKIP LOCKED))
         RETURNING j.id, j.limit_key
     )
     SELECT array_agg(o.id), array_agg(o.limit_key) INTO ids, keys FROM overtaken o;
     IF keys IS NOT NULL THEN
-        PERFORM skein_assign_slots(array_fill(queue_name, ARRAY[cardinality(keys)]), keys, ids,
+        PERFORM _skein_assign_slots(array_fill(queue_name, ARRAY[cardinality(keys)]), keys, ids,
             instant => clock);
     END IF;
 END $$;

@@ -8,22 +8,22 @@
 -- Only the turn of a pending job counts. Each release writes it anew, and a claim removes it. The
 -- order within a key ignores turns.
 
--- Draws ascending numbers, which no job then gets as its id. Returns NULL to a role that may not use
--- the sequence; its turns are exact only to the second.
-CREATE OR REPLACE FUNCTION skein_draw_turns(turn_count INTEGER) RETURNS BIGINT[]
+-- Draws ascending numbers, which no job then gets as its id. Returns NULL to a role that may not
+-- use the sequence; its turns are exact only to the second.
+CREATE OR REPLACE FUNCTION _skein_draw_turns(turn_count INTEGER) RETURNS BIGINT[]
 LANGUAGE plpgsql AS $$
 BEGIN
     IF NOT has_sequence_privilege('skein_jobs_id_seq'::regclass, 'USAGE, UPDATE') THEN
         RETURN NULL;
     END IF;
-    PERFORM skein_need_new_numbers();
+    PERFORM _skein_need_new_numbers();
     RETURN ARRAY(SELECT nextval('skein_jobs_id_seq') FROM generate_series(1, turn_count));
 END $$;
 
 -- Makes held jobs pending, except those that another transaction has locked, and returns their ids.
--- They get turns in the second `turn_second`, or keep their own positions if that is NULL. After the
--- clock was set back, ready jobs have later seconds, and the last of those counts instead.
-CREATE OR REPLACE FUNCTION skein_release_jobs(ids BIGINT[], turn_second BIGINT) RETURNS BIGINT[]
+-- They get turns in the second `turn_second`, or keep their own positions if that is NULL. After
+-- the clock was set back, ready jobs have later seconds, and the last of those counts instead.
+CREATE OR REPLACE FUNCTION _skein_release_jobs(ids BIGINT[], turn_second BIGINT) RETURNS BIGINT[]
 LANGUAGE plpgsql AS $$
 DECLARE
     locked_ids BIGINT[];
@@ -33,15 +33,16 @@ BEGIN
         RETURN ids;
     END IF;
     locked_ids := ARRAY(
-        SELECT j.id FROM skein_jobs j WHERE j.id = ANY (ids) AND (j.state = skein_held()) IS TRUE
+        SELECT j.id FROM skein_jobs j WHERE j.id = ANY (ids) AND (j.state = _skein_held()) IS TRUE
         ORDER BY j.priority DESC, j.run_at, j.id FOR NO KEY UPDATE SKIP LOCKED);
     IF turn_second IS NOT NULL THEN
-        numbers := skein_draw_turns(cardinality(locked_ids));
+        numbers := _skein_draw_turns(cardinality(locked_ids));
     END IF;
-    UPDATE skein_jobs j SET state = skein_pending(),
+    UPDATE skein_jobs j SET state = _skein_pending(),
         released_at = greatest(turn_second, (
             SELECT coalesce(ready.released_at, ready.run_at) FROM skein_jobs ready
-            WHERE ready.queue = j.queue AND ready.state = skein_pending() AND ready.priority = j.priority
+            WHERE ready.queue = j.queue AND ready.state = _skein_pending()
+                AND ready.priority = j.priority
                 AND coalesce(ready.released_at, ready.run_at) > turn_second
             ORDER BY 1 DESC LIMIT 1)),
         release_number = numbers[array_position(locked_ids, j.id)]

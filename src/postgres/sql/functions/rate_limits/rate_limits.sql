@@ -5,7 +5,7 @@
 -- only read, which costs no commit.
 
 -- The current time in epoch microseconds, unless the caller has a clock of its own.
-CREATE OR REPLACE FUNCTION skein_microsecond(clock DOUBLE PRECISION) RETURNS BIGINT
+CREATE OR REPLACE FUNCTION _skein_microsecond(clock DOUBLE PRECISION) RETURNS BIGINT
 LANGUAGE sql AS $$
     SELECT round(coalesce(clock, extract(epoch FROM clock_timestamp())) * 1e6)::bigint
 $$;
@@ -13,12 +13,12 @@ $$;
 -- Takes permits of a limit that allows `permits` in each window of `window_length` seconds.
 -- A call stays in the window in which it began, even if it waits for the row. In the next window it
 -- would queue again behind later calls, and could starve.
-CREATE OR REPLACE FUNCTION skein_take_in_window(clock DOUBLE PRECISION, limit_name TEXT,
+CREATE OR REPLACE FUNCTION _skein_take_in_window(clock DOUBLE PRECISION, limit_name TEXT,
     permits BIGINT, window_length BIGINT, requested BIGINT)
 RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION) LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
-    now CONSTANT DOUBLE PRECISION := skein_instant(clock);
+    now CONSTANT DOUBLE PRECISION := _skein_instant(clock);
     window_start CONSTANT BIGINT := floor(now)::bigint / window_length * window_length;
     granted_count BIGINT;
 BEGIN
@@ -39,21 +39,21 @@ END $$;
 -- Takes permits of a paced limit. `spacing` and `tolerance` are the microseconds of
 -- `core::permit_spacing`. An arrival time too far ahead was stored under another clock, and is
 -- pulled back.
-CREATE OR REPLACE FUNCTION skein_take_paced(clock DOUBLE PRECISION, limit_key TEXT, spacing BIGINT,
+CREATE OR REPLACE FUNCTION _skein_take_paced(clock DOUBLE PRECISION, limit_key TEXT, spacing BIGINT,
     tolerance BIGINT, requested BIGINT)
 RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION) LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
     next_arrival BIGINT := (SELECT l.arrival FROM skein_paced_limits l WHERE l.key = limit_key);
     -- Read after the row, so that no permit seems to have been taken in the future.
-    now BIGINT := skein_microsecond(clock);
+    now BIGINT := _skein_microsecond(clock);
     granted_count BIGINT := 0;
 BEGIN
     IF next_arrival IS NULL OR next_arrival - now NOT BETWEEN tolerance + 1 AND tolerance + spacing
     THEN
         INSERT INTO skein_paced_limits AS l (key, arrival) VALUES (limit_key, now)
         ON CONFLICT (key) DO UPDATE SET arrival = l.arrival RETURNING l.arrival INTO next_arrival;
-        now := skein_microsecond(clock); -- again, since it may have waited for the row's lock
+        now := _skein_microsecond(clock); -- again, since it may have waited for the row's lock
         next_arrival := least(greatest(next_arrival, now), now + tolerance + spacing);
         IF next_arrival - now <= tolerance THEN
             granted_count := least(requested, (tolerance - (next_arrival - now)) / spacing + 1);
@@ -69,7 +69,7 @@ END $$;
 
 -- Removes one slice of the windows that began more than `age` seconds ago, and of the paced limits
 -- whose whole burst is available. Returns how many rows it has removed.
-CREATE OR REPLACE FUNCTION skein_prune_rate_limits(clock DOUBLE PRECISION, age BIGINT)
+CREATE OR REPLACE FUNCTION _skein_prune_rate_limits(clock DOUBLE PRECISION, age BIGINT)
 RETURNS BIGINT LANGUAGE plpgsql AS $$
 DECLARE
     window_count BIGINT;
@@ -77,15 +77,15 @@ DECLARE
 BEGIN
     DELETE FROM skein_rate_windows WHERE ctid = ANY (ARRAY(
         SELECT w.ctid FROM skein_rate_windows w
-        WHERE w.starts_at + 0 < (SELECT skein_add(skein_now(clock), -age))
-        ORDER BY w.starts_at + 0 LIMIT skein_slice_size() FOR UPDATE SKIP LOCKED));
+        WHERE w.starts_at + 0 < (SELECT _skein_add(_skein_now(clock), -age))
+        ORDER BY w.starts_at + 0 LIMIT _skein_slice_size() FOR UPDATE SKIP LOCKED));
     GET DIAGNOSTICS window_count = ROW_COUNT;
     DELETE FROM skein_paced_limits WHERE key = ANY (ARRAY(
-        SELECT l.key FROM skein_paced_limits l WHERE l.arrival <= (SELECT skein_microsecond(clock))
-        ORDER BY l.arrival LIMIT skein_slice_size() - window_count FOR UPDATE SKIP LOCKED));
+        SELECT l.key FROM skein_paced_limits l WHERE l.arrival <= (SELECT _skein_microsecond(clock))
+        ORDER BY l.arrival LIMIT _skein_slice_size() - window_count FOR UPDATE SKIP LOCKED));
     GET DIAGNOSTICS paced_count = ROW_COUNT;
     IF window_count + paced_count > 0 THEN
-        PERFORM skein_wake('rate limits'); -- a limit that is in use may have been among them
+        PERFORM _skein_wake('rate limits'); -- a limit that is in use may have been among them
     END IF;
     RETURN window_count + paced_count;
 END $$;

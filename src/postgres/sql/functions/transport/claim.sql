@@ -1,15 +1,9 @@
 -- Claiming messages: a claim leases a group, and returns its first message.
 --
--- Each scan starts at a low watermark. low_watermarks.sql explains their levels, and why groups that
--- were never served have negative turns. publish.sql explains the strength of the locks.
+-- Each scan starts at a low watermark. low_watermarks.sql explains their levels, and why groups
+-- that were never served have negative turns. publish.sql explains the strength of the locks.
 
-DROP FUNCTION IF EXISTS skein_harel_choose(BIGINT, BIGINT, TEXT[], BOOLEAN, DOUBLE PRECISION);
-
-DROP FUNCTION IF EXISTS
-    skein_harel_choose(BIGINT, BIGINT, TEXT[], BOOLEAN, DOUBLE PRECISION, BIGINT[], BOOLEAN),
-    skein_harel_claim(BIGINT, TEXT[], BOOLEAN, DOUBLE PRECISION, TEXT[], DOUBLE PRECISION[], BOOLEAN[]);
-
-CREATE OR REPLACE FUNCTION skein_harel_has_message(name TEXT) RETURNS BOOLEAN
+CREATE OR REPLACE FUNCTION _skein_harel_has_message(name TEXT) RETURNS BOOLEAN
 LANGUAGE plpgsql STABLE AS $$
 BEGIN
     RETURN EXISTS (SELECT FROM harel_transport_messages m WHERE m.group_id = name);
@@ -17,39 +11,42 @@ END $$;
 
 -- Whether a group whose lease or delay has ended begins with a crash suspect; see
 -- `core::is_suspect_message`.
-CREATE OR REPLACE FUNCTION skein_harel_is_suspect(name TEXT, holder TEXT, max_attempts BIGINT)
+CREATE OR REPLACE FUNCTION _skein_harel_is_suspect(name TEXT, holder TEXT, max_attempts BIGINT)
 RETURNS BOOLEAN LANGUAGE plpgsql STABLE AS $$
 BEGIN
     IF max_attempts = 0 OR holder = '__parked__' THEN
         RETURN false;
     END IF;
-    RETURN ((SELECT m.attempts FROM harel_transport_messages m WHERE m.group_id BETWEEN name AND name
+    RETURN ((SELECT m.attempts FROM harel_transport_messages m
+        WHERE m.group_id BETWEEN name AND name
         ORDER BY m.group_id, m.seq LIMIT 1) = max_attempts - 1) IS TRUE;
 END $$;
 
 -- Locks and returns candidates for a claim: free groups, and groups whose lease or delay has ended.
 -- It skips locked rows, so it never waits for another transaction. With `needs_message`, it also
--- skips empty groups. It returns one crash suspect if `may_take_suspect` is set, and otherwise none.
-CREATE OR REPLACE FUNCTION skein_harel_choose(most BIGINT, min_priority BIGINT, routing_keys TEXT[],
-    or_without_key BOOLEAN, moment DOUBLE PRECISION, starts BIGINT[], needs_message BOOLEAN,
-    max_attempts BIGINT = 0, may_take_suspect BOOLEAN = false)
+-- skips empty groups. It returns one crash suspect if `may_take_suspect` is set, and otherwise
+-- none.
+CREATE OR REPLACE FUNCTION _skein_harel_choose(most BIGINT, min_priority BIGINT,
+    routing_keys TEXT[], or_without_key BOOLEAN, moment DOUBLE PRECISION, starts BIGINT[],
+    needs_message BOOLEAN, max_attempts BIGINT = 0, may_take_suspect BOOLEAN = false)
 RETURNS TABLE (place TID, group_id TEXT, turn BIGINT, had_lapsed BOOLEAN)
 LANGUAGE plpgsql AS $$
 DECLARE
-    min_class CONSTANT INT := least(greatest(min_priority, 0), skein_top_class());
+    min_class CONSTANT INT := least(greatest(min_priority, 0), _skein_top_class());
     chosen BIGINT;
 BEGIN
     IF routing_keys IS NULL THEN
         -- First the groups that were never served, then the others.
-        FOR first_level IN 0 .. skein_class_count() BY skein_class_count() LOOP
+        FOR first_level IN 0 .. _skein_class_count() BY _skein_class_count() LOOP
             RETURN QUERY
-            SELECT f.* FROM generate_series(min_class, skein_top_class()) AS class CROSS JOIN LATERAL (
+            SELECT f.* FROM generate_series(min_class, _skein_top_class()) AS class
+            CROSS JOIN LATERAL (
                 SELECT g.ctid, g.group_id, g.turn, false FROM harel_transport_groups g
                 WHERE g.locked_by IS NULL AND g.priority >= 0
-                    AND least(g.priority, skein_top_class()) = class
+                    AND least(g.priority, _skein_top_class()) = class
                     AND g.turn >= starts[first_level + class + 1]
-                    AND g.turn <= CASE WHEN first_level = 0 THEN -1 ELSE skein_max_bigint() END
-                    AND (NOT needs_message OR skein_harel_has_message(g.group_id))
+                    AND g.turn <= CASE WHEN first_level = 0 THEN -1 ELSE _skein_max_bigint() END
+                    AND (NOT needs_message OR _skein_harel_has_message(g.group_id))
                 ORDER BY g.turn LIMIT most FOR NO KEY UPDATE SKIP LOCKED) AS f;
             GET DIAGNOSTICS chosen = ROW_COUNT;
             -- Groups that were served before must still compete with the lapsed ones below.
@@ -59,40 +56,44 @@ BEGIN
         END LOOP;
     ELSE
         RETURN QUERY
-        SELECT f.* FROM generate_series(0, skein_blocked_level() - 1) AS level
+        SELECT f.* FROM generate_series(0, _skein_blocked_level() - 1) AS level
         CROSS JOIN unnest(routing_keys) AS k CROSS JOIN LATERAL (
             SELECT g.ctid, g.group_id, g.turn, false FROM harel_transport_groups g
             WHERE g.locked_by IS NULL AND g.priority >= 0 AND g.routing_key = k
-                AND least(g.priority, skein_top_class()) = level % skein_class_count()
+                AND least(g.priority, _skein_top_class()) = level % _skein_class_count()
                 AND g.turn >= starts[level + 1]
-                AND g.turn <= CASE WHEN level < skein_class_count() THEN -1 ELSE skein_max_bigint() END
-                AND (NOT needs_message OR skein_harel_has_message(g.group_id))
+                AND g.turn <= CASE WHEN level < _skein_class_count() THEN -1
+                    ELSE _skein_max_bigint() END
+                AND (NOT needs_message OR _skein_harel_has_message(g.group_id))
             ORDER BY g.turn LIMIT most FOR NO KEY UPDATE SKIP LOCKED) AS f
-        WHERE level % skein_class_count() >= min_class;
+        WHERE level % _skein_class_count() >= min_class;
         RETURN QUERY
-        SELECT f.* FROM generate_series(0, skein_blocked_level() - 1) AS level CROSS JOIN LATERAL (
+        SELECT f.* FROM generate_series(0, _skein_blocked_level() - 1) AS level CROSS JOIN LATERAL (
             SELECT g.ctid, g.group_id, g.turn, false FROM harel_transport_groups g
             WHERE g.locked_by IS NULL AND g.priority >= 0 AND g.routing_key IS NULL
-                AND least(g.priority, skein_top_class()) = level % skein_class_count()
+                AND least(g.priority, _skein_top_class()) = level % _skein_class_count()
                 AND g.turn >= starts[level + 1]
-                AND g.turn <= CASE WHEN level < skein_class_count() THEN -1 ELSE skein_max_bigint() END
-                AND (NOT needs_message OR skein_harel_has_message(g.group_id))
+                AND g.turn <= CASE WHEN level < _skein_class_count() THEN -1
+                    ELSE _skein_max_bigint() END
+                AND (NOT needs_message OR _skein_harel_has_message(g.group_id))
             ORDER BY g.turn LIMIT most FOR NO KEY UPDATE SKIP LOCKED) AS f
-        WHERE or_without_key AND level % skein_class_count() >= min_class;
+        WHERE or_without_key AND level % _skein_class_count() >= min_class;
     END IF;
-    -- A lease lapses here. No index orders these groups by turn, so only those that lapsed first are
-    -- sorted: 256 more than are needed, as on SQLite.
+    -- A lease lapses here. No index orders these groups by turn, so only those that lapsed first
+    -- are sorted: 256 more than are needed, as on SQLite.
     RETURN QUERY
     WITH lapsed AS (
         SELECT g.ctid AS tid, g.turn,
-            max_attempts > 0 AND skein_harel_is_suspect(g.group_id, g.locked_by, max_attempts) AS is_suspect
+            max_attempts > 0
+                AND _skein_harel_is_suspect(g.group_id, g.locked_by, max_attempts) AS is_suspect
         FROM harel_transport_groups g
         WHERE g.locked_by IS NOT NULL AND g.lock_expiry < moment AND g.priority >= min_priority
-            AND g.lock_expiry >= starts[skein_blocked_level() + 1] AND (NOT needs_message OR skein_harel_has_message(g.group_id))
+            AND g.lock_expiry >= starts[_skein_blocked_level() + 1]
+            AND (NOT needs_message OR _skein_harel_has_message(g.group_id))
             AND (routing_keys IS NULL OR g.routing_key = ANY (routing_keys)
                 OR or_without_key AND g.routing_key IS NULL)
             AND (max_attempts = 0 OR may_take_suspect
-                OR NOT skein_harel_is_suspect(g.group_id, g.locked_by, max_attempts))
+                OR NOT _skein_harel_is_suspect(g.group_id, g.locked_by, max_attempts))
         ORDER BY g.lock_expiry LIMIT most + 256
     ), allowed AS (
         SELECT * FROM lapsed l WHERE NOT l.is_suspect
@@ -103,14 +104,14 @@ BEGIN
         SELECT g.ctid, g.group_id, g.turn, g.locked_by <> '__parked__' FROM harel_transport_groups g
         -- Another claim may just have taken it. IS TRUE keeps the planner from the index of leases.
         WHERE g.ctid = l.tid AND (g.locked_by IS NOT NULL AND g.lock_expiry < moment) IS TRUE
-            AND NOT skein_is_extended(g.locked_by, moment)
+            AND NOT _skein_is_extended(g.locked_by, moment)
         FOR NO KEY UPDATE SKIP LOCKED) AS f
     LIMIT most;
 END $$;
 
 -- Does the same for a transport with more empty groups than one claim removes. It finds free groups
 -- through the index of messages, and considers only the first that it meets there.
-CREATE OR REPLACE FUNCTION skein_harel_choose_by_message(most BIGINT, min_priority BIGINT,
+CREATE OR REPLACE FUNCTION _skein_harel_choose_by_message(most BIGINT, min_priority BIGINT,
     routing_keys TEXT[], or_without_key BOOLEAN)
 RETURNS TABLE (place TID, group_id TEXT, turn BIGINT, had_lapsed BOOLEAN)
 LANGUAGE plpgsql AS $$
@@ -122,10 +123,11 @@ BEGIN
         SELECT (SELECT min(m.group_id) FROM harel_transport_messages m WHERE m.group_id > n.name)
         FROM names n WHERE n.name IS NOT NULL
     ), candidates AS (
-        SELECT g.* FROM (SELECT * FROM names LIMIT skein_slice_size()) AS n CROSS JOIN LATERAL (
+        SELECT g.* FROM (SELECT * FROM names LIMIT _skein_slice_size()) AS n CROSS JOIN LATERAL (
             SELECT g.ctid AS tid, g.turn FROM harel_transport_groups g WHERE g.group_id = n.name
-                AND (g.priority >= min_priority AND (routing_keys IS NULL OR g.routing_key = ANY (routing_keys)
-                    OR or_without_key AND g.routing_key IS NULL)) IS TRUE OFFSET 0) AS g
+                AND (g.priority >= min_priority
+                    AND (routing_keys IS NULL OR g.routing_key = ANY (routing_keys)
+                        OR or_without_key AND g.routing_key IS NULL)) IS TRUE OFFSET 0) AS g
     )
     SELECT f.* FROM (SELECT * FROM candidates c ORDER BY c.turn) AS c CROSS JOIN LATERAL (
         SELECT g.ctid, g.group_id, g.turn, false FROM harel_transport_groups g
@@ -138,9 +140,9 @@ END $$;
 --
 -- If there are too few, a last row with the number 0 has the seconds until the next lease or delay
 -- ends. It looks only 5 seconds ahead, since waiters poll that often anyway. A lease still holds at
--- its very end, so the pause is a microsecond longer. A claim removes about one slice of empty groups,
--- and reports `skein_unfinished_pause()` if there may be more.
-CREATE OR REPLACE FUNCTION skein_harel_claim(min_priority BIGINT, routing_keys TEXT[],
+-- its very end, so the pause is a microsecond longer. A claim removes about one slice of empty
+-- groups, and reports `_skein_unfinished_pause()` if there may be more.
+CREATE OR REPLACE FUNCTION _skein_harel_claim(min_priority BIGINT, routing_keys TEXT[],
     or_without_key BOOLEAN, moment DOUBLE PRECISION, tokens TEXT[], lengths DOUBLE PRECISION[],
     are_counted BOOLEAN[], max_attempts BIGINT = 0, may_take_suspect BOOLEAN = false)
 RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, seq BIGINT, group_id TEXT, event TEXT,
@@ -154,7 +156,8 @@ DECLARE
     tids TID[];
     names TEXT[];
     lapses BOOLEAN[];
-    last_seen CONSTANT DOUBLE PRECISION := (SELECT c.seen_at FROM skein_harel_clock c WHERE c.is_only);
+    last_seen CONSTANT DOUBLE PRECISION := (SELECT c.seen_at FROM skein_harel_clock c
+        WHERE c.is_only);
     watermark RECORD;
     starts BIGINT[];
     most BIGINT;
@@ -163,32 +166,33 @@ DECLARE
     needs_message BOOLEAN := false;
     is_unfinished BOOLEAN := false;
 BEGIN
-    PERFORM skein_need_new_numbers();
+    PERFORM _skein_need_new_numbers();
     moment := coalesce(moment, extract(epoch FROM clock_timestamp()));
-    IF last_seen > moment + skein_max_clock_skew() THEN -- the clock was set back
-        PERFORM skein_harel_note_time(moment);
+    IF last_seen > moment + _skein_max_clock_skew() THEN -- the clock was set back
+        PERFORM _skein_harel_note_time(moment);
     END IF;
-    watermark := skein_read_watermark('transport harel_');
-    starts := skein_harel_starts(watermark.ranges);
+    watermark := _skein_read_watermark('transport harel_');
+    starts := _skein_harel_starts(watermark.ranges);
     LOOP
         most := requested - claimed + empty_count; -- where one group was empty, there may be many
         IF is_unfinished THEN
             SELECT array_agg(c.place), array_agg(c.group_id), array_agg(c.had_lapsed)
-            INTO tids, names, lapses FROM skein_harel_choose_by_message(requested - claimed,
+            INTO tids, names, lapses FROM _skein_harel_choose_by_message(requested - claimed,
                 min_priority, routing_keys, or_without_key) AS c;
         ELSE
             SELECT array_agg(c.place), array_agg(c.group_id), array_agg(c.had_lapsed)
             INTO tids, names, lapses
-            FROM (SELECT * FROM skein_harel_choose(most, min_priority, routing_keys,
+            FROM (SELECT * FROM _skein_harel_choose(most, min_priority, routing_keys,
                 or_without_key, moment, starts, needs_message, max_attempts, may_take_suspect)
                 ORDER BY turn LIMIT most) AS c;
         END IF;
         EXIT WHEN names IS NULL;
-        PERFORM skein_harel_follow_clock(moment);
+        PERFORM _skein_harel_follow_clock(moment);
 
         RETURN QUERY
         WITH heads AS MATERIALIZED (
-            SELECT claimed + row_number() OVER () AS number, h.*, nextval('skein_harel_turns') AS turn
+            SELECT claimed + row_number() OVER () AS number, h.*,
+                nextval('skein_harel_turns') AS turn
             FROM (SELECT c.tid, c.group_id, c.had_lapsed, m.*
                 FROM unnest(tids, names, lapses) WITH ORDINALITY
                     AS c (tid, group_id, had_lapsed, number)
@@ -218,25 +222,25 @@ BEGIN
         EXIT WHEN claimed_now = cardinality(names) OR is_unfinished;
         -- Some groups had no messages. Remove them, and choose again. Those that a publisher has
         -- locked are still in their places afterwards; if there are only such groups, skip them.
-        removed_count := removed_count + skein_harel_remove_empty(tids);
+        removed_count := removed_count + _skein_harel_remove_empty(tids);
         EXIT WHEN claimed = requested OR cardinality(names) < most;
         empty_count := empty_count + cardinality(names) - claimed_now;
-        is_unfinished := empty_count >= skein_slice_size() AND removed_count > 0;
-        needs_message := empty_count >= skein_slice_size();
+        is_unfinished := empty_count >= _skein_slice_size() AND removed_count > 0;
+        needs_message := empty_count >= _skein_slice_size();
     END LOOP;
     IF claimed > 0 AND (last_seen IS NULL OR last_seen < moment - 60) THEN
-        PERFORM skein_harel_note_time(moment);
+        PERFORM _skein_harel_note_time(moment);
     END IF;
     -- Every 250 messages or so: often enough for short scans, and seldom enough for few writes.
     IF claimed > 0 AND (watermark.needs_merge
-        OR skein_is_time_to_raise(pg_sequence_last_value('skein_harel_turns'), claimed, 250))
+        OR _skein_is_time_to_raise(pg_sequence_last_value('skein_harel_turns'), claimed, 250))
     THEN
-        PERFORM skein_harel_raise_watermark(moment);
+        PERFORM _skein_harel_raise_watermark(moment);
     END IF;
     IF claimed < requested THEN
         RETURN QUERY
         SELECT 0::BIGINT,
-            CASE WHEN is_unfinished THEN skein_unfinished_pause()
+            CASE WHEN is_unfinished THEN _skein_unfinished_pause()
                 ELSE min(g.lock_expiry) - moment + 0.000001 END,
             NULL::BIGINT, NULL, NULL, NULL::DOUBLE PRECISION, NULL::BOOLEAN, NULL, NULL::BIGINT
         FROM harel_transport_groups g
@@ -245,7 +249,7 @@ BEGIN
 END $$;
 
 -- Gives a new turn to a group that another program claims, since that program knows no turns.
-CREATE OR REPLACE FUNCTION skein_harel_take_turn() RETURNS TRIGGER LANGUAGE plpgsql
+CREATE OR REPLACE FUNCTION _skein_harel_take_turn() RETURNS TRIGGER LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     NEW.turn := nextval(format('%I.skein_harel_turns', TG_TABLE_SCHEMA));
@@ -255,4 +259,4 @@ END $$;
 CREATE OR REPLACE TRIGGER skein_harel_turn BEFORE UPDATE OF locked_by ON harel_transport_groups
 FOR EACH ROW WHEN (NEW.locked_by IS NOT NULL AND OLD.locked_by IS DISTINCT FROM NEW.locked_by
     AND NEW.turn = OLD.turn AND NEW.locked_by <> '__parked__')
-EXECUTE FUNCTION skein_harel_take_turn();
+EXECUTE FUNCTION _skein_harel_take_turn();

@@ -1,32 +1,34 @@
 -- Ending or extending the leases of claimed messages.
 
--- The tuple ids of messages, which are stable while their groups are locked. Callers also compare `seq`,
--- because the partitions of a table repeat tuple ids.
+-- The tuple ids of messages, which are stable while their groups are locked. Callers also compare
+-- `seq`, because the partitions of a table repeat tuple ids.
 --
--- `seq` is also the second column of the index by group, and a plan for an empty table may read all of
--- that index. ORDER BY rules that out only if sorting is off: PostgreSQL 18 takes the sort of one row for
--- negligible. Other statements find a message by both columns, for which either index is good.
-CREATE OR REPLACE FUNCTION skein_harel_places(seqs BIGINT[]) RETURNS TID[]
+-- `seq` is also the second column of the index by group, and a plan for an empty table may read all
+-- of that index. ORDER BY rules that out only if sorting is off: PostgreSQL 18 takes the sort of
+-- one row for negligible. Other statements find a message by both columns, for which either index
+-- is good.
+CREATE OR REPLACE FUNCTION _skein_harel_places(seqs BIGINT[]) RETURNS TID[]
 LANGUAGE plpgsql SET enable_sort = off AS $$
 BEGIN
     RETURN ARRAY(SELECT m.ctid FROM harel_transport_messages m WHERE m.seq = ANY (seqs)
         ORDER BY m.seq);
 END $$;
 
--- Moves the end of a lease if its token still holds the group, and returns whether it does. It passes
--- over a group that another transaction has locked, unless the lease has lapsed: that may be a claim.
--- With `untried_seq`, the attempt of that message is taken back.
-CREATE OR REPLACE FUNCTION skein_harel_extend(name TEXT, token TEXT, moment DOUBLE PRECISION,
+-- Moves the end of a lease if its token still holds the group, and returns whether it does. It
+-- passes over a group that another transaction has locked, unless the lease has lapsed: that may be
+-- a claim. With `untried_seq`, the attempt of that message is taken back.
+CREATE OR REPLACE FUNCTION _skein_harel_extend(name TEXT, token TEXT, moment DOUBLE PRECISION,
     lease_end DOUBLE PRECISION, untried_seq BIGINT)
 RETURNS BOOLEAN LANGUAGE plpgsql AS $$
 BEGIN
     IF lease_end > moment AND EXISTS (SELECT FROM harel_transport_groups g
         WHERE g.group_id = name
-            AND (g.locked_by = token AND (g.lock_expiry > moment OR skein_is_extended(token, moment))) IS TRUE
+            AND (g.locked_by = token
+                AND (g.lock_expiry > moment OR _skein_is_extended(token, moment))) IS TRUE
             AND NOT EXISTS (SELECT FROM harel_transport_groups l WHERE l.group_id = name
                 FOR NO KEY UPDATE SKIP LOCKED))
     THEN
-        PERFORM skein_record_extension(token, lease_end, moment);
+        PERFORM _skein_record_extension(token, lease_end, moment);
         RETURN true;
     END IF;
     UPDATE harel_transport_groups g SET lock_expiry = lease_end,
@@ -35,13 +37,13 @@ BEGIN
     IF NOT FOUND THEN
         RETURN false;
     END IF;
-    PERFORM skein_forget_extensions(token);
+    PERFORM _skein_forget_extensions(token);
     IF untried_seq IS NOT NULL THEN
         UPDATE harel_transport_messages m SET attempts = m.attempts - 1
         WHERE m.group_id = name AND m.seq = untried_seq AND m.attempts > 0;
     END IF;
     IF lease_end <= moment THEN
-        PERFORM skein_wake('transport harel_');
+        PERFORM _skein_wake('transport harel_');
     END IF;
     RETURN true;
 END $$;
@@ -56,13 +58,12 @@ END $$;
 --     park      stays                                is parked for `lengths` seconds
 --     extend    stays                                stays leased for `lengths` seconds
 --
--- Returns the array index of each message whose token still held its group. If a message is finished
--- twice, the first verb counts. Extensions come before all others. `all_attempts` is unused; it
--- remains for running programs of skein 0.2, which pass it.
-CREATE OR REPLACE FUNCTION skein_harel_finish(moment DOUBLE PRECISION, seqs BIGINT[],
+-- Returns the array index of each message whose token still held its group. If a message is
+-- finished twice, the first verb counts. Extensions come before all others.
+CREATE OR REPLACE FUNCTION _skein_harel_finish(moment DOUBLE PRECISION, seqs BIGINT[],
     group_ids TEXT[], tokens TEXT[], verbs TEXT[], lengths DOUBLE PRECISION[],
     are_untried BOOLEAN[], new_groups TEXT[], new_keys TEXT[], new_events TEXT[],
-    new_headers TEXT[], letters_of TEXT[], all_errors TEXT[], all_attempts BIGINT[] DEFAULT '{}')
+    new_headers TEXT[], letters_of TEXT[], all_errors TEXT[])
 RETURNS TABLE (number BIGINT, lease_end DOUBLE PRECISION) LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 #variable_conflict use_column
@@ -78,14 +79,14 @@ BEGIN
     moment := coalesce(moment, extract(epoch FROM clock_timestamp()));
     IF verbs && '{extend,park}' THEN
         PERFORM pg_current_xact_id(); -- for the low watermarks
-        PERFORM skein_harel_follow_clock(moment);
+        PERFORM _skein_harel_follow_clock(moment);
     END IF;
     -- All parks share one token, so only the message can show that it is still the same park.
     IF '__parked__' = ANY (tokens) THEN
         PERFORM FROM harel_transport_groups g WHERE g.group_id = ANY (group_ids)
         ORDER BY g.group_id COLLATE "C" FOR NO KEY UPDATE;
         tokens := ARRAY(
-            SELECT CASE WHEN r.token <> '__parked__' OR skein_harel_places(ARRAY[r.seq]) <> '{}'
+            SELECT CASE WHEN r.token <> '__parked__' OR _skein_harel_places(ARRAY[r.seq]) <> '{}'
                 THEN r.token END
             FROM unnest(tokens, seqs) WITH ORDINALITY AS r (token, seq, number) ORDER BY r.number);
     END IF;
@@ -93,7 +94,7 @@ BEGIN
         extended := ARRAY(
             SELECT r.number FROM unnest(verbs, group_ids, tokens, lengths, are_untried, seqs)
                 WITH ORDINALITY AS r (verb, group_id, token, length, is_untried, seq, number)
-            WHERE CASE WHEN r.verb = 'extend' THEN skein_harel_extend(r.group_id, r.token, moment,
+            WHERE CASE WHEN r.verb = 'extend' THEN _skein_harel_extend(r.group_id, r.token, moment,
                 moment + r.length, CASE WHEN r.is_untried THEN r.seq END) END);
     END IF;
 
@@ -113,40 +114,43 @@ BEGIN
     IF true = ANY (are_untried) THEN
         target_seqs := ARRAY(SELECT seqs[n] FROM unnest(held) AS n WHERE are_untried[n]);
         UPDATE harel_transport_messages m SET attempts = m.attempts - 1
-        WHERE m.ctid = ANY ((SELECT skein_harel_places(target_seqs))::TID[])
+        WHERE m.ctid = ANY ((SELECT _skein_harel_places(target_seqs))::TID[])
             AND (m.seq = ANY (target_seqs)) IS TRUE AND m.attempts > 0;
     END IF;
     IF 'shelve' = ANY (verbs) THEN
-        PERFORM skein_shelve_message(floor(moment)::bigint, letters_of[n], new_events[n],
+        PERFORM _skein_shelve_message(floor(moment)::bigint, letters_of[n], new_events[n],
             new_headers[n], m.attempts, all_errors[n], left('harel_', -1), m.group_id, g.priority,
             g.routing_key, m.event, m.headers)
         FROM unnest(removed) AS n
         CROSS JOIN LATERAL (SELECT *
-            FROM harel_transport_messages m WHERE m.group_id = group_ids[n] AND m.seq = seqs[n] OFFSET 0) AS m
-        CROSS JOIN LATERAL (SELECT * FROM harel_transport_groups g WHERE g.group_id = m.group_id OFFSET 0) AS g
+            FROM harel_transport_messages m
+            WHERE m.group_id = group_ids[n] AND m.seq = seqs[n] OFFSET 0) AS m
+        CROSS JOIN LATERAL (SELECT * FROM harel_transport_groups g
+            WHERE g.group_id = m.group_id OFFSET 0) AS g
         WHERE verbs[n] = 'shelve';
     END IF;
     IF removed IS NOT NULL THEN
         target_seqs := ARRAY(SELECT seqs[n] FROM unnest(removed) AS n);
         DELETE FROM harel_transport_messages m
-        WHERE m.ctid = ANY ((SELECT skein_harel_places(target_seqs))::TID[])
+        WHERE m.ctid = ANY ((SELECT _skein_harel_places(target_seqs))::TID[])
             AND (m.seq = ANY (target_seqs)) IS TRUE;
-        PERFORM skein_harel_remove_empty(shrunk_groups);
+        PERFORM _skein_harel_remove_empty(shrunk_groups);
     END IF;
 
     IF 'park' = ANY (verbs) THEN
-        UPDATE harel_transport_groups g SET lock_expiry = moment + lengths[n], locked_by = '__parked__',
+        UPDATE harel_transport_groups g
+        SET lock_expiry = moment + lengths[n], locked_by = '__parked__',
             claimed_at = least(g.claimed_at, moment)
         FROM unnest(held, held_groups) AS h (n, tid) WHERE g.ctid = h.tid AND verbs[n] = 'park';
     END IF;
     UPDATE harel_transport_groups g SET locked_by = NULL, lock_expiry = moment
     WHERE g.ctid = ANY (freed_groups);
     IF FOUND OR 'park' = ANY (verbs) THEN -- a group with messages is free, or will be
-        PERFORM skein_wake('transport harel_');
+        PERFORM _skein_wake('transport harel_');
     END IF;
 
     IF 'move' = ANY (verbs) THEN
-        PERFORM skein_harel_publish_at(moment, array_agg(new_groups[n]), array_agg(new_events[n]),
+        PERFORM _skein_harel_publish(moment, array_agg(new_groups[n]), array_agg(new_events[n]),
             array_agg(0::BIGINT), array_agg(new_keys[n]), array_agg(false),
             array_agg(new_headers[n]))
         FROM unnest(removed) AS n WHERE verbs[n] = 'move' HAVING count(*) > 0;
@@ -154,12 +158,12 @@ BEGIN
     RETURN QUERY SELECT n, moment + lengths[n] FROM unnest(held || extended) AS n ORDER BY n;
 END $$;
 
--- Does for messages what `skein_renew_lapsed_jobs` does for jobs. A parked group has no holder.
-CREATE OR REPLACE FUNCTION skein_harel_renew_lapsed(clock DOUBLE PRECISION, look_back DOUBLE PRECISION,
-    length DOUBLE PRECISION)
+-- Does for messages what `_skein_renew_lapsed_jobs` does for jobs. A parked group has no holder.
+CREATE OR REPLACE FUNCTION _skein_harel_renew_lapsed(clock DOUBLE PRECISION,
+    look_back DOUBLE PRECISION, length DOUBLE PRECISION)
 RETURNS DOUBLE PRECISION LANGUAGE plpgsql AS $$
 DECLARE
-    now CONSTANT DOUBLE PRECISION := skein_instant(clock);
+    now CONSTANT DOUBLE PRECISION := _skein_instant(clock);
     new_end CONSTANT DOUBLE PRECISION := now + length;
     lapsed TID[];
 BEGIN
@@ -167,11 +171,12 @@ BEGIN
         RETURN new_end;
     END IF;
     lapsed := ARRAY(SELECT g.ctid FROM harel_transport_groups g
-        WHERE g.locked_by IS NOT NULL AND g.lock_expiry >= now - look_back AND g.lock_expiry < new_end
+        WHERE g.locked_by IS NOT NULL AND g.lock_expiry >= now - look_back
+            AND g.lock_expiry < new_end
             AND g.locked_by <> '__parked__'
         FOR NO KEY UPDATE SKIP LOCKED);
     IF lapsed <> '{}' THEN
-        PERFORM skein_harel_follow_clock(now);
+        PERFORM _skein_harel_follow_clock(now);
         UPDATE harel_transport_groups g SET lock_expiry = new_end WHERE g.ctid = ANY (lapsed);
     END IF;
     RETURN new_end;

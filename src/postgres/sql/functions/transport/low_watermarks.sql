@@ -10,25 +10,25 @@
 -- then be lowered. Levels 5 to 9 stay `turn_lag` turns behind the last turn, so that this is rare.
 
 -- The range from a number to the end of its level.
-CREATE OR REPLACE FUNCTION skein_harel_rest_of_level(level BIGINT, number BIGINT)
+CREATE OR REPLACE FUNCTION _skein_harel_rest_of_level(level BIGINT, number BIGINT)
 RETURNS skein_range LANGUAGE sql IMMUTABLE AS $$
-    SELECT skein_range(ARRAY[level, number], ARRAY[level, skein_max_bigint()])
+    SELECT skein_range(ARRAY[level, number], ARRAY[level, _skein_max_bigint()])
 $$;
 
 -- The number at which the scan of each level starts. The index of an element is its level plus 1.
-CREATE OR REPLACE FUNCTION skein_harel_starts(ranges skein_ranges) RETURNS BIGINT[]
+CREATE OR REPLACE FUNCTION _skein_harel_starts(ranges skein_ranges) RETURNS BIGINT[]
 LANGUAGE plpgsql IMMUTABLE AS $$
 BEGIN
     RETURN ARRAY(
-        SELECT (lower(ranges * skein_ranges(skein_harel_rest_of_level(level,
-            CASE WHEN level = skein_blocked_level() THEN skein_min_bigint()
-                WHEN level < skein_class_count() THEN -skein_new_turn_offset() ELSE 0 END))))[2]
-        FROM generate_series(0, skein_blocked_level()) AS level);
+        SELECT (lower(ranges * skein_ranges(_skein_harel_rest_of_level(level,
+            CASE WHEN level = _skein_blocked_level() THEN _skein_min_bigint()
+                WHEN level < _skein_class_count() THEN -_skein_new_turn_offset() ELSE 0 END))))[2]
+        FROM generate_series(0, _skein_blocked_level()) AS level);
 END $$;
 
--- Does what `skein_lower_watermark` does, as its definer, so that other programs need no privilege on
--- skein's tables. It therefore resolves no name through a search path that others may write to.
-CREATE OR REPLACE FUNCTION skein_harel_lower_mark() RETURNS TRIGGER LANGUAGE plpgsql
+-- Does what `_skein_lower_watermark` does, as its definer, so that other programs need no privilege
+-- on skein's tables. It therefore resolves no name through a search path that others may write to.
+CREATE OR REPLACE FUNCTION _skein_harel_lower_mark() RETURNS TRIGGER LANGUAGE plpgsql
 SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     max_bigint CONSTANT BIGINT := 9223372036854775807 /* max_bigint */;
@@ -44,7 +44,8 @@ BEGIN
         RETURN NULL;
     ELSIF coalesce(pg_partition_root(TG_RELID), TG_RELID) IS DISTINCT FROM own_table THEN
         -- A role with EXECUTE has attached this function to a table of its own.
-        RAISE insufficient_privilege USING MESSAGE = 'this trigger is only for harel_transport_groups';
+        RAISE insufficient_privilege
+            USING MESSAGE = 'this trigger is only for harel_transport_groups';
     END IF;
     level := CASE WHEN NEW.locked_by IS NOT NULL THEN 10 /* blocked_level */
         ELSE least(NEW.priority, 4 /* top_class */)
@@ -54,15 +55,17 @@ BEGIN
         EXECUTE format('INSERT INTO %1$I.skein_watermark_requests (list, generation, range)
             SELECT $1, coalesce($4, m.generation), needed
             FROM %1$I.skein_range($2, $3) AS needed LEFT JOIN %1$I.skein_watermarks m ON m.list = $1
-            WHERE $4 IS NOT NULL OR NOT (m.ranges @> needed AND coalesce(m.proposed @> needed, true))',
+            WHERE $4 IS NOT NULL
+                OR NOT (m.ranges @> needed AND coalesce(m.proposed @> needed, true))',
             TG_TABLE_SCHEMA)
         USING 'transport harel_'::text, ARRAY[level, number], ARRAY[level, max_bigint],
-            CASE WHEN current_setting('transaction_isolation') <> 'read committed' THEN max_bigint END;
+            CASE WHEN current_setting('transaction_isolation') <> 'read committed'
+                THEN max_bigint END;
     END IF;
     RETURN NULL;
 END $$;
 
-REVOKE ALL ON FUNCTION skein_harel_lower_mark() FROM PUBLIC;
+REVOKE ALL ON FUNCTION _skein_harel_lower_mark() FROM PUBLIC;
 
 -- The condition has a literal because PostgreSQL prepares it again for every statement.
 CREATE OR REPLACE TRIGGER skein_harel_return
@@ -72,23 +75,23 @@ FOR EACH ROW WHEN (NEW.locked_by IS NULL
         AND NEW.turn < pg_sequence_last_value('skein_harel_turns') - 2000 /* turn_lag */
     OR NEW.locked_by IS NOT NULL
         AND NEW.lock_expiry < date_part('epoch', clock_timestamp()))
-EXECUTE FUNCTION skein_harel_lower_mark();
+EXECUTE FUNCTION _skein_harel_lower_mark();
 
 -- Called before a lease is written. If the clock has stepped back, the lease could end before the
 -- watermark, so that is lowered.
-CREATE OR REPLACE FUNCTION skein_harel_follow_clock(moment DOUBLE PRECISION) RETURNS VOID
+CREATE OR REPLACE FUNCTION _skein_harel_follow_clock(moment DOUBLE PRECISION) RETURNS VOID
 LANGUAGE plpgsql AS $$
 BEGIN
-    PERFORM skein_lower_watermark('transport harel_',
-        skein_harel_rest_of_level(skein_blocked_level(), floor(moment)::bigint), true);
+    PERFORM _skein_lower_watermark('transport harel_',
+        _skein_harel_rest_of_level(_skein_blocked_level(), floor(moment)::bigint), true);
 END $$;
 
 -- Takes one step in raising the watermarks of all levels to their first groups.
-CREATE OR REPLACE FUNCTION skein_harel_raise_watermark(moment DOUBLE PRECISION) RETURNS VOID
+CREATE OR REPLACE FUNCTION _skein_harel_raise_watermark(moment DOUBLE PRECISION) RETURNS VOID
 LANGUAGE plpgsql AS $$
 DECLARE
     watermark CONSTANT skein_watermarks :=
-        skein_lock_watermark('transport harel_', 'harel_transport_groups');
+        _skein_lock_watermark('transport harel_', 'harel_transport_groups');
     last_turn CONSTANT BIGINT := coalesce(pg_sequence_last_value('skein_harel_turns'), 0);
     starts BIGINT[];
     seen skein_ranges := '{}';
@@ -98,28 +101,24 @@ BEGIN
     IF watermark.list IS NULL THEN
         RETURN;
     END IF;
-    starts := skein_harel_starts(watermark.ranges);
-    FOR level IN 0 .. skein_blocked_level() LOOP
-        IF level = skein_blocked_level() THEN
+    starts := _skein_harel_starts(watermark.ranges);
+    FOR level IN 0 .. _skein_blocked_level() LOOP
+        IF level = _skein_blocked_level() THEN
             highest := floor(moment);
             SELECT floor(g.lock_expiry) INTO lowest FROM harel_transport_groups g
             WHERE g.locked_by IS NOT NULL AND g.lock_expiry >= starts[level + 1]
                 AND g.lock_expiry < highest
             ORDER BY g.lock_expiry LIMIT 1;
         ELSE
-            highest := last_turn - CASE WHEN level < skein_class_count()
-                THEN skein_new_turn_offset() ELSE skein_turn_lag() END;
+            highest := last_turn - CASE WHEN level < _skein_class_count()
+                THEN _skein_new_turn_offset() ELSE _skein_turn_lag() END;
             SELECT g.turn INTO lowest FROM harel_transport_groups g
             WHERE g.locked_by IS NULL AND g.priority >= 0
-                AND least(g.priority, skein_top_class()) = level % skein_class_count()
+                AND least(g.priority, _skein_top_class()) = level % _skein_class_count()
                 AND g.turn BETWEEN starts[level + 1] AND highest
             ORDER BY g.turn LIMIT 1;
         END IF;
-        seen := seen + skein_ranges(skein_harel_rest_of_level(level, coalesce(lowest, highest)));
+        seen := seen + skein_ranges(_skein_harel_rest_of_level(level, coalesce(lowest, highest)));
     END LOOP;
-    PERFORM skein_raise_watermark(watermark, seen);
+    PERFORM _skein_raise_watermark(watermark, seen);
 END $$;
-
-DROP FUNCTION IF EXISTS skein_harel_raise_mark;
-
-SELECT skein_drop_old_marks('transport harel_');

@@ -1,18 +1,16 @@
 -- Publishing messages.
 --
--- An ack removes a group that has no more messages, and must not do so while one is being published.
--- So a publisher locks the group, but only FOR KEY SHARE, which conflicts with nothing except a
--- removal. Workers lock groups FOR NO KEY UPDATE, and so never wait for a publisher's transaction.
-
--- Only programs of 0.3 call this.
-CREATE OR REPLACE FUNCTION skein_harel_stored_groups(names TEXT[]) RETURNS TEXT[]
-LANGUAGE sql STABLE AS $$ SELECT names $$;
+-- An ack removes a group that has no more messages, and must not do so while one is being
+-- published. So a publisher locks the group, but only FOR KEY SHARE, which conflicts with nothing
+-- except a removal. Workers lock groups FOR NO KEY UPDATE, and so never wait for a publisher's
+-- transaction.
 
 -- Removes those of the groups that have no messages and no publisher. Returns how many.
 --
--- The messages are read again after the lock, since a publisher may have committed just before it. A
--- transaction with a snapshot of its own cannot do that, and leaves the groups to the next claim.
-CREATE OR REPLACE FUNCTION skein_harel_remove_empty(tids TID[]) RETURNS BIGINT LANGUAGE plpgsql AS $$
+-- The messages are read again after the lock, since a publisher may have committed just before it.
+-- A transaction with a snapshot of its own cannot do that, and leaves the groups to the next claim.
+CREATE OR REPLACE FUNCTION _skein_harel_remove_empty(tids TID[])
+RETURNS BIGINT LANGUAGE plpgsql AS $$
 DECLARE
     removed_count BIGINT := 0;
 BEGIN
@@ -20,7 +18,8 @@ BEGIN
         RETURN 0;
     END IF;
     tids := ARRAY(SELECT g.ctid FROM harel_transport_groups g WHERE g.ctid = ANY (tids)
-        AND NOT EXISTS (SELECT FROM harel_transport_messages m WHERE m.group_id = g.group_id OFFSET 0)
+        AND NOT EXISTS (SELECT FROM harel_transport_messages m
+            WHERE m.group_id = g.group_id OFFSET 0)
         FOR UPDATE SKIP LOCKED);
     IF tids <> '{}' THEN
         DELETE FROM harel_transport_groups g WHERE g.ctid = ANY (tids) AND NOT EXISTS (
@@ -30,9 +29,10 @@ BEGIN
     RETURN removed_count;
 END $$;
 
--- Whether one of the groups was removed after this transaction took its snapshot. The subtransaction
--- is always undone, because many that commit slow down the whole server.
-CREATE OR REPLACE FUNCTION skein_harel_has_removed(names TEXT[]) RETURNS BOOLEAN LANGUAGE plpgsql AS $$
+-- Whether one of the groups was removed after this transaction took its snapshot. The
+-- subtransaction is always undone, because many that commit slow down the whole server.
+CREATE OR REPLACE FUNCTION _skein_harel_has_removed(names TEXT[])
+RETURNS BOOLEAN LANGUAGE plpgsql AS $$
 BEGIN
     PERFORM FROM harel_transport_groups g WHERE g.group_id = ANY (names) FOR KEY SHARE;
     RAISE no_data_found;
@@ -41,10 +41,8 @@ EXCEPTION
     WHEN serialization_failure THEN RETURN true;
 END $$;
 
-DROP FUNCTION IF EXISTS skein_harel_publish(TEXT[], TEXT[], BIGINT[], TEXT[], BOOLEAN[], TEXT[]);
-
 -- Appends messages, and creates their groups. With `are_last`, a new group waits behind all others.
-CREATE OR REPLACE FUNCTION skein_harel_publish_at(clock DOUBLE PRECISION, group_ids TEXT[],
+CREATE OR REPLACE FUNCTION _skein_harel_publish(clock DOUBLE PRECISION, group_ids TEXT[],
     events TEXT[], priorities BIGINT[], routing_keys TEXT[], are_last BOOLEAN[], all_headers TEXT[],
     anchor REGCLASS = 'skein_parts')
 RETURNS TABLE (at BIGINT) LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp
@@ -57,14 +55,15 @@ DECLARE
     has_all_groups BOOLEAN := false;
 BEGIN
     PERFORM pg_current_xact_id(); -- the low watermarks need this before any turn is taken
-    PERFORM skein_need_new_numbers();
-    IF has_snapshot AND skein_harel_has_removed(group_ids) THEN
-        removed := ARRAY(SELECT name FROM unnest(group_ids) AS name WHERE skein_harel_has_removed(ARRAY[name]));
+    PERFORM _skein_need_new_numbers();
+    IF has_snapshot AND _skein_harel_has_removed(group_ids) THEN
+        removed := ARRAY(SELECT name FROM unnest(group_ids) AS name
+            WHERE _skein_harel_has_removed(ARRAY[name]));
     END IF;
     WHILE NOT has_all_groups LOOP -- again if another transaction has just created one
         WITH missing AS MATERIALIZED (
             SELECT request.*, nextval('skein_harel_turns')
-                - CASE WHEN request.is_last THEN 0 ELSE skein_new_turn_offset() END AS turn
+                - CASE WHEN request.is_last THEN 0 ELSE _skein_new_turn_offset() END AS turn
             FROM (SELECT * FROM (SELECT DISTINCT ON (group_id COLLATE "C") * FROM (
                     SELECT unnest(group_ids) AS group_id, unnest(priorities) AS priority,
                         unnest(routing_keys) AS routing_key, unnest(are_last) AS is_last,
@@ -72,7 +71,8 @@ BEGIN
                 ORDER BY group_id COLLATE "C", number) AS first_message
                 ORDER BY number OFFSET 0) AS request
             WHERE CASE WHEN request.group_id = ANY (removed) THEN true
-                ELSE NOT EXISTS (SELECT FROM harel_transport_groups g WHERE g.group_id = request.group_id
+                ELSE NOT EXISTS (SELECT FROM harel_transport_groups g
+                    WHERE g.group_id = request.group_id
                     OFFSET 0 FOR KEY SHARE) END
         ), created AS (
             INSERT INTO harel_transport_groups (group_id, priority, routing_key, turn)
@@ -84,20 +84,8 @@ BEGIN
         EXIT WHEN has_snapshot; -- a conflict was with its own row; any other one is an error
     END LOOP;
 
-    clock := skein_instant(clock);
+    clock := _skein_instant(clock);
     INSERT INTO harel_transport_messages (group_id, event, headers, published_at)
     SELECT unnest(group_ids), unnest(events), unnest(all_headers), clock;
-    PERFORM skein_wake('transport harel_');
-END $$;
-
--- The same by the server's clock, for outboxes, the SQL interface and programs of 0.3.
-CREATE OR REPLACE FUNCTION skein_harel_publish(group_ids TEXT[], events TEXT[], priorities BIGINT[],
-    routing_keys TEXT[], are_last BOOLEAN[], all_headers TEXT[], anchor REGCLASS = 'skein_parts')
-RETURNS TABLE (at BIGINT) LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
-DECLARE
-    own_path CONSTANT TEXT := set_config('search_path',
-        (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
-BEGIN
-    PERFORM skein_harel_publish_at(NULL, group_ids, events, priorities, routing_keys, are_last,
-        all_headers, anchor);
+    PERFORM _skein_wake('transport harel_');
 END $$;

@@ -6,10 +6,10 @@
 -- Records the time. If the clock was set back, it restarts the leases and parks that begin in the
 -- future. Each keeps its length, so a healthy holder loses no time. It waits for no lock, and a
 -- transaction with a snapshot of its own leaves the work to other claims.
-CREATE OR REPLACE FUNCTION skein_harel_note_time(moment DOUBLE PRECISION) RETURNS VOID
+CREATE OR REPLACE FUNCTION _skein_harel_note_time(moment DOUBLE PRECISION) RETURNS VOID
 LANGUAGE plpgsql AS $$
 DECLARE
-    latest_start CONSTANT DOUBLE PRECISION := moment + skein_max_clock_skew();
+    latest_start CONSTANT DOUBLE PRECISION := moment + _skein_max_clock_skew();
     last_seen DOUBLE PRECISION;
 BEGIN
     IF current_setting('transaction_isolation') <> 'read committed' THEN
@@ -19,13 +19,13 @@ BEGIN
     IF NOT FOUND THEN
         INSERT INTO skein_harel_clock (seen_at) SELECT moment
         WHERE NOT EXISTS (SELECT FROM skein_harel_clock c WHERE c.is_only)
-            AND skein_may_create_row('skein_harel_clock', '')
+            AND _skein_may_create_row('skein_harel_clock', '')
         ON CONFLICT DO NOTHING;
         RETURN;
     END IF;
     UPDATE skein_harel_clock c SET seen_at = moment WHERE c.is_only;
     IF last_seen > latest_start THEN
-        PERFORM skein_harel_follow_clock(moment);
+        PERFORM _skein_harel_follow_clock(moment);
         WITH restarted AS (
             UPDATE harel_transport_groups g
             SET claimed_at = moment, lock_expiry = moment + (g.lock_expiry - g.claimed_at)

@@ -1,0 +1,80 @@
+-- Helps to create and upgrade the schema.
+
+-- Gives a table of a transport its comment, and the settings for autovacuum that tables/jobs.sql
+-- explains. Another program may have created the table, so whatever its owner has chosen stays.
+CREATE OR REPLACE FUNCTION _skein_set_up_shared_table(target REGCLASS, description TEXT)
+RETURNS VOID LANGUAGE plpgsql AS $$
+BEGIN
+    IF EXISTS (SELECT FROM pg_class c WHERE c.oid = target AND c.relkind = 'r'
+        AND coalesce(c.reloptions::text, '') NOT LIKE '%vacuum%')
+    THEN
+        EXECUTE format('ALTER TABLE %s SET (autovacuum_vacuum_scale_factor = 0.02, '
+            'vacuum_truncate = off)', target);
+    END IF;
+    IF obj_description(target, 'pg_class') IS NULL THEN
+        EXECUTE format('COMMENT ON TABLE %s IS %L', target, description);
+    END IF;
+END $$;
+
+-- Makes a new function like the older ones: not public if those are not, and owned by their owner
+-- even if a superuser has created it. Otherwise that owner could not run the next upgrade.
+CREATE OR REPLACE FUNCTION _skein_align_function(target REGPROCEDURE) RETURNS VOID
+LANGUAGE plpgsql AS $$
+DECLARE
+    oldest CONSTANT REGPROCEDURE := '_skein_min_bigint()';
+    owner CONSTANT NAME := (SELECT pg_get_userbyid(proowner) FROM pg_proc WHERE oid = oldest);
+BEGIN
+    IF NOT has_function_privilege('public', oldest, 'EXECUTE') THEN
+        EXECUTE format('REVOKE ALL ON FUNCTION %s FROM PUBLIC', target);
+    END IF;
+    IF owner <> current_user AND pg_has_role(owner, 'USAGE') THEN
+        EXECUTE format('ALTER FUNCTION %s OWNER TO %I', target, owner);
+    END IF;
+END $$;
+
+-- Gives what this transaction has created to the roles that use the installation, so that their
+-- services can go on. `skein_parts`, its oldest table, shows who they are:
+--
+--     a new table       gets the privileges of `skein_parts`, and so does a new view
+--     a new sequence    can be used by the roles that may insert there
+--     a new function    can be called by those that may select there, unless it runs as its definer
+--
+-- Objects that upgrade/prepare.sql has seen keep the privileges that their owner has chosen.
+CREATE OR REPLACE FUNCTION _skein_grant_new_objects() RETURNS VOID LANGUAGE plpgsql AS $$
+DECLARE
+    creator CONSTANT OID := quote_ident(current_user)::regrole;
+    new_objects CONSTANT OID[] := ARRAY(
+        SELECT objid FROM pg_depend
+        WHERE refclassid = 'pg_namespace'::regclass
+            AND refobjid = quote_ident(current_schema())::regnamespace
+        EXCEPT SELECT unnest(current_setting('skein.old_objects')::oid[]));
+    -- The names and the owner exclude what other sessions have created meanwhile.
+    new_functions CONSTANT OID[] := ARRAY(SELECT p.oid FROM pg_proc p
+        WHERE p.oid = ANY (new_objects) AND p.proowner = creator AND p.proname ~ '^_?skein_'
+            AND NOT p.prosecdef);
+    model RECORD;
+    target RECORD;
+BEGIN
+    PERFORM _skein_align_function(p.oid) FROM pg_proc p WHERE p.oid = ANY (new_functions);
+    FOR model IN
+        SELECT a.privilege_type AS privilege,
+            CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END AS grantee
+        FROM pg_class c, aclexplode(coalesce(c.relacl, acldefault('r', c.relowner))) AS a
+        WHERE c.oid = 'skein_parts'::regclass AND a.grantee <> creator
+    LOOP
+        FOR target IN
+            SELECT CASE c.relkind WHEN 'S' THEN 'USAGE' ELSE model.privilege END AS privilege,
+                c.oid::regclass::text AS name
+            FROM pg_class c
+            WHERE c.oid = ANY (new_objects) AND c.relowner = creator
+                AND c.relname ~ '^skein_|_transport_(groups|messages)'
+                AND (c.relkind IN ('r', 'v') OR c.relkind = 'S' AND model.privilege = 'INSERT')
+            UNION ALL
+            SELECT 'EXECUTE', 'FUNCTION ' || p.oid::regprocedure FROM pg_proc p
+            WHERE p.oid = ANY (new_functions) AND model.privilege = 'SELECT'
+                AND NOT has_function_privilege('public', p.oid, 'EXECUTE')
+        LOOP
+            EXECUTE format('GRANT %s ON %s TO %s', target.privilege, target.name, model.grantee);
+        END LOOP;
+    END LOOP;
+END $$;

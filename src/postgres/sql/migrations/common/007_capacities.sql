@@ -1,1 +1,0 @@
--- compatible: it only adds the constant `skein_outcome_dropped`.

@@ -1,1 +1,0 @@
--- compatible: it adds a constant, and changes only the statements inside functions.

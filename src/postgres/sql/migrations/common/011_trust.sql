@@ -1,1 +1,0 @@
--- compatible: it adds functions, and a trigger that refuses only roles that cannot upgrade.

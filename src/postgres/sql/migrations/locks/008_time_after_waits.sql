@@ -1,1 +1,0 @@
--- compatible: only the statements inside functions have changed.

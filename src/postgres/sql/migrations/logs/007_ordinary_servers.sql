@@ -1,3 +1,0 @@
--- compatible: programs of the previous version call the same functions.
---
--- The SQL interface escapes texts as C++ does.

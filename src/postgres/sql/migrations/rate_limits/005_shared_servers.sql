@@ -1,3 +1,0 @@
--- compatible: programs of the previous version call the same functions.
---
--- The functions leave notifications to the client.

@@ -1,1 +1,0 @@
--- A tick passes over schedules that another transaction has locked.

@@ -1,3 +1,0 @@
--- compatible: programs of the previous version call the same functions.
---
--- `skein_fire_schedules` skips an occurrence whose queue is full.

@@ -1,3 +1,0 @@
--- compatible: programs of the previous version call only internal functions, which stay.
---
--- The SQL interface gets functions for schedules.

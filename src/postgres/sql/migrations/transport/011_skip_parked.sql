@@ -1,3 +1,0 @@
--- compatible: programs of the previous version call the same functions.
---
--- `skein_harel_finish` can move a parked message.

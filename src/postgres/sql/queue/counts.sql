@@ -1,0 +1,120 @@
+-- Counts jobs exactly; census.sql has the bounded counts. `:clock` is the user's time in epoch
+-- seconds, or NULL for the server's.
+
+-- fragment: has_fallen_due
+-- A scheduled job whose time has come, although only the next claim makes it pending.
+(j.run_at <= (SELECT _skein_now(:clock)) OR j.run_at = (SELECT _skein_now(:clock) + 1)
+    AND (j.due_at <= (SELECT _skein_exact_now(:clock))) IS TRUE)
+
+-- ---- By state -----------------------------------------------------------------------------------
+
+-- row: counts_row(queue: text, pending: int, scheduled: int, held: int, processing: int,
+--     lapsed: int, finished: int, dead: int, oldest_pending: int?, next_due: int?,
+--     oldest_due_at: int?, next_due_at: int?)
+-- The last two are the exact forms of the two before them, in microseconds, if they have any.
+
+-- fragment: select_parts
+-- The view would cost lookups for each job. This needs them only for claimed jobs.
+SELECT j.queue, j.run_at, CASE
+    WHEN j.state = _skein_dead() THEN 'dead'
+    WHEN j.state = _skein_finished() THEN 'finished'
+    WHEN j.state = _skein_processing() OR j.state = _skein_pending() AND j.worker IS NOT NULL THEN (
+        SELECT CASE WHEN s.leased_until < (SELECT _skein_now(:clock)) THEN 'lapsed'
+            ELSE 'leased' END
+        FROM skein_shown_jobs s WHERE s.id = j.id)
+    WHEN j.state IN (_skein_held(), _skein_waiting())
+        OR j.queue IN (SELECT queue FROM skein_paused_queues)
+        THEN 'held'
+    WHEN j.state = _skein_pending() OR {{has_fallen_due}} THEN 'pending'
+    ELSE 'later' END AS part
+FROM skein_jobs j
+
+-- fragment: select_counts
+SELECT queue,
+    count(*) FILTER (WHERE part = 'pending') AS pending,
+    count(*) FILTER (WHERE part IN ('later', 'held')) AS scheduled,
+    count(*) FILTER (WHERE part = 'held') AS held,
+    count(*) FILTER (WHERE part IN ('leased', 'lapsed')) AS processing,
+    count(*) FILTER (WHERE part = 'lapsed') AS lapsed,
+    count(*) FILTER (WHERE part = 'finished') AS finished,
+    count(*) FILTER (WHERE part = 'dead') AS dead,
+    min(run_at) FILTER (WHERE part = 'pending') AS oldest_pending,
+    min(run_at) FILTER (WHERE part = 'later') AS next_due
+
+-- fragment: exact_times
+_skein_first_due_at(c.queue, c.oldest_pending) AS oldest_due_at,
+_skein_first_due_at(c.queue, c.next_due, after => (SELECT _skein_exact_now(:clock))) AS next_due_at
+
+-- name: count_queue(clock: real?, queue: text) -> one counts_row
+SELECT c.*, {{exact_times}} FROM (
+    {{select_counts}} FROM ({{select_parts}} WHERE j.queue = :queue OFFSET 0) AS j GROUP BY queue
+) AS c;
+
+-- name: count_all_queues(clock: real?) -> many counts_row
+SELECT c.*, {{exact_times}} FROM (
+    {{select_counts}} FROM ({{select_parts}} OFFSET 0) AS j GROUP BY queue
+) AS c;
+
+-- ---- What stands between one job and a worker ---------------------------------------------------
+--
+-- `s` is the row of `subject`.
+
+-- fragment: ready_order
+coalesce(j.released_at, j.run_at), coalesce(j.release_number, j.id)
+
+-- fragment: subject
+-- The job that was asked about. `place` sorts in the order of claims.
+SELECT j.queue, j.state, j.limit_key,
+    j.queue IN (SELECT queue FROM skein_paused_queues) AS is_paused,
+    CASE WHEN j.state = _skein_pending() THEN ARRAY[~j.priority, {{ready_order}}]
+        ELSE ARRAY[~j.priority, j.run_at, j.id] END AS place
+FROM skein_jobs j WHERE j.id = :id OFFSET 0
+
+-- fragment: pending_ahead
+SELECT count(*) FILTER (WHERE is_ahead) AS ahead FROM (
+    SELECT ARRAY[~j.priority, {{ready_order}}] < s.place AS is_ahead FROM skein_jobs j
+    WHERE NOT s.is_paused AND j.queue = s.queue AND j.state = _skein_pending() AND j.worker IS NULL
+    ORDER BY j.priority DESC, {{ready_order}} LIMIT :limit) AS front
+
+-- fragment: due_ahead
+-- Scheduled jobs are not in the order of claims, so an unchecked one may also be ahead.
+SELECT count(*) FILTER (WHERE is_ahead) AS ahead, count(*) AS checked FROM (
+    SELECT {{has_fallen_due}} AND ARRAY[~j.priority, j.run_at, j.id] < s.place AS is_ahead
+    FROM skein_jobs j
+    WHERE NOT s.is_paused AND j.queue = s.queue AND j.state = _skein_scheduled()
+        AND j.run_at <= (SELECT _skein_now(:clock) + 1)
+    ORDER BY j.run_at LIMIT :limit) AS front
+
+-- fragment: key_holders
+SELECT h.* FROM unnest(ARRAY[_skein_processing(), _skein_pending()]) AS wanted (state), LATERAL (
+    SELECT j.id, j.worker IS NULL AS is_pending FROM skein_jobs j
+    WHERE j.queue = s.queue AND j.limit_key = s.limit_key AND j.state = wanted.state
+    ORDER BY j.priority DESC, j.run_at, j.id LIMIT :holders) AS h
+WHERE NOT (s.is_paused AND h.is_pending)
+
+-- fragment: slots_of_key
+coalesce(
+    (SELECT concurrency FROM skein_key_settings WHERE queue = s.queue AND key = s.limit_key),
+    (SELECT key_concurrency FROM skein_queue_settings
+        WHERE queue = s.queue AND s.limit_key IS NOT NULL),
+    (SELECT slot_count FROM skein_job_limits WHERE queue = s.queue AND key = s.limit_key))
+
+-- fragment: count_in_queue
+SELECT count(*) FROM skein_jobs j WHERE j.queue = s.queue
+
+-- name: standing(id: int, clock: real?, limit: int, holders: int)
+--     -> many (slots: int?, limit_key: text?, jobs_ahead: int, may_have_more_ahead: bool,
+--     claimed_of_key: int, claimed_of_queue: int, is_delayed: bool, key_holder: int?)
+-- There is a row for each holder of the job's concurrency key, and at least one.
+SELECT {{slots_of_key}} AS slots, s.limit_key,
+    least(pending.ahead + due.ahead, :limit::bigint) AS jobs_ahead,
+    pending.ahead + due.checked >= :limit AS may_have_more_ahead,
+    ({{count_in_queue}} AND j.limit_key = s.limit_key AND j.state = _skein_processing())
+        AS claimed_of_key,
+    ({{count_in_queue}} AND j.state = _skein_processing())
+        + ({{count_in_queue}} AND (j.state = _skein_pending() AND j.worker IS NOT NULL) IS TRUE)
+        AS claimed_of_queue,
+    s.state = _skein_scheduled() AS is_delayed, holder.id AS key_holder
+FROM ({{subject}}) AS s, LATERAL ({{pending_ahead}}) AS pending, LATERAL ({{due_ahead}}) AS due
+    LEFT JOIN LATERAL ({{key_holders}}) AS holder ON true
+ORDER BY holder.is_pending, holder.id LIMIT :holders;

@@ -1,0 +1,258 @@
+-- Finds and lists jobs, in the states that users see. `:clock` is the user's time in epoch seconds,
+-- or NULL for the server's. A condition of a filter is off if its parameter is NULL.
+--
+-- A list is read in three stages, so that its cost depends on the page and not on the backlog:
+--
+--     1. Walk an index from the cursor on. This yields the positions of jobs, in order.
+--     2. Check each job against the filter, but give up after `max_checked` jobs.
+--     3. Read the columns of the matches, until the page is full (`select_page`).
+
+-- ---- One job ------------------------------------------------------------------------------------
+
+-- row: job_row(id: int, queue: text, payload: text, shown: int, priority: int, run_at: int,
+--     is_held: bool, worker: text?, leased_until: int?, claimed_at: int?, attempts: int,
+--     max_attempts: int, created_at: int, expires_at: int?, ended_at: int?, headers: text?,
+--     errors: text, progress: real?, progress_text: text?, last_error: text?, uncounted: int,
+--     lapses: int, origin_transport: text?, origin_group: text?, due_at: int?, exact_now: int,
+--     is_due: bool, is_paused: bool, holding_key: text?, list: text?, awaits_jobs: bool, turn: int,
+--     turn_priority: int, turn_time: int, turn_number: int, is_match: bool, is_last_checked: bool)
+-- The columns named `turn` are the job's position in its list. A page with a filter also has the
+-- last job that it has checked, so that the next page can go on from there.
+
+-- fragment: is_due
+-- A job that has fallen due counts as pending, although only the next claim stores that state.
+(j.shown = _skein_shown_scheduled() AND NOT j.is_held AND (j.run_at <= (SELECT _skein_now(:clock))
+    OR j.run_at = (SELECT _skein_now(:clock) + 1)
+        AND (j.due_at <= (SELECT _skein_exact_now(:clock))) IS TRUE))
+
+-- fragment: select_job_info
+-- `p` has the position of the job.
+SELECT j.id, j.queue, j.payload, j.shown, j.priority, j.run_at, j.is_held, j.worker, j.leased_until,
+    CASE WHEN j.leased_until >= (SELECT _skein_now(:clock)) THEN j.claimed_at END AS claimed_at,
+    j.attempts, j.max_attempts, j.created_at, j.expires_at, j.ended_at, j.headers, j.errors,
+    j.progress, j.progress_text, j.last_error, j.uncounted,
+    CASE WHEN j.attempts = j.uncounted THEN 0 ELSE j.lapses END AS lapses,
+    j.origin_transport, j.origin_group,
+    CASE WHEN j.state IN (_skein_scheduled(), _skein_waiting()) THEN j.due_at END AS due_at,
+    (SELECT _skein_exact_now(:clock)) AS exact_now,
+    {{is_due}} AS is_due,
+    j.is_held AND EXISTS (SELECT FROM skein_paused_queues q WHERE q.queue = j.queue) AS is_paused,
+    CASE WHEN j.state = _skein_held() THEN j.limit_key END AS holding_key,
+    CASE WHEN j.state = _skein_waiting() THEN j.hold_subject END AS list,
+    (j.state = _skein_waiting() AND j.hold_reason = 'other_jobs') IS TRUE AS awaits_jobs,
+    p.turn, p.turn_priority, p.turn_time, p.turn_number, p.is_match, p.is_last_checked
+FROM skein_shown_jobs j
+
+-- fragment: own_position
+LATERAL (SELECT j.turn, j.turn_priority, j.turn_time, j.id AS turn_number, true AS is_match,
+    false AS is_last_checked) AS p
+
+-- name: find(queue: text, id: int, clock: real?) -> one job_row
+{{select_job_info}}, {{own_position}} WHERE j.queue = :queue AND j.id = :id;
+
+-- name: find_in_any_queue(id: int, clock: real?) -> one job_row
+{{select_job_info}}, {{own_position}} WHERE j.id = :id;
+
+-- ---- Pages --------------------------------------------------------------------------------------
+
+-- fragment: bytes_before
+-- A page ends with the job whose payload makes it long enough. PostgreSQL knows the length of a
+-- payload without reading it, and the window keeps the order of the rows.
+sum(octet_length(job.payload)) OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING)
+
+-- fragment: may_be_of_kind
+-- The payload has the kind in quotes, or a member that could be `kind` has a text with an escape.
+-- The client decides among these candidates; see `operations/queue/candidates.hpp`.
+(:kind::text IS NULL OR strpos(j.payload, '"' || :kind || '"') > 0
+    OR j.payload ~ E'(d|0064)"\\s*:\\s*"[^"]*\\\\')
+
+-- fragment: max_checked
+(least(:limit::bigint, 1000000000) + 1000)
+
+-- fragment: is_last_checked
+row_number() OVER (ROWS UNBOUNDED PRECEDING) = {{max_checked}} AS is_last_checked
+
+-- fragment: select_page
+-- Nothing here sorts, so `checked` is read only as far as the page needs it.
+SELECT id, queue, payload, shown, priority, run_at, is_held, worker, leased_until, claimed_at,
+    attempts, max_attempts, created_at, expires_at, ended_at, headers, errors, progress,
+    progress_text, last_error, uncounted, lapses, origin_transport, origin_group, due_at, exact_now,
+    is_due, is_paused, holding_key, list, awaits_jobs, turn, turn_priority, turn_time, turn_number,
+    is_match, is_last_checked
+FROM (
+    SELECT job.*, {{bytes_before}} AS bytes_before
+    FROM (SELECT * FROM checked WHERE is_match OR is_last_checked LIMIT :limit) AS p,
+        LATERAL ({{select_job_info}} WHERE j.id = p.id OFFSET 0) AS job
+) AS page
+WHERE coalesce(page.bytes_before, 0) < _skein_max_page_bytes()
+
+-- ---- Live jobs ----------------------------------------------------------------------------------
+--
+-- Each state has its own index, and so its own walk. A walk returns the four columns of a position,
+-- and the id. `s` is the row of `list_scope`.
+
+-- fragment: ready_order
+coalesce(j.released_at, j.run_at), coalesce(j.release_number, j.id)
+
+-- fragment: claimed_ids
+-- Those of the queue `s.queue`.
+SELECT j.id FROM skein_jobs j WHERE j.queue = s.queue AND j.state = _skein_processing()
+UNION ALL
+SELECT j.id FROM skein_jobs j
+WHERE j.queue = s.queue AND (j.state = _skein_pending() AND j.worker IS NOT NULL) IS TRUE
+
+-- fragment: list_scope
+-- A key with few jobs is looked up, and they are sorted. Every other list walks the indexes.
+SELECT :queue::text AS queue, _skein_now(:clock) AS now, keyed.ids AS keyed_ids,
+    EXISTS (SELECT FROM skein_paused_queues WHERE queue = :queue) AS is_paused,
+    num_nonnulls(:unique_key::text, :limit_key::text) = 0 OR cardinality(keyed.ids) > 1000 AS walks
+FROM (SELECT ARRAY(
+    SELECT id FROM skein_jobs WHERE queue = :queue::text AND unique_key = :unique_key::text
+        AND state < _skein_finished()
+    UNION ALL
+    SELECT id FROM skein_jobs WHERE queue = :queue AND limit_key = :limit_key::text
+        AND state < _skein_finished() AND :unique_key IS NULL
+    LIMIT 1001) OFFSET 0) AS keyed (ids)
+OFFSET 0
+
+-- fragment: scheduled_start
+-- A list of scheduled jobs begins behind those that have fallen due.
+(greatest(ARRAY[:after_time::bigint, :after_id::bigint],
+    CASE WHEN :state::bigint = _skein_shown_scheduled() AND NOT s.is_paused
+        THEN ARRAY[s.now, _skein_max_bigint()] END))
+
+-- fragment: walk_scheduled
+SELECT _skein_turn_scheduled(), 0::bigint, j.run_at, j.id, j.id FROM skein_jobs j
+WHERE s.walks AND :after_turn::bigint = _skein_turn_scheduled() AND :after_priority::bigint = 0
+    AND (:state::bigint IS NULL OR :state = _skein_shown_scheduled()
+        OR :state = _skein_shown_pending() AND NOT s.is_paused)
+    AND j.queue = s.queue AND j.state = _skein_scheduled()
+    AND (j.run_at, j.id) > ({{scheduled_start}}[1], {{scheduled_start}}[2])
+    AND j.run_at <= CASE :state WHEN _skein_shown_pending() THEN s.now + 1
+        ELSE _skein_max_bigint() END
+ORDER BY j.run_at, j.id
+
+-- fragment: walk_held
+-- The priority -1 puts these jobs behind the scheduled ones.
+SELECT _skein_turn_scheduled(), -1::bigint, 0::bigint, j.id + 0, j.id FROM skein_jobs j
+WHERE s.walks AND :after_turn = _skein_turn_scheduled()
+    AND (:state IS NULL OR :state = _skein_shown_scheduled())
+    AND j.queue = s.queue AND (j.state IN (_skein_held(), _skein_waiting())) IS TRUE
+    AND j.id + 0 > CASE :after_priority WHEN 0 THEN _skein_min_bigint() ELSE :after_id END
+ORDER BY j.id + 0
+
+-- fragment: walk_pending
+-- A pause changes no rows, so the jobs that it holds keep their positions.
+SELECT _skein_turn_pending(), j.priority, {{ready_order}}, j.id FROM skein_jobs j
+WHERE s.walks AND (:state IS NULL
+        OR :state = CASE WHEN s.is_paused THEN _skein_shown_scheduled()
+            ELSE _skein_shown_pending() END)
+    AND j.queue = s.queue AND j.state = _skein_pending() AND j.worker IS NULL
+
+-- fragment: sort_others
+-- The jobs of a key, or else the claimed ones, whose heartbeats keep any index from having their
+-- order.
+SELECT o.* FROM unnest(CASE WHEN NOT s.walks THEN s.keyed_ids
+        WHEN :state IS NULL OR :state = _skein_shown_processing() THEN ARRAY({{claimed_ids}}) END)
+        AS listed (id),
+    LATERAL (
+        SELECT _skein_turn_processing(), 0::bigint, j.leased_until, j.id, j.id
+        FROM skein_shown_jobs j
+        WHERE j.id = listed.id AND j.is_claimed IS TRUE
+        UNION ALL
+        SELECT _skein_turn_pending(), j.priority, {{ready_order}}, j.id FROM skein_jobs j
+        WHERE NOT s.walks AND j.id = listed.id
+            AND (j.state = _skein_pending() AND j.worker IS NULL) IS TRUE
+        UNION ALL
+        SELECT _skein_turn_scheduled(), CASE j.state WHEN _skein_scheduled() THEN 0 ELSE -1 END,
+            CASE j.state WHEN _skein_scheduled() THEN j.run_at ELSE 0 END, j.id, j.id
+        FROM skein_jobs j
+        WHERE NOT s.walks AND j.id = listed.id
+            AND j.state NOT IN (_skein_pending(), _skein_processing())
+        OFFSET 0) AS o (turn, priority, time, number, id)
+WHERE (o.turn, ~o.priority, o.time, o.number) > (:after_turn, ~ :after_priority,
+    :after_time, :after_id)
+ORDER BY o.turn, o.priority DESC, o.time, o.number
+
+-- name: list_live(queue: text, state: int?, unique_key: text?, limit_key: text?,
+--     min_priority: int?, created_before: int?, due_before: int?, payload_part: text?, kind: text?,
+--     is_retrying: bool, after_turn: int, after_priority: int, after_time: int, after_id: int,
+--     limit: int, clock: real?) -> many job_row
+-- `control.sql` has the same filter.
+WITH positions (turn, turn_priority, turn_time, turn_number, id) AS (
+    SELECT walked.* FROM ({{list_scope}}) AS s, LATERAL (
+        ({{walk_scheduled}})
+        UNION ALL
+        ({{walk_held}})
+        UNION ALL
+        ({{walk_pending}} AND :after_turn = _skein_turn_scheduled()
+            ORDER BY j.priority DESC, {{ready_order}})
+        UNION ALL
+        ({{walk_pending}} AND :after_turn = _skein_turn_pending() AND j.priority = :after_priority
+            AND ({{ready_order}}) > (:after_time, :after_id) ORDER BY {{ready_order}})
+        UNION ALL
+        ({{walk_pending}} AND :after_turn = _skein_turn_pending() AND j.priority < :after_priority
+        ORDER BY j.priority DESC, {{ready_order}})
+        UNION ALL
+        ({{sort_others}})
+        LIMIT {{max_checked}}) AS walked
+), checked AS (
+    SELECT p.*, {{is_last_checked}}, (
+        SELECT (:state IS NULL OR :state = CASE WHEN {{is_due}} THEN _skein_shown_pending()
+            ELSE j.shown END)
+            AND (:unique_key IS NULL OR j.unique_key = :unique_key)
+            AND (:limit_key IS NULL OR j.limit_key = :limit_key)
+            AND (:min_priority::bigint IS NULL OR j.priority >= :min_priority)
+            AND (:created_before::bigint IS NULL OR j.created_at < :created_before)
+            AND (:due_before::bigint IS NULL OR j.run_at < :due_before)
+            AND (:payload_part::text IS NULL OR strpos(j.payload, :payload_part) > 0)
+            AND {{may_be_of_kind}}
+            AND (NOT :is_retrying::bool OR j.attempts - j.is_claimed::int > j.uncounted)
+        FROM skein_shown_jobs j WHERE j.id = p.id) AS is_match
+    FROM positions p
+)
+{{select_page}};
+
+-- ---- Finished jobs and dead letters -------------------------------------------------------------
+
+-- fragment: walk_ended
+-- `:state` is finished or dead. The constant condition on the state lets a generic plan use the
+-- index of ended jobs. `dead_letters.sql` has the same filter.
+SELECT 0 AS turn, 0 AS turn_priority, j.ended_at AS turn_time, j.id AS turn_number, j.id,
+    (:last_error::text IS NULL OR j.last_error = :last_error)
+        AND (:error_part::text IS NULL OR strpos(j.last_error, :error_part) > 0)
+        AND (:payload_part::text IS NULL OR strpos(j.payload, :payload_part) > 0)
+        AND {{may_be_of_kind}} AS is_match
+FROM skein_jobs j
+WHERE j.queue = :queue AND j.state = :state::bigint AND j.state >= _skein_finished()
+
+-- fragment: oldest_start
+(greatest(ARRAY[:after_time::bigint, :after_id::bigint],
+    ARRAY[coalesce(:ended_since::bigint, _skein_min_bigint()), _skein_min_bigint()]))
+
+-- name: list_ended(queue: text, state: int, ended_before: int?, ended_since: int?,
+--     last_error: text?, error_part: text?, payload_part: text?, kind: text?, after_time: int,
+--     after_id: int, limit: int, clock: real?) -> many job_row
+WITH checked AS (
+    SELECT *, {{is_last_checked}} FROM (
+        {{walk_ended}} AND (j.ended_at, j.id) > ({{oldest_start}}[1], {{oldest_start}}[2])
+            AND j.ended_at <= coalesce(_skein_add(:ended_before::bigint, -1), _skein_max_bigint())
+        ORDER BY j.ended_at, j.id LIMIT {{max_checked}}) AS walked
+)
+{{select_page}};
+
+-- fragment: newest_start
+-- In an array, NULL is greater than every number.
+(least(ARRAY[:after_time::bigint, :after_id::bigint],
+    ARRAY[:ended_before::bigint, _skein_min_bigint()]))
+
+-- name: list_ended_newest_first(queue: text, state: int, ended_before: int?, ended_since: int?,
+--     last_error: text?, error_part: text?, payload_part: text?, kind: text?, after_time: int,
+--     after_id: int, limit: int, clock: real?) -> many job_row
+WITH checked AS (
+    SELECT *, {{is_last_checked}} FROM (
+        {{walk_ended}} AND (j.ended_at, j.id) < ({{newest_start}}[1], {{newest_start}}[2])
+            AND j.ended_at >= coalesce(:ended_since::bigint, _skein_min_bigint())
+        ORDER BY j.ended_at DESC, j.id DESC LIMIT {{max_checked}}) AS walked
+)
+{{select_page}};

@@ -1,0 +1,13 @@
+-- The table of named locks.
+
+CREATE TABLE IF NOT EXISTS skein_locks (
+    name TEXT PRIMARY KEY,
+    owner TEXT NOT NULL, -- unique for each acquisition
+    expires_at BIGINT NOT NULL, -- epoch seconds
+    fence BIGINT NOT NULL, -- higher than that of every earlier holder
+    renewed_at BIGINT -- when `expires_at` was set; a future time shows that the clock was set back
+);
+
+COMMENT ON TABLE skein_locks IS 'Internal: the named locks that are held.';
+
+CREATE SEQUENCE IF NOT EXISTS skein_fences;

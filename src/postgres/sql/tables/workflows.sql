@@ -1,0 +1,99 @@
+-- Steps, dependencies and signals. Times are epoch microseconds, unless a comment says otherwise.
+-- The indexes on expressions match only the conditions that are meant for them, so a plan has no
+-- choice.
+
+-- See functions/queues/steps.sql. The job is suspended in a step while it is live and its
+-- `attempts` equal `suspended_attempt`.
+CREATE TABLE IF NOT EXISTS skein_steps (
+    job_id BIGINT,
+    number BIGINT,
+    kind TEXT NOT NULL, -- the name of a `step_kind`
+    name TEXT NOT NULL,
+    began_at BIGINT NOT NULL,
+    ended_at BIGINT,
+    deadline BIGINT,
+    value TEXT,
+    suspended_attempt BIGINT,
+    PRIMARY KEY (job_id, number)
+) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
+
+COMMENT ON TABLE skein_steps IS 'Internal: the steps and waits of live jobs and dead letters.';
+
+CREATE INDEX IF NOT EXISTS skein_steps_awaiting_signal
+ON skein_steps (name, coalesce(deadline, _skein_max_bigint()))
+WHERE (kind = 'signal' AND ended_at IS NULL) IS TRUE;
+
+-- See functions/queues/dependencies.sql. A job that is held for its dependencies has the state
+-- `_skein_waiting()` and the `hold_reason` 'other_jobs'. It keeps the three columns of its due
+-- time.
+CREATE TABLE IF NOT EXISTS skein_dependencies (
+    job_id BIGINT,
+    dependency_id BIGINT,
+    queue TEXT NOT NULL, -- that of `job_id`
+    is_child BOOLEAN NOT NULL DEFAULT false,
+    is_awaited BOOLEAN NOT NULL DEFAULT false,
+    is_after BOOLEAN NOT NULL DEFAULT false, -- whether `enqueue_options::after` names it
+    is_required BOOLEAN NOT NULL DEFAULT false, -- the same, without `even_if_failed`
+    PRIMARY KEY (job_id, dependency_id)
+) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
+
+COMMENT ON TABLE skein_dependencies IS 'Internal: the jobs whose end a job needs to know.';
+
+CREATE INDEX IF NOT EXISTS skein_dependencies_awaited
+ON skein_dependencies ((~job_id), (~dependency_id)) WHERE is_awaited;
+
+CREATE INDEX IF NOT EXISTS skein_dependencies_on_job ON skein_dependencies ((dependency_id + 0));
+
+-- A dependency is live while it has no row here. A row without one in
+-- `skein_dependencies` means nothing, and is removed later.
+CREATE TABLE IF NOT EXISTS skein_dependency_ends (
+    job_id BIGINT,
+    dependency_id BIGINT,
+    outcome BIGINT NOT NULL, -- such as `_skein_outcome_finished()`
+    last_error TEXT,
+    died_at BIGINT, -- in seconds
+    is_fatal BOOLEAN NOT NULL, -- whether it is required, and has not finished
+    PRIMARY KEY (job_id, dependency_id)
+) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
+
+COMMENT ON TABLE skein_dependency_ends IS 'Internal: how dependencies have ended.';
+
+CREATE INDEX IF NOT EXISTS skein_dependency_ends_fatal
+ON skein_dependency_ends ((~job_id), (dependency_id + 0)) WHERE is_fatal;
+
+-- See functions/queues/reviews.sql. A needless request does no harm.
+CREATE TABLE IF NOT EXISTS skein_review_requests (
+    id UUID PRIMARY KEY DEFAULT gen_random_uuid(),
+    queue TEXT NOT NULL,
+    job_id BIGINT NOT NULL
+) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
+
+COMMENT ON TABLE skein_review_requests IS
+    'Internal: jobs whose dependencies the next claim of their queue must check.';
+
+CREATE INDEX IF NOT EXISTS skein_review_requests_by_queue ON skein_review_requests (queue);
+
+-- See functions/queues/signals.sql.
+CREATE TABLE IF NOT EXISTS skein_signals (
+    name TEXT PRIMARY KEY,
+    value TEXT NOT NULL,
+    sent_at BIGINT NOT NULL,
+    expires_at BIGINT -- in seconds; NULL keeps it forever
+) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
+
+COMMENT ON TABLE skein_signals IS 'Internal: the signals that are still kept.';
+
+CREATE INDEX IF NOT EXISTS skein_signals_expiring ON skein_signals (expires_at)
+WHERE expires_at IS NOT NULL;
+
+-- A copy outlasts its signal.
+CREATE TABLE IF NOT EXISTS skein_signal_deliveries (
+    name TEXT,
+    value TEXT NOT NULL,
+    sent_at BIGINT,
+    expires_at BIGINT,
+    PRIMARY KEY (name, sent_at)
+) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
+
+COMMENT ON TABLE skein_signal_deliveries IS
+    'Internal: copies of the signals that may not have reached all waiting steps yet.';

@@ -1,0 +1,42 @@
+#pragma once
+
+#include "postgres/postgres_fixture.hpp"
+#include "support/paths.hpp"
+
+#include <filesystem>
+#include <fstream>
+#include <string>
+
+namespace skein::support {
+
+/// Replaces a schema with the one that skein 0.4.0 has filled; see conformance/upgrade/README.md.
+/// `schema` must need no quotes.
+inline void restore_release_0_4(const std::string& server, const std::string& schema)
+{
+    std::ifstream file(std::filesystem::path(paths::stored_databases) / "0.4.0/postgres.sql");
+    std::string dump;
+    std::getline(file, dump, '\0');
+    const std::string stored = "skein_stored";
+    for (std::size_t at = dump.find(stored); at != std::string::npos;
+         at = dump.find(stored, at + 1)) {
+        if (dump[at + stored.size()] != '_') { // some functions have names that begin alike
+            dump.replace(at, stored.size(), schema);
+        }
+    }
+    plain_server_connection(server).sql("DROP SCHEMA IF EXISTS " + schema + " CASCADE;" + dump);
+}
+
+/// Returns a text that changes whenever a table, a column or a function of the schema does. It is
+/// empty if the schema has none.
+inline std::string catalog_versions(const plain_server_connection& server,
+                                    const std::string& schema)
+{
+    return server.sql("WITH own AS (SELECT '" + schema + R"sql('::regnamespace)
+        SELECT string_agg(line, ' ' ORDER BY line) FROM (
+            SELECT concat(relname, c.xmin, attname) FROM pg_class c
+            JOIN pg_attribute ON attrelid = c.oid AND attnum > 0 WHERE relnamespace = (TABLE own)
+            UNION ALL SELECT concat(proname, xmin) FROM pg_proc WHERE pronamespace = (TABLE own)
+        ) AS objects (line))sql");
+}
+
+} // namespace skein::support
