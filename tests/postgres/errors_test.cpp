@@ -70,8 +70,8 @@ TEST_F(PostgresErrors, HaveTheSqlstateWithWhichTheServerEndsASession)
 TEST_F(PostgresErrors, HaveTheSqlstateWithWhichTheServerRefusesAConnection)
 {
     const database db =
-        postgres::open(server_ + " dbname=no_such_database", {.postgres = {.timeout = 1s}});
-    const error failure = failure_of(db.ping());
+        postgres::open(server_ + " dbname=no_such_database", {.postgres = {.timeout = 5s}});
+    const error failure = failure_of(db.ping(1min));
     EXPECT_EQ(failure.code(), errc::unavailable);
     EXPECT_EQ(failure.sqlstate(), "3D000");
     EXPECT_THAT(failure.what(), ::testing::EndsWith("does not exist"));

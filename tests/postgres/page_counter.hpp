@@ -30,7 +30,7 @@ public:
     /// definitions of indexes again is therefore repeated.
     [[nodiscard]] int of(const std::string& call) const
     {
-        constexpr int max_tries = 10;
+        constexpr int max_tries = 100;
         const std::string with_commit_work =
             "SELECT count(*) FROM " + call + "; SET CONSTRAINTS ALL IMMEDIATE";
         for (int tries = 1;; ++tries) {

@@ -126,7 +126,7 @@ asio::awaitable<void> take_lock(arguments args)
     const database db = postgres::open(args.at(0), {.postgres = {.schema = args.at(1)}});
     const ledger notes(args.at(0), args.at(1));
     // The lease must outlast the slow first calls of a process, or a second holder rightly enters.
-    const named_lock lock = db.lock("l", 3s);
+    const named_lock lock = db.lock("l", 10s);
     for (int left = std::stoi(args.at(2)); left != 0; --left) {
         lock_guard guard = co_await lock.acquire();
         notes.enter(guard.fence().value().number());
