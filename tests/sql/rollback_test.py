@@ -23,7 +23,9 @@ USES_OF_EVERY_FEATURE = [
     "init", "enqueue q 1", "claim q", "work q --until-empty -- true", "pause q", "configure q --concurrency 1",
     "signal s", "dead redrive q --all", "publish g 1", "publish g 1 --transport another", "stream publish t 1",
     "notify c 1", "schedule add s q @daily", "lock run l -- true", "prune",
-    "ls", "find q", "group ls", "stream read t", "schedule ls", "workers"]
+    "ls", "find q", "group ls", "stream read t", "schedule ls"]
+if ENGINE == "sqlite":  # on a server, 0.4 reads an empty list of workers without checking the version
+    USES_OF_EVERY_FEATURE.append("workers")
 
 
 class Releases(Fixture):
