@@ -47,10 +47,10 @@ namespace table_sql = sql::tables;
 
 namespace {
 
-template <std::size_t... Sizes>
-constexpr auto concatenated(const std::array<std::string_view, Sizes>&... files)
+template <std::size_t... sizes>
+constexpr auto concatenated(const std::array<std::string_view, sizes>&... files)
 {
-    std::array<std::string_view, (Sizes + ...)> statements{};
+    std::array<std::string_view, (sizes + ...)> statements{};
     auto end = statements.begin();
     ((end = std::ranges::copy(files, end).out), ...);
     return statements;
