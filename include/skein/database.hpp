@@ -294,7 +294,7 @@ public:
     /// Returns throughput, failures, backlog and durations over the last hour, day or month, as
     /// workers have reported them. It only reads.
     ///
-    /// Returns: empty series if nothing was reported, or if the schema has not been upgraded.
+    /// Returns: empty series if nothing was reported, or if a file has no table for them yet.
     /// Throws: `errc::invalid_argument` for a span that is not a value of `history_span`.
     /// Cost: up to about 300 rows for each series, however many jobs and other queues there are.
     /// Stability: provisional.
@@ -315,7 +315,7 @@ public:
     /// of up to 50,000 / n are exact too. `queue::counts` and `transport::counts` never estimate.
     ///
     /// Cost: grows with the number of queues, channels, consumers and held locks, but not with the
-    /// jobs, messages and notifications that wait. Tables that have not been upgraded may be
+    /// jobs, messages and notifications that wait. A file that has not been upgraded may be
     /// counted in full. It lists the schedules if one is overdue. Other operations continue
     /// meanwhile.
     /// Stability: provisional.

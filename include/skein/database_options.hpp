@@ -155,6 +155,7 @@ struct database_options {
     ///
     /// A file is upgraded in one transaction, during which nobody else can write: about a second
     /// for each index over a million jobs or groups. Reads treat its missing tables as empty.
+    /// On PostgreSQL, reads of an outdated schema fail with `errc::storage_failure`.
     bool create_schema = true;
 
     /// Opens the database read-only. Nothing is created or upgraded, and operations that would

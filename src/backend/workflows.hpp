@@ -91,7 +91,7 @@ public:
     /// Removes the signals that have expired.
     [[nodiscard]] virtual bulk_operation prune_signals() const = 0;
 
-    // These only read, and also work on a schema that has not been upgraded.
+    // These only read, and also work on a file that has not been upgraded.
 
     [[nodiscard]] virtual runtime::request<workflow_info> find(std::int64_t job_id) const = 0;
     /// See `inventory::waits`.

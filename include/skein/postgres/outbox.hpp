@@ -45,7 +45,7 @@ struct outbox_options {
 ///     skein::postgres::outbox(connection).enqueue("emails", R"({"order":7})");
 ///     PQexec(connection, "COMMIT");
 ///
-/// The commit wakes waiting workers. The tables must exist: open a `database` on them once, or run
+/// The commit wakes waiting workers. The schema must exist and be current: run `skein init`, or
 /// the SQL from `schema_text`.
 ///
 /// Its functions are synchronous versions of the functions with the same names in `queue`,

@@ -96,15 +96,15 @@ installed_modules::installed_modules(rows versions, std::string database)
     }
 }
 
-module_state installed_modules::state_of(const schema_module& wanted) const
+module_state installed_modules::state_of(const schema_module& needed_module) const
 {
-    const auto entry = records_.find(wanted.name);
+    const auto entry = records_.find(needed_module.name);
     if (entry == records_.end()) {
         return module_state::missing;
     }
     if (entry->second.min_version > schema_version) {
         throw error(errc::schema_too_new,
-                    database_ + ": a newer skein has extended the tables of " + wanted.name);
+                    database_ + ": a newer skein has extended the tables of " + needed_module.name);
     }
     if (entry->second.version < schema_version) {
         return module_state::outdated;
@@ -112,9 +112,9 @@ module_state installed_modules::state_of(const schema_module& wanted) const
     return entry->second.version == schema_version ? module_state::current : module_state::newer;
 }
 
-bool installed_modules::is_usable(const schema_module& wanted) const
+bool installed_modules::is_usable(const schema_module& needed_module) const
 {
-    return std::min(state_of(wanted), state_of(*common_schema())) >= module_state::current;
+    return std::min(state_of(needed_module), state_of(*common_schema())) >= module_state::current;
 }
 
 std::vector<shared_module> installed_modules::outdated(module_finder find_module) const
@@ -129,11 +129,11 @@ std::vector<shared_module> installed_modules::outdated(module_finder find_module
 }
 
 std::vector<shared_module>
-installed_modules::to_install(const std::vector<shared_module>& wanted) const
+installed_modules::to_install(const std::vector<shared_module>& needed_modules) const
 {
     std::vector<shared_module> modules;
     add_to_install(modules, common_schema());
-    for (const shared_module& next : wanted) {
+    for (const shared_module& next : needed_modules) {
         add_to_install(modules, next->base);
         add_to_install(modules, next);
     }
@@ -141,11 +141,11 @@ installed_modules::to_install(const std::vector<shared_module>& wanted) const
 }
 
 void installed_modules::add_to_install(std::vector<shared_module>& modules,
-                                       const shared_module& wanted) const
+                                       const shared_module& needed_module) const
 {
-    if (wanted && state_of(*wanted) < module_state::current &&
-        std::ranges::count(modules, wanted->name, &schema_module::name) == 0) {
-        modules.push_back(wanted);
+    if (needed_module && state_of(*needed_module) < module_state::current &&
+        std::ranges::count(modules, needed_module->name, &schema_module::name) == 0) {
+        modules.push_back(needed_module);
     }
 }
 

@@ -63,10 +63,10 @@ public:
     installed_modules(rows versions, std::string database);
 
     /// Throws: `errc::schema_too_new` if a newer skein has made the module incompatible.
-    [[nodiscard]] module_state state_of(const schema_module& wanted) const;
+    [[nodiscard]] module_state state_of(const schema_module& needed_module) const;
 
     /// Whether this release can use the module, and `common_schema`, without changing them.
-    [[nodiscard]] bool is_usable(const schema_module& wanted) const;
+    [[nodiscard]] bool is_usable(const schema_module& needed_module) const;
 
     /// The modules that need an upgrade.
     [[nodiscard]] std::vector<shared_module> outdated(module_finder find_module) const;
@@ -74,7 +74,7 @@ public:
     /// Those of the modules, and of the modules that they use, that are missing or outdated. Each
     /// comes after those that it uses.
     [[nodiscard]] std::vector<shared_module>
-    to_install(const std::vector<shared_module>& wanted) const;
+    to_install(const std::vector<shared_module>& needed_modules) const;
 
 private:
     struct record {
@@ -82,7 +82,8 @@ private:
         std::int64_t min_version = 0;
     };
 
-    void add_to_install(std::vector<shared_module>& modules, const shared_module& wanted) const;
+    void add_to_install(std::vector<shared_module>& modules,
+                        const shared_module& needed_module) const;
 
     std::map<std::string, record> records_;
     std::string database_;
