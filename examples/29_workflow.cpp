@@ -1,5 +1,5 @@
 // Durable coroutines: the workflow of order_workflow.hpp charges, waits for its children and for an
-// approval, sleeps, and ships. A report waits for both orders without being their parent.
+// approval, sleeps, and ships or refunds. A report waits for all orders without being their parent.
 
 #include "order_workflow.hpp"
 #include "rethrow.hpp"
@@ -31,15 +31,17 @@ asio::awaitable<int> count_shipped(skein::job& job, job_ids orders)
 asio::awaitable<void> place_orders(skein::database db, std::stop_source stopper, int& shipped)
 {
     co_await db.transaction(shop::create_tables);
-    const std::vector<shop::order> orders{{17, {{"wheel"}, {"wool"}}}, {18, {{"unicorn"}}}};
+    const std::vector<shop::order> orders{
+        {17, {{"wheel"}, {"wool"}}}, {18, {{"unicorn"}}}, {19, {{"loom"}, {"loom"}, {"loom"}}}};
     const auto placed = co_await db.queue("orders").enqueue_many(orders);
 
-    const job_ids ids{placed[0].id, placed[1].id};
+    const job_ids ids{placed[0].id, placed[1].id, placed[2].id};
     const skein::enqueued_job report =
         co_await db.queue("reports").enqueue(ids, {.after = ids, .even_if_failed = true});
 
     const shop::decision yes{.is_approved = true};
     co_await db.signal("approval of order-17", yes);
+    co_await db.signal("approval of order-19", yes);
 
     const skein::job_end end = co_await db.results().wait(report.id);
     stopper.request_stop();
@@ -67,6 +69,6 @@ int main(int argc, char* argv[])
     asio::co_spawn(io, place_orders(db, stopper, shipped), rethrow);
     io.run();
 
-    std::cout << shipped << " of 2 orders was shipped\n";
+    std::cout << shipped << " of 3 orders was shipped\n";
     return shipped == 1 ? 0 : 1;
 }

@@ -40,7 +40,7 @@ class Trace(unittest.TestCase):
     def test_spans_follow_the_conventions_for_messaging(self):
         [send] = [span for span in self.spans if span["span kind"] == "Producer"]
         calls = [span for span in self.spans if span["span kind"] == "Consumer"]
-        self.assertEqual([span["messaging.skein.attempt"] for span in calls], ["1", "2", "2"])
+        self.assertEqual([span["messaging.skein.attempt"] for span in calls], ["1", "2", "1"])
         self.assertEqual(["error.type" in span for span in calls], [True, False, False])
         self.assertEqual({span["link"] for span in calls}, {send["span_id"]})
         for span in [send, *calls]:

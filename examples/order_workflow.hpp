@@ -1,5 +1,5 @@
-// An order from payment to shipping, as one coroutine that may outlive any number of processes.
-// 29_workflow.cpp runs it.
+// An order from payment to shipping, as a saga: one coroutine that refunds if it cannot finish, and
+// that may outlive any number of processes. 29_workflow.cpp runs it.
 
 #pragma once
 
@@ -10,6 +10,7 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -45,6 +46,18 @@ inline asio::awaitable<std::string> charge(std::string idempotency_key)
 }
 inline asio::awaitable<void> refund([[maybe_unused]] std::string payment)
 {
+    co_return;
+}
+
+struct too_heavy : std::runtime_error {
+    using runtime_error::runtime_error;
+};
+
+inline asio::awaitable<void> book_courier(order placed)
+{
+    if (placed.items.size() > 2) {
+        throw too_heavy("the courier takes at most two parcels");
+    }
     co_return;
 }
 
@@ -88,7 +101,15 @@ inline asio::awaitable<bool> fulfil(skein::job& job, order placed, skein::queue 
     if (std::ranges::all_of(parcels, has_finished)) {
         answer = co_await job.wait_for<decision>("approval of " + name, 24h);
     }
-    if (!answer || !answer->is_approved) {
+    bool can_ship = answer && answer->is_approved;
+    if (can_ship) {
+        try {
+            co_await job.step<too_heavy>("book courier", [&] { return book_courier(placed); });
+        } catch (const too_heavy&) {
+            can_ship = false; // C++ allows no co_await in a catch block
+        }
+    }
+    if (!can_ship) {
         co_await job.step("refund", [&] { return refund(payment); });
         co_return false;
     }

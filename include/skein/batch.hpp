@@ -117,6 +117,9 @@ private:
     {
         items_.reserve(entries.size());
         for (detail::batch_entry& entry : entries) {
+            if (entry.mark) {
+                continue; // an earlier call has dealt with the job
+            }
             try {
                 items_.push_back(batch_item<Payload>(entry));
             } catch (...) {
@@ -191,8 +194,9 @@ private:
 /// the executor of `run`, also for `blocking`.
 ///
 /// **Steps and waits** work for each job. Catch the `suspension` of a wait to continue with the
-/// other jobs. If the `suspension` escapes from the handler, the other jobs are given back without
-/// counting the attempt.
+/// other jobs. If the `suspension` escapes from the handler, the handler is called again with
+/// the jobs that are neither suspended, settled nor marked; after a second such call, with each of
+/// them alone. So mark each job as soon as it is done.
 ///
 /// **Observers and reports** count jobs, and each job has the running time of its batch. In
 /// `worker_info`, each slot stands for a batch, and a slot whose batch is still filling does not

@@ -12,6 +12,7 @@
 #include <memory>
 #include <span>
 #include <stop_token>
+#include <tuple>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -53,9 +54,15 @@ handled call_plain(Function& function, Held& held, payload_part part, const std:
 {
     handled outcome;
     auto value = payload_for<Function>(held, part);
+    if constexpr (signature<Function>::takes_stop_token) {
+        std::ignore = stop_token_of(held); // tells its steps that they can see a cancellation
+    }
     if constexpr (std::is_void_v<typename signature<Function>::result>) {
         invoke_handler(function, held, value, stop);
     } else {
+        if constexpr (std::same_as<Held, job>) {
+            expect_result(held);
+        }
         record_result(invoke_handler(function, held, value, stop), outcome);
     }
     outcome.how = handled::way::returned;

@@ -257,8 +257,8 @@ public:
     ///
     /// `name`: 1 to 1,000 bytes, such as "approval-17".
     /// `value`: a value or JSON text, as for `queue::enqueue`; by default `null`.
-    /// `ttl`: how long the signal is kept; more than zero, and by default 7 days. It is rounded up
-    /// to whole seconds, and counts from the start of the current second.
+    /// `ttl`: how long the signal is kept; more than zero, and by default 400 days. It is rounded
+    /// up to whole seconds, and counts from the start of the current second.
     /// Each new signal removes up to two expired ones, and `maintain` removes the others.
     /// Returns: false if a signal of this name is still kept; nothing has changed then.
     /// Throws: `errc::invalid_argument`, `errc::invalid_payload` and `errc::payload_too_large`.
@@ -274,6 +274,32 @@ public:
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     bool signal(skein::transaction& tx, std::string_view name, const new_payload& value = "null",
                 time_to_live ttl = {}) const;
+
+    /// Corrects a signal that was sent with a wrong value, or sends it if none is kept. Jobs that
+    /// have received the earlier value keep it. A job that could not decode that value gets the new
+    /// one in its next attempt, or after its redrive, even if its time limit has passed meanwhile.
+    ///
+    /// Throws, cancellation, cost: the same as for `signal`, which also describes the arguments.
+    [[nodiscard]] asio::awaitable<void> replace_signal(std::string_view name,
+                                                       const awaited_payload& value,
+                                                       time_to_live ttl = {}) const;
+
+    /// Ends the sleep or the wait in which a job of any queue is suspended, as if its time were up.
+    /// The job is due at once.
+    ///
+    /// Returns: false if no such job is suspended; nothing has changed then.
+    /// Cancellation: possible until its group commit begins.
+    [[nodiscard]] asio::awaitable<bool> end_wait(std::int64_t id) const;
+
+    /// Cancels a job of any queue, the children that it has created, their children, and so on; see
+    /// `queue::cancel`. It also finds the children if the job itself has ended. Dead letters stay.
+    /// The children of a descendant that has finished are found only from the root of their tree.
+    ///
+    /// Returns: how many live jobs were cancelled; zero if there were none.
+    /// Cancellation, errors: it can be cancelled, or fail, between two slices. Finished slices stay
+    /// committed, and another call continues the work.
+    /// Cost: works from the top down, in slices of at most 500 jobs.
+    [[nodiscard]] asio::awaitable<std::size_t> cancel_with_descendants(std::int64_t id) const;
 
     /// Explains why a job of any queue is not running, and what would change that. It only reads.
     ///

@@ -55,29 +55,37 @@ class queue;
 /// they did. Even after its lease has lapsed, a job belongs to this claim until another worker
 /// claims it.
 ///
-/// **Steps and waits** let a handler outlive its process. `step` and `enqueue_children` store what
-/// they have done. `sleep`, `wait_for` and `wait_all` *suspend* the job if they cannot end at once:
-/// they throw `suspension`, the handler unwinds, and the job gives up its slot, its lease and its
-/// place in its concurrency key. That uses no attempt. When the wait is over, any worker calls the
-/// handler again from its first line, and the stored steps and waits return at once. So any code
-/// that has a side effect, or whose result may vary, belongs in a step. If you have claimed the job
-/// without `run` and a wait has thrown `suspension`, dropping the handle suspends the job. So do
-/// `retry`, `fail`, `release` and `snooze`, in place of their usual effect. All steps and waits:
+/// **Steps and waits** let a handler outlive its process; examples/guide/14_workflows.md has the
+/// rules. `step` and `enqueue_children` store what they have done. `sleep`, `wait_for` and
+/// `wait_all` *suspend* the job if they cannot end at once: they throw `suspension`, the handler
+/// unwinds, and the job gives up its slot, its lease and its place in its concurrency key. When the
+/// wait is over, any worker calls the handler again from its first line, and the stored steps and
+/// waits return at once. So any code that has a side effect, or whose result may vary, belongs in a
+/// step. All steps and waits:
 /// - are identified by their `step_kind` and their name, not by their order. A name may repeat, as
-///   in a loop: the second call is the second step of that name. But after a call has thrown,
-///   another call with the same name throws `errc::invalid_argument`, and fails the attempt even if
-///   the handler catches that error;
-/// - stay stored through retries and with a dead letter, so a redrive continues where the job has
-///   failed. They are removed when the job ends otherwise, or gets another payload;
-/// - make the attempt count, as `payload` does, unless the job is then suspended;
-/// - throw `errc::lease_lost` if they find that the job no longer belongs to this claim, which
-///   every write checks; `errc::invalid_argument` for a name that is empty or longer than 1,000
-///   bytes; and the errors of `database`. After `errc::outcome_unknown`, all further steps and
-///   waits of this claim throw it again;
+///   in a loop: the second call is the second step of that name;
+/// - mean that the job **has begun**, once one of them is stored. Such a job does not expire, is
+///   never dropped, needs no further permit, and is claimed before the jobs of its priority and
+///   concurrency key that have not begun. Its unique key acts as that of a running job;
+/// - reset the job's attempts and its backoff when they are newly stored;
+/// - stay stored through retries, through a change of the payload, and with a dead letter. They are
+///   removed when the job ends otherwise, or with `job_change::starts_over`;
+/// - give the job back, without using an attempt, if the database is locked or out of reach, if
+///   their transaction finds a queue full, or if the worker is stopping. Under `run` they throw
+///   `suspension` then. In your own claim loop, they throw the error, or a cancellation if its
+///   `task_group` has stopped;
+/// - throw `errc::lease_lost` if they find that the job no longer belongs to this claim;
+///   `errc::invalid_argument` for a name that is empty or longer than 1,000 bytes; and the other
+///   errors of `database`;
 /// - throw `permanent_failure` if two are awaited concurrently, or one is awaited inside a step's
-///   function. The job then becomes a dead letter, even if the handler catches that;
-/// - cost two reads in each claim, one of which loads all stored steps, and one commit for each new
-///   step. A wait that suspends the job takes about three commits, and nothing while it lasts.
+///   function;
+/// - cost one read in each claim, which loads all stored steps, and one commit for each new step. A
+///   wait that suspends the job takes about three commits, and nothing while it lasts.
+///
+/// A handler can go on after the failure of a step's own function. Any other exception of a step or
+/// a wait ends the claim even if the handler catches it: further steps throw it again, and `ack` is
+/// refused. In your own claim loop, catch `suspension` and drop the handle, which suspends the job.
+/// So do `retry`, `fail`, `release` and `snooze`, in place of their usual effect.
 ///
 /// Threads: use one handle from one thread at a time; different handles are independent.
 class SKEIN_EXPORT job {
@@ -135,8 +143,10 @@ public:
     }
 
     /// Returns the number of this attempt, counted from 1. A claim that ends with `release` or
-    /// `snooze` uses no attempt, so the next claim has the same number. After a redrive or a new
-    /// payload, attempts count from 1 again.
+    /// `snooze` uses no attempt, so the next claim has the same number. After a newly stored step,
+    /// a redrive or a restart, attempts count from 1 again. Between a stored failure and the next
+    /// step, this returns the attempt in which that step has failed, so that a `catch` clause
+    /// decides the same in every call.
     [[nodiscard]] std::int64_t attempt() const noexcept;
     /// Returns how many attempts are allowed.
     [[nodiscard]] std::int64_t max_attempts() const noexcept;
@@ -152,7 +162,9 @@ public:
     /// claim: another worker claimed it, it was cancelled, or it was finished before. Nothing has
     /// changed then.
     /// Throws: `skein::error` if the database refuses the write (see `database`), and the lease is
-    /// kept then. It throws `errc::invalid_argument` after a wait has suspended the job.
+    /// kept then. It throws `errc::invalid_argument` after a step or a wait has ended the claim.
+    /// In a handler that returns a value, it throws `permanent_failure`, because the job would end
+    /// without that result; to commit your own writes exactly once there, use `step`.
     /// Cancellation: any type ends the wait, but does not take back the decision.
     /// Threads: resumes on the caller's executor.
     [[nodiscard]] asio::awaitable<bool> ack();
@@ -200,9 +212,11 @@ public:
 
     /// Saves a checkpoint, replacing the previous one, so that the next attempt can continue from
     /// there: see `checkpoint`. It survives retries, releases and lapsed leases, and stays with a
-    /// dead letter; it is removed when the job is done, or gets another payload. A checkpoint suits
-    /// a position in a long loop, since it overwrites the previous one, while each `step` takes
-    /// additional space.
+    /// dead letter; it is removed when the job is done or starts over. A checkpoint suits a
+    /// position in a long loop, since it overwrites the previous one, while each `step` takes
+    /// additional space. After reading the checkpoint, a handler must not call the name of a step
+    /// or a wait that it has called before saving it; that throws `permanent_failure`. So give each
+    /// step in the loop a name of its own, and read the checkpoint after the steps before the loop.
     ///
     /// `state`: a value or JSON text, as for `queue::enqueue`.
     /// Returns: true when it is saved; false when the job no longer belongs to this claim; see
@@ -222,34 +236,44 @@ public:
     /// **at least once**: again if the job is interrupted before the value is stored. A function
     /// that takes a transaction runs as in `database::transaction`, and its writes are committed
     /// together with its value, so they happen **exactly once**. It must not settle the job.
+    /// `Failures`: your own exception types, if the handler catches them by their type:
+    /// `job.step<card_declined>("charge", …)`. Each derives from `std::exception`. One with data
+    /// needs a `payload_codec`; any other, a constructor from its message or a default constructor.
     /// Returns: the stored value: nothing, a `std::string` of any bytes (in a file whose encoding
     /// is UTF-16, of valid UTF-8), or a type with a `payload_codec`.
-    /// Throws: what `function` throws, and nothing is stored then; `errc::invalid_payload` if the
-    /// stored value cannot be decoded, for example because its type has changed;
-    /// `errc::payload_too_large`.
-    /// Cancellation: is passed on to `function`. A value that `function` has returned is still sent
-    /// to the database.
-    template <class Function>
+    /// Throws: what `function` throws. If the handler goes on to another step or wait, that failure
+    /// is stored, and later calls throw it again without running `function`. It keeps its message.
+    /// It also keeps its type if that is one of `Failures`, of `<stdexcept>`, `std::system_error`,
+    /// `skein::error` or `permanent_failure`, and otherwise becomes its nearest base among those.
+    /// That is logged, and if the handler then misses its next step, the attempt fails.
+    /// The step also throws `permanent_failure` if its value cannot be encoded or is too large, and
+    /// `errc::invalid_payload` if the stored value cannot be decoded.
+    /// Cancellation: is passed on to `function`, and ends the attempt. What `function` returns then
+    /// is not stored if it is a coroutine, or if the handler takes a `std::stop_token`. A value
+    /// that is being stored is as final as an `ack`.
+    template <class... Failures, class Function>
     [[nodiscard]] auto step(std::string_view name, Function&& function)
     {
         detail::require_step<Function>();
         return detail::defer_errors([&] {
-            return detail::decode_step<detail::step_value_of<std::decay_t<Function>>>(
-                run_step(name, detail::make_step_function(std::forward<Function>(function))),
-                std::string(name));
+            const detail::step_result<detail::step_value_of<std::decay_t<Function>>> result;
+            return result.after(run_step(
+                name, detail::make_step_function<Failures...>(std::forward<Function>(function)),
+                result.decoder()));
         });
     }
 
     /// Suspends the job until `length` has passed since the first call with this name.
     ///
     /// `length`: zero or negative does not wait. Later claims use the length of the first call, and
-    /// a job that an operator makes due meanwhile keeps sleeping. If the clock is set back to
+    /// only `database::end_wait` ends the sleep early. If the clock is set back to
     /// before the start of the sleep, the sleep begins again.
     /// Cancellation: the same as for `extend`.
     [[nodiscard]] asio::awaitable<void> sleep(std::string_view name, duration length);
 
     /// Suspends the job until a signal has been sent; see `database::signal`. It ends at once if
     /// the signal was sent before and is still kept. Waiting does not use up the signal.
+    /// After its limit has passed, a job may wait for the same signal again.
     ///
     /// `Value`: a type with a `payload_codec`, or `std::string` for the JSON text itself.
     /// `signal`: the name of the signal, which is also that of the wait.
@@ -257,7 +281,9 @@ public:
     /// for no limit.
     /// Returns: the value of the signal; nothing if the limit has passed first. Later claims return
     /// the same.
-    /// Throws: `errc::invalid_payload` if the value cannot be decoded.
+    /// Throws: `errc::invalid_payload` if the value cannot be decoded. The job does not keep such a
+    /// value; see `database::replace_signal`. Throws `permanent_failure` if the job has already
+    /// received this signal; give each round of a loop a name of its own.
     /// Cancellation: the same as for `extend`.
     template <class Value = std::string>
     [[nodiscard]] asio::awaitable<std::optional<Value>> wait_for(std::string_view signal,
@@ -267,13 +293,16 @@ public:
                       "a signal is read as std::string, or as a type with a payload_codec (see "
                       "<skein/json.hpp>)");
         return detail::defer_errors([&] {
-            return detail::decode_signal<Value>(wait_for_text(signal, limit), std::string(signal));
+            const detail::step_result<Value> result;
+            return result.optional_after(receive_signal(signal, limit, result.decoder()));
         });
     }
 
     /// Enqueues jobs exactly once, as a step in a transaction, and records them as children of this
-    /// job. Use it with `wait_all` for fan-out and fan-in. Children are ordinary jobs: they
-    /// continue if their parent ends or is cancelled.
+    /// job. Use it with `wait_all` for fan-out and fan-in. Children inherit the priority and the
+    /// headers that they do not set themselves. They continue if their parent ends or is cancelled;
+    /// see `database::cancel_with_descendants`. While `target` has no room for all of them, this
+    /// job is given back for pauses of up to 30 s.
     ///
     /// `target`: any queue of the same database, including that of this job.
     /// `children`: as for `queue::enqueue_many`.
@@ -291,16 +320,26 @@ public:
     /// `database::maintain`.
     ///
     /// `job_ids`: children, or any other jobs of the database; copied. An id may repeat.
-    /// Returns: how each job has ended, in the order of the ids; empty for no ids. Results are read
-    /// when the wait ends, so their `ttl` must last until then. Later claims return the same, with
-    /// one exception: if one of the jobs did not finish successfully and no later step is stored,
-    /// they check the jobs again. So you can redrive a child and then its parent.
+    /// Returns: how each job has ended, in the order of the ids; empty for no ids. The result of
+    /// a child, or of a job that is awaited, lasts as long as this job. Later claims return the
+    /// same, with one exception: if one of the jobs did not finish successfully and no later step
+    /// is stored, a first attempt checks the jobs again. So you can redrive a child and then its
+    /// parent. After `database::end_wait`, a job that is still live has the outcome
+    /// `job_outcome::unknown`.
     /// Throws: `permanent_failure` for this job's own id, and for an id that no job has had.
     /// Cancellation: the same as for `extend`.
     /// Cost: linear in the number of jobs. The handler is called again only after the last job has
     /// ended.
     [[nodiscard]] asio::awaitable<std::vector<job_end>>
     wait_all(std::span<const std::int64_t> job_ids);
+
+    /// Suspends the job until all of these jobs have ended, but for at most `limit`.
+    ///
+    /// `limit`: as for `wait_for`.
+    /// Returns: one element for each id, which is empty if that job was still live when this job
+    /// resumed after the limit. Such jobs keep running. Later claims return the same.
+    [[nodiscard]] asio::awaitable<std::vector<std::optional<job_end>>>
+    wait_all(std::span<const std::int64_t> job_ids, duration limit);
 
     /// Returns whether a stop of this claim was requested (see `queue::request_stop`), as of the
     /// last `extend`. The holder decides what to do; the lease stays valid.
@@ -349,10 +388,10 @@ private:
     void drop() noexcept;
     [[nodiscard]] std::string_view payload_text() const noexcept;
     [[nodiscard]] std::optional<std::string_view> checkpoint_text() const noexcept;
-    [[nodiscard]] asio::awaitable<std::string> run_step(std::string_view name,
-                                                        detail::step_function function);
-    [[nodiscard]] asio::awaitable<std::optional<std::string>> wait_for_text(std::string_view signal,
-                                                                            duration limit);
+    [[nodiscard]] asio::awaitable<void>
+    run_step(std::string_view name, detail::step_function function, detail::step_decoder decode);
+    [[nodiscard]] asio::awaitable<void> receive_signal(std::string_view signal, duration limit,
+                                                       detail::step_decoder decode);
 
     std::shared_ptr<backend::job_lease> lease_;
 };

@@ -29,9 +29,10 @@ using due_time = std::variant<duration, clock::wall_time>;
 /// Allows at most one job per key in a queue, to deduplicate or debounce jobs.
 ///
 /// Uniqueness is checked when the job is committed, across all processes that use the database. A
-/// job that waits for another attempt, is suspended, or is redriven from a dead letter, holds its
+/// job that waits for another attempt, or is redriven from a dead letter, holds its
 /// key again unless another job has taken it. A job that has expired, or whose last lease has
-/// lapsed, holds no key, whether or not its dead letter has been written.
+/// lapsed, holds no key, whether or not its dead letter has been written. A job that has stored a
+/// step counts as running until it ends, also while it is suspended or waits for another attempt.
 ///
 /// When another job holds the key, `enqueue` does nothing, unless `replaces_payload` or
 /// `moves_due_time` is set. A job that runs or has ended is never changed. A changed job expires
@@ -51,7 +52,7 @@ struct unique_options {
     std::optional<duration> period = {};
 
     /// Whether a waiting job that holds the key gets the new payload and the new job's attempts.
-    /// See `queue::change` for what happens to its checkpoint and its steps.
+    /// See `queue::change` for what happens to its checkpoint.
     bool replaces_payload = false;
 
     /// Whether a waiting job that holds the key becomes due when the new one would have been due.
@@ -98,6 +99,10 @@ struct job_change {
 
     /// The new due time: a delay or a wall-clock time.
     std::optional<due_time> due = {};
+
+    /// Whether the job starts over: it loses its steps, its checkpoint and its progress, and gets
+    /// its attempts anew. **Its finished steps run again.** Its children keep running.
+    bool starts_over = false;
 };
 
 } // namespace skein::inline v1_0

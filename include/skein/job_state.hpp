@@ -40,16 +40,16 @@ struct enqueued_job {
 /// What happens to a new job if its queue is full; see `queue_settings::when_full`.
 enum class overflow_policy {
     /// Back-pressure: an awaited enqueue suspends until there is room; see `queue::enqueue`.
-    /// Writers that cannot wait are refused: transactions, `job::enqueue_children`, outboxes and
-    /// SQL.
+    /// Writers that cannot wait are refused: transactions, outboxes and SQL. A job whose step has
+    /// its transaction refused comes back later, and loses no attempt.
     wait,
 
     /// The enqueue throws `errc::queue_full`, and writes nothing.
     refuse,
 
     /// The oldest jobs of the lowest priority are removed until the new job fits, and end as
-    /// `job_outcome::dropped`. A claimed job is never dropped, but a delayed, held or suspended one
-    /// may be. If only claimed jobs or those of a higher priority could make enough room, the new
+    /// `job_outcome::dropped`. A job that is claimed, or has stored a step, is never dropped.
+    /// If only such jobs or those of a higher priority could make enough room, the new
     /// job itself is dropped. A payload larger than `max_bytes` is refused.
     drop_oldest,
 };
@@ -81,6 +81,7 @@ enum class job_outcome {
     gone,
 
     /// No job has had this id yet. On PostgreSQL, row-level security may also be hiding the job.
+    /// From `job::wait_all`: the job was still live when an operator ended the wait.
     unknown,
 
     /// Removed from a full queue while it was waiting; see `overflow_policy::drop_oldest`.

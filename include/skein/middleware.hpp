@@ -19,14 +19,16 @@ namespace skein::detail {
 using next_handler = std::function<asio::awaitable<void>()>;
 
 /// Awaits `work` and stores its outcome in `outcome`. Until then, `outcome` says that nothing has
-/// failed and that there is no result.
-[[nodiscard]] SKEIN_EXPORT asio::awaitable<void> note_inner(asio::awaitable<handled> work,
-                                                            handled& outcome);
+/// failed and that there is no result. `on_end` is called however the work ends.
+[[nodiscard]] SKEIN_EXPORT asio::awaitable<void>
+note_inner(asio::awaitable<handled> work, handled& outcome, std::function<void()> on_end);
 
-/// Lets a handler that is called again in one claim find the steps that it has stored. The first
-/// call sets `position` to the number of steps that were passed, and later calls return there.
+/// Lets a handler that is called again in one claim find the steps that it has stored. `position`
+/// remembers where the previous call began, and `leave_steps` where it ended.
 SKEIN_EXPORT void rewind_steps(const job& held, std::optional<std::size_t>& position);
 inline void rewind_steps(const message& /*held*/, std::optional<std::size_t>& /*position*/) {}
+SKEIN_EXPORT void leave_steps(const job& held) noexcept;
+inline void leave_steps(const message& /*held*/) noexcept {}
 
 template <class Held, class Middleware>
 struct surrounded {
@@ -44,7 +46,7 @@ asio::awaitable<handled> call_surrounded(std::shared_ptr<surrounded<Held, Middle
     std::optional<std::size_t> first_step;
     const next_handler next = [&] {
         rewind_steps(held, first_step);
-        return note_inner(chain->inner(held, part), outcome);
+        return note_inner(chain->inner(held, part), outcome, [&held] { leave_steps(held); });
     };
     auto work = chain->middleware(held, next);
     co_await std::move(work);
@@ -109,7 +111,8 @@ namespace skein::inline v1_0 {
 /// **Failures**: `next()` throws what the handler throws, and `permanent_failure` when the payload
 /// cannot be decoded. The way in which the middleware ends decides the job's outcome. If it catches
 /// a failure and returns, the job is done, without a result. A `suspension` also passes through it,
-/// and suspends the job even if it is caught.
+/// and suspends the job even if it is caught. The failure of a step that escapes from the handler
+/// is not stored, so that step runs again even if the middleware has steps of its own.
 ///
 /// **Without `next()`** the handler is not called, and the job is done when the middleware returns.
 /// To postpone or refuse the job, throw `snooze` or `permanent_failure`. Calling `next()` again

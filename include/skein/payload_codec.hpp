@@ -39,7 +39,8 @@ enum class payload_format {
 ///
 /// **Strings have no codec.** Wherever skein takes or returns a payload or a result, `std::string`
 /// and `std::string_view` are the stored text itself, with the quotes of a JSON string. To store a
-/// string as a JSON string, use `nlohmann::json(text)`.
+/// string as a JSON string, use `nlohmann::json(text)`. Handlers and steps may return any
+/// string; see `job_end::value`.
 template <class Value>
 struct payload_codec;
 

@@ -61,8 +61,8 @@ struct enqueue_options {
     std::optional<std::int64_t> priority = {};
 
     /// How long after the enqueue the job expires, rounded up to a second. An expired job becomes a
-    /// dead letter unless a worker holds it at that moment. Absent: never. Zero or negative: it
-    /// expires at once.
+    /// dead letter unless a worker holds it at that moment, or it has stored a step. Absent: never.
+    /// Zero or negative: it expires at once.
     std::optional<duration> expires_in = {};
 
     /// How many attempts the job gets before it becomes a dead letter; at least 1. Absent: the
@@ -352,10 +352,10 @@ public:
     /// Changes a job that waits to be claimed, whether due or not, held or not. A job whose lease
     /// has lapsed counts as waiting: its late worker can then no longer finish it.
     ///
-    /// Changing the payload restarts the job: the checkpoint, the steps and the progress are
-    /// removed, and earlier attempts no longer count. A suspended job then starts from the
-    /// beginning. Any other change leaves it in its wait: if it becomes due early, its handler
-    /// suspends it again.
+    /// A job that has stored a step keeps its steps, its checkpoint and its wait, unless
+    /// `job_change::starts_over` is set. Another payload makes a suspended job due, since its
+    /// handler may now wait for another signal. A wait that is not over suspends the job again; see
+    /// `database::end_wait`. A job without steps starts over when it gets another payload.
     ///
     /// Returns: false when no such job of the queue waits, because a worker holds it or it is dead.
     /// Nothing has changed then.

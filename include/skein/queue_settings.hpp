@@ -33,9 +33,9 @@ struct queue_settings {
     std::optional<std::int64_t> key_concurrency = {};
 
     /// How many jobs of the queue are claimed in a period, across all workers. Each claim of a job
-    /// takes a permit, even if the job is then given back. Time that is lost by taking a permit
-    /// late is not made up, so allow a burst if the rate is above about ten a second:
-    /// `paced(100, 1s, 10)`.
+    /// takes a permit, even if the job is then given back, until the job has stored a step. Time
+    /// that is lost by taking a permit late is not made up, so allow a burst if the rate is above
+    /// about ten a second: `paced(100, 1s, 10)`.
     std::optional<paced> rate = {};
 
     /// How many live jobs the queue holds; at least 1. Pending, delayed, held, suspended and

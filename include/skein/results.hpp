@@ -9,6 +9,7 @@
 #include <skein/payload.hpp>
 #include <skein/transaction.hpp>
 
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -31,7 +32,9 @@ struct SKEIN_EXPORT job_end {
     job_outcome outcome = job_outcome::unknown;
 
     /// The result as it was saved, byte for byte. A job that has a result counts as finished,
-    /// without a check for a dead letter.
+    /// without a check for a dead letter. Results are JSON, so if a handler returns a string that
+    /// is not JSON text, it is saved as `{"skein_text":"…"}`, or in base64 as
+    /// `{"skein_bytes":"…"}`.
     std::optional<std::string> result;
 
     /// Why a dead job died: the message of its handler's exception, the text given to `job::fail`
@@ -42,18 +45,24 @@ struct SKEIN_EXPORT job_end {
     /// When the job died. Present if the outcome is `dead`.
     std::optional<clock::wall_time> died_at;
 
-    /// Decodes the result; see `decode_payload`. `std::string` is the stored text itself.
+    /// Decodes the result; see `decode_payload`. `std::string` gives the string that the handler
+    /// has returned, or else the stored text.
     ///
     /// Throws: what the codec throws; `errc::invalid_payload` when there is no result. The error's
     /// message gives the outcome, with the last error of a dead job.
     template <class Value>
     [[nodiscard]] Value value() const
     {
-        return decode_payload<Value>(required_result());
+        if constexpr (std::same_as<Value, std::string>) {
+            return result_as_string();
+        } else {
+            return decode_payload<Value>(required_result());
+        }
     }
 
 private:
     [[nodiscard]] const std::string& required_result() const;
+    [[nodiscard]] std::string result_as_string() const;
 };
 
 /// Results of jobs, stored in the database by job id. A worker saves the result; the program that

@@ -59,12 +59,13 @@ private:
     duration delay_;
 };
 
-/// Unwinds a handler whose job must wait; see `job::sleep`, `wait_for` and `wait_all`. Only those
-/// functions throw it.
+/// Unwinds a handler whose job must wait; see `job::sleep`, `wait_for` and `wait_all`. A step also
+/// throws it when it gives the job back, for example in a graceful shutdown.
 ///
 /// It is not a `std::exception`, so only `catch (...)` sees it by accident. Catching it does not
 /// undo the suspension: every further step and wait throws it again, and the job is suspended when
-/// the handler ends, whether the handler returns or throws.
+/// the handler ends, whether the handler returns or throws. A worker cancels a handler that keeps
+/// running for about a second after its suspension.
 class SKEIN_EXPORT suspension {
 public:
     /// Makes the exception. A handler that throws it itself fails its attempt.

@@ -180,7 +180,7 @@ namespace skein::inline v1_0 {
 /// `key`: a data member or member function of the handler's payload, or a plain function that takes
 /// the job, that payload, or both. It yields a string. It is copied, and may be called several
 /// times for one job, from several threads. If it throws, the job fails.
-/// `handler`: whatever `run` takes. Each attempt needs a permit.
+/// `handler`: whatever `run` takes. Each attempt needs a permit, until the job has stored a step.
 /// Returns: a handler for `run`, `testing::drain`, `handlers` or `around`.
 ///
 /// For a rate that operators can change while workers run, see `queue::replace_settings`.

@@ -25,9 +25,9 @@
 #include <utility>
 #include <vector>
 
-// Maintenance is in maintenance.cpp, and what looks at the whole database is in inspection/. The
-// constructors that open a file, and the functions that only SQLite offers, are in
-// sqlite/operations.
+// Maintenance is in maintenance.cpp, signals are in workflow/, and what looks at the whole database
+// is in inspection/. The constructors that open a file, and the functions that only SQLite offers,
+// are in sqlite/operations.
 
 namespace skein::inline v1_0 {
 
@@ -57,13 +57,6 @@ asio::awaitable<void> expect_answer(std::shared_ptr<runtime::engine> engine,
     if (!has_answered) {
         throw_no_answer(*engine, limit);
     }
-}
-
-runtime::request<bool> signal_request(const driver& impl, std::string_view name,
-                                      const new_payload& value, time_to_live ttl)
-{
-    return impl.make_workflows()->signal(
-        arguments::checked_signal(impl.engine()->length_limit(), name, value, ttl));
 }
 
 } // namespace
@@ -137,27 +130,6 @@ asio::awaitable<std::optional<job_info>> database::find_job(std::int64_t id) con
 {
     const driver& impl = driver::of(*this);
     return runtime::await_verb(impl.engine(), [&] { return impl.find_job(id); });
-}
-
-asio::awaitable<workflow_info> database::find_workflow(std::int64_t id) const
-{
-    const driver& impl = driver::of(*this);
-    return runtime::await_verb(impl.engine(), [&] { return impl.make_workflows()->find(id); });
-}
-
-asio::awaitable<bool> database::signal(std::string_view name, const awaited_payload& value,
-                                       time_to_live ttl) const
-{
-    const driver& impl = driver::of(*this);
-    return runtime::await_verb(impl.engine(),
-                               [&] { return signal_request(impl, name, value, ttl); });
-}
-
-bool database::signal(skein::transaction& tx, std::string_view name, const new_payload& value,
-                      time_to_live ttl) const
-{
-    const driver& impl = driver::of(*this);
-    return runtime::run_in(tx.open_, *impl.engine(), signal_request(impl, name, value, ttl));
 }
 
 asio::awaitable<std::map<std::string, queue_counts>> database::queues() const

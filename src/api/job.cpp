@@ -2,6 +2,7 @@
 #include "api/arguments/jobs.hpp"
 #include "api/leases.hpp"
 #include "backend/queue.hpp"
+#include "backend/step_log.hpp"
 #include "core/envelope.hpp"
 #include "core/error.hpp"
 #include "core/json.hpp"
@@ -9,6 +10,7 @@
 #include "runtime/operation.hpp"
 #include "runtime/time.hpp"
 
+#include <skein/detail/handler.hpp>
 #include <skein/error.hpp>
 #include <skein/job.hpp>
 
@@ -46,11 +48,23 @@ retry_outcome finish_in(runtime::open_transaction& tx, const job_lease_handle& l
 }
 
 /// Throws `errc::invalid_payload` and `errc::payload_too_large`.
-runtime::request<bool> save_request(const job_lease_handle& lease, std::string_view state)
+runtime::request<bool> save_request(const job_lease_handle& lease, std::string_view state,
+                                    bool is_in_transaction)
 {
     arguments::require_room(*lease->queue->engine(), state);
     arguments::checked([&] { core::require_json(state); });
-    return lease->queue->save_checkpoint(lease, std::string(state));
+    return lease->queue->save_checkpoint(
+        lease, std::string(state),
+        lease->steps ? lease->steps->note_checkpoint(is_in_transaction) : 0);
+}
+
+/// A handle that a handler moves away may outlive its worker.
+job_lease_handle take_over(job_lease_handle& lease) noexcept
+{
+    if (lease != nullptr) {
+        lease->handler.has_worker = false;
+    }
+    return std::move(lease);
 }
 
 /// The body of each verb that ends the lease.
@@ -74,13 +88,13 @@ job::job(job_lease_handle lease) noexcept : lease_(std::move(lease))
     lease_->hold.begin(lease_->engine());
 }
 
-job::job(job&& other) noexcept = default;
+job::job(job&& other) noexcept : lease_(take_over(other.lease_)) {}
 
 job& job::operator=(job&& other) noexcept
 {
     if (this != &other) {
         drop();
-        lease_ = std::move(other.lease_);
+        lease_ = take_over(other.lease_);
     }
     return *this;
 }
@@ -126,11 +140,15 @@ const headers& job::headers() const noexcept
 std::optional<std::string_view> job::checkpoint_text() const noexcept
 {
     lease_->is_attempt_started = true;
+    lease_->has_read_checkpoint = true;
     return lease_->checkpoint;
 }
 
 std::int64_t job::attempt() const noexcept
 {
+    if (lease_->steps && lease_->steps->last_failure) {
+        return lease_->steps->last_failure->attempt;
+    }
     return lease_->attempt;
 }
 
@@ -200,7 +218,7 @@ asio::awaitable<bool> job::save_checkpoint(const awaited_payload& state)
 {
     return runtime::await_verb(lease_->queue->engine(), [&] {
         std::string encoded;
-        return save_request(lease_, state.text(encoded));
+        return save_request(lease_, state.text(encoded), false);
     });
 }
 
@@ -238,7 +256,7 @@ bool job::save_checkpoint(transaction& tx, const new_payload& state)
 {
     std::string encoded;
     return runtime::run_in(tx.open_, *lease_->queue->engine(),
-                           save_request(lease_, state.text(encoded)));
+                           save_request(lease_, state.text(encoded), true));
 }
 
 job_fence job::fence() const
@@ -256,3 +274,10 @@ job_fence job::detach()
 }
 
 } // namespace skein::inline v1_0
+
+void skein::detail::expect_result(const job& held) noexcept
+{
+    if (const auto& lease = backend::job_lease::of(held)) {
+        lease->handler.returns_result = true;
+    }
+}

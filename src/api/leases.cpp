@@ -72,10 +72,12 @@ drop_verdict judge_drop(const Lease& lease)
 void give_back(const std::shared_ptr<backend::job_lease>& lease)
 {
     namespace actions = arguments::job_actions;
-    drop_verdict verdict = lease->ending() != nullptr ? drop_verdict() : judge_drop(*lease);
+    const backend::job_action* const ending = lease->ending();
+    const bool is_decided = ending != nullptr && ending->what != backend::job_action::kind::retry;
+    drop_verdict verdict = is_decided ? drop_verdict() : judge_drop(*lease);
     backend::job_action action = actions::release();
     if (verdict.is_failure) {
-        action = actions::retry(verdict.delay, verdict.error);
+        action = actions::retry(verdict.delay, ending != nullptr ? ending->error : verdict.error);
         verdict.warning += lease->attempt >= lease->max_attempts ? "; it is a dead letter" : "";
     } else if (verdict.delay > duration::zero()) {
         action = actions::snooze(verdict.delay);
@@ -144,6 +146,17 @@ std::shared_ptr<runtime::operation> lease_decision<Source, Update, if_stale>::ma
     auto attempt = source_->finish(std::move(copies));
     attempt_result_ = attempt.result;
     return std::move(attempt.op);
+}
+
+template <class Source, class Update, auto if_stale>
+std::shared_ptr<runtime::operation> lease_decision<Source, Update, if_stale>::make_prerequisite()
+{
+    for (const Update& update : updates_) {
+        if (update.lease && update.lease->is_writing_step()) {
+            return backend::lease::wait_while(update.lease, &backend::lease::is_writing_step);
+        }
+    }
+    return nullptr;
 }
 
 template <class Source, class Update, auto if_stale>

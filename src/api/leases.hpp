@@ -52,6 +52,7 @@ public:
 
 private:
     std::shared_ptr<runtime::operation> make_attempt() override;
+    std::shared_ptr<runtime::operation> make_prerequisite() override;
     void on_end(bool is_committed) noexcept override;
     [[nodiscard]] std::string subject() const override;
     void forget_leases() noexcept;

@@ -234,18 +234,6 @@ void sink_call::finish(std::exception_ptr failure)
 constexpr std::size_t max_unsaved_events = 100;
 constexpr std::chrono::seconds max_unsaved_time{1};
 
-template <class Exception>
-bool is_a(const std::exception_ptr& failure)
-{
-    try {
-        std::rethrow_exception(failure);
-    } catch (const Exception&) {
-        return true;
-    } catch (...) {
-        return false;
-    }
-}
-
 /// One call of `stream::relay`. A stop interrupts the sink only at its deadline, and never the
 /// saving of the offset.
 class relay_run final : public exclusive_run {
@@ -286,7 +274,7 @@ private:
 
     [[nodiscard]] bool is_final(const std::exception_ptr& failure) const override
     {
-        return exclusive_run::is_final(failure) || is_a<lagged>(failure);
+        return exclusive_run::is_final(failure) || runtime::is_caught_as<lagged>(failure);
     }
 
     /// Starts from the saved offset, and does so again after each failure of the sink: another
@@ -339,7 +327,7 @@ private:
             self->throw_if_stopping();
             const relay_delivery part(page, next, count);
             const std::exception_ptr failure = co_await deliver(self, part);
-            if (failure && is_a<permanent_failure>(failure)) {
+            if (failure && runtime::is_caught_as<permanent_failure>(failure)) {
                 count = 1; // to find the events of the batch that are to blame
                 continue;
             }
@@ -377,7 +365,8 @@ private:
             self->left_behind_ = self->call_;
         }
         self->call_.reset();
-        if (failure && part.events.size() == 1 && is_a<permanent_failure>(failure)) {
+        if (failure && part.events.size() == 1 &&
+            runtime::is_caught_as<permanent_failure>(failure)) {
             self->log_skipped(offset, std::exchange(failure, nullptr));
         }
         if (!failure) {

@@ -2,13 +2,17 @@
 #include "api/arguments/common.hpp"
 #include "api/bulk.hpp"
 #include "api/read_group.hpp"
+#include "core/error.hpp"
 #include "core/json.hpp"
 #include "runtime/await.hpp"
 #include "runtime/operation.hpp"
 #include "runtime/wait.hpp"
 
+#include <skein/detail/handler.hpp>
 #include <skein/error.hpp>
 #include <skein/results.hpp>
+
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <iterator>
@@ -30,12 +34,26 @@ runtime::request<void> save_request(const backend::results& store, std::int64_t 
     return store.save(job_id, std::string(text), seconds);
 }
 
+// The beginnings of the objects in which a returned string is kept if it is not JSON text.
+constexpr std::string_view text_wrapper = R"({"skein_text":)";
+constexpr std::string_view bytes_wrapper = R"({"skein_bytes":)";
+
+/// A string that looks like a wrapper is wrapped, too, so that every string comes back unchanged.
+bool needs_wrapper(std::string_view text)
+{
+    try {
+        core::require_json(text);
+        return text.starts_with(text_wrapper) || text.starts_with(bytes_wrapper);
+    } catch (const core::invalid_payload&) {
+        return true;
+    }
+}
+
 std::string describe_end(const job_end& end)
 {
     switch (end.outcome) {
     case job_outcome::finished:
-        return "finished without a result. A std::string that a handler returns is kept only if it "
-               "is JSON text, and a result expires after its ttl";
+        return "finished without a result, or its result has expired";
     case job_outcome::dead:
         return "has died: " + end.last_error.value_or("");
     case job_outcome::cancelled:
@@ -45,7 +63,7 @@ std::string describe_end(const job_end& end)
     case job_outcome::gone:
         return "is gone";
     default:
-        return "never existed";
+        return "never existed, or had not ended when its wait was ended";
     }
 }
 
@@ -154,6 +172,20 @@ const std::string& job_end::required_result() const
     return *result;
 }
 
+std::string job_end::result_as_string() const
+{
+    const std::string& text = required_result();
+    if (text.starts_with(text_wrapper) || text.starts_with(bytes_wrapper)) {
+        const nlohmann::json wrapper = nlohmann::json::parse(text, nullptr, false);
+        if (wrapper.is_object() && wrapper.size() == 1 && wrapper.front().is_string()) {
+            return text.starts_with(text_wrapper)
+                       ? wrapper.front().get<std::string>()
+                       : detail::from_base64_string(wrapper.front().dump());
+        }
+    }
+    return text;
+}
+
 results::results(std::shared_ptr<const backend::results> state) noexcept
     : database_handle(*state->engine()), state_(std::move(state))
 {
@@ -241,3 +273,17 @@ bool results::operator==(const results& other) const noexcept
 }
 
 } // namespace skein::inline v1_0
+
+std::string skein::detail::encode_string_result(std::string_view text)
+{
+    if (!needs_wrapper(text)) {
+        return std::string(text);
+    }
+    // PostgreSQL's jsonb cannot hold a NUL.
+    const std::string quoted = json_string(text);
+    const bool is_text = text.find('\0') == std::string_view::npos &&
+                         nlohmann::json::parse(quoted).get<std::string>() == text;
+    return (is_text ? std::string(text_wrapper) + quoted
+                    : std::string(bytes_wrapper) + to_base64_string(text)) +
+           '}';
+}

@@ -23,6 +23,18 @@ void handler_state::request_stop()
     source.request_stop();
 }
 
+bool handler_state::is_cancelled() const
+{
+    const std::lock_guard lock(mutex_);
+    return is_stop_requested_;
+}
+
+bool handler_state::has_token() const
+{
+    const std::lock_guard lock(mutex_);
+    return stop_.stop_possible();
+}
+
 void handler_state::begin_wait(runtime::steady_time now)
 {
     const std::lock_guard lock(mutex_);

@@ -16,6 +16,9 @@ public:
     [[nodiscard]] std::stop_token stop_token();
     /// Fires the token, even if it is taken only later.
     void request_stop();
+    [[nodiscard]] bool is_cancelled() const;
+    /// Whether the handler has taken the token, so that even a plain function can see its stop.
+    [[nodiscard]] bool has_token() const;
 
     /// These enclose a wait for a thread or a permit, which does not count toward the time limit.
     void begin_wait(runtime::steady_time now);
@@ -31,6 +34,12 @@ public:
     std::atomic<int> queued_calls = 0;
     /// Whether such a call has not begun because the worker stops.
     std::atomic<bool> is_withdrawn = false;
+
+    /// Whether a worker owns the handle, and so is alive. Moving the handle away clears this.
+    bool has_worker = false;
+    bool returns_result = false; ///< whether the handler returns a value
+    /// Whether a step or a wait has thrown `suspension`, so that the handler should end at once.
+    std::atomic<bool> is_suspended = false;
 
 private:
     mutable std::mutex mutex_;

@@ -106,28 +106,37 @@ public:
     /// Called when that decision has been committed, or has failed for good.
     void end_decision(runtime::engine& database) noexcept
     {
-        if (!decision_wait_.expired()) {
-            database.recheck(decision_wait_);
-        }
+        wake_waits(database);
         decision_ = lease_stage::held;
     }
 
-    [[nodiscard]] bool has_decision_under_way() const noexcept
+    /// These enclose the write of a step's value. The end of the claim waits for that write, which
+    /// would otherwise find its fence stale.
+    void begin_step_write() noexcept { is_writing_step_ = true; }
+    void end_step_write(runtime::engine& database) noexcept
     {
-        return decision_ != lease_stage::held;
+        wake_waits(database);
+        is_writing_step_ = false;
     }
 
-    /// Returns an operation that completes when no decision is under way.
+    [[nodiscard]] bool is_writing_step() const noexcept { return is_writing_step_; }
+    [[nodiscard]] bool has_decision_under_way() const noexcept
+    {
+        return decision_ != lease_stage::held || is_writing_step_;
+    }
+
+    /// Returns an operation that waits while `condition`, one of the two functions above, is true.
     [[nodiscard]] static std::shared_ptr<runtime::operation>
-    wait_for_decision(const std::weak_ptr<lease>& weak)
+    wait_while(const std::weak_ptr<lease>& weak, bool (lease::*condition)() const noexcept)
     {
         const auto self = std::make_shared<std::weak_ptr<runtime::operation>>();
-        auto timer = runtime::engine::make_timer([weak, self] {
+        auto timer = runtime::engine::make_timer([weak, self, condition] {
             const std::shared_ptr<lease> held = weak.lock();
-            if (held == nullptr || !held->has_decision_under_way()) {
+            if (held == nullptr || !(*held.*condition)()) {
                 return std::chrono::nanoseconds::zero();
             }
-            held->decision_wait_ = *self;
+            (condition == &lease::is_writing_step ? held->step_wait_ : held->decision_wait_) =
+                *self;
             return std::chrono::nanoseconds::max();
         });
         *self = timer;
@@ -199,9 +208,21 @@ protected:
     }
 
 private:
+    void wake_waits(runtime::engine& database) noexcept
+    {
+        for (const auto* const wait : {&decision_wait_, &step_wait_}) {
+            if (!wait->expired()) {
+                database.recheck(*wait);
+            }
+        }
+    }
+
     std::atomic<lease_stage> stage_ = lease_stage::held;
     std::atomic<lease_stage> decision_ = lease_stage::held; ///< `held` while there is none
-    std::weak_ptr<runtime::operation> decision_wait_; ///< set on the strand, where decisions end
+    std::atomic<bool> is_writing_step_ = false;
+    // Both are set on the strand, where decisions end.
+    std::weak_ptr<runtime::operation> decision_wait_;
+    std::weak_ptr<runtime::operation> step_wait_;
     std::atomic<duration> steady_deadline_;
     std::atomic<duration> wall_deadline_;
 };

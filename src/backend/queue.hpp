@@ -155,9 +155,11 @@ public:
     /// is in another queue.
     [[nodiscard]] virtual runtime::request<std::shared_ptr<job_lease>>
     attach(core::job_fence fence) const = 0;
-    /// Saves `state`, which is JSON text. The result is false if the fence is stale.
+    /// Saves `state`, which is JSON text. The result is false if the fence is stale. `last_step` is
+    /// the number of the last step before the checkpoint, or 0. The stored number never falls.
     [[nodiscard]] virtual runtime::request<bool> save_checkpoint(std::shared_ptr<job_lease> lease,
-                                                                 std::string state) const = 0;
+                                                                 std::string state,
+                                                                 std::int64_t last_step) const = 0;
 
     // Waiting lists; see core/waiting_list.hpp. `finish` adds jobs to them, and claims serve them.
 
@@ -290,7 +292,8 @@ struct job_lease final : lease {
           attempt(claimed.history.attempts_of(*fence.attempts)),
           max_attempts(claimed.history.max_attempts_of(claimed.max_attempts)),
           lapses(claimed.history.lapses), run_at(claimed.run_at), claimed_at(claimed.claimed_at),
-          visibility(lease_seconds), leased_until(claimed.claim_expires_at)
+          visibility(lease_seconds), leased_until(claimed.claim_expires_at),
+          has_begun(claimed.has_begun)
     {
         had_lapsed = claimed.had_lapsed;
     }
@@ -324,15 +327,19 @@ struct job_lease final : lease {
     const std::string payload;
     const skein::headers headers;
     const std::optional<std::string> checkpoint; ///< saved by an earlier attempt
-    const std::int64_t attempt; ///< as users see it; `fence` has the number of the claim
+    /// As users see it; `fence` has the number of the claim. A new step resets it.
+    std::atomic<std::int64_t> attempt;
     const std::int64_t max_attempts;
     const std::int64_t lapses;
     const std::int64_t run_at;              ///< when it was due, in epoch seconds
     const std::int64_t claimed_at;          ///< epoch seconds
     const std::int64_t visibility;          ///< seconds
     std::atomic<std::int64_t> leased_until; ///< epoch seconds
+    const bool has_begun;                   ///< whether it had a stored step when it was claimed
     pending_progress progress;
     std::shared_ptr<step_log> steps; ///< null until the holder calls a step or a wait
+    /// Whether the holder has asked for the checkpoint, on which its position may now depend.
+    bool has_read_checkpoint = false;
     /// Whether this attempt may have stored progress or a checkpoint. Only the strand uses it.
     bool has_stored_metadata = false;
     /// Whether a heartbeat found a request to stop.

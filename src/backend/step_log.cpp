@@ -9,90 +9,127 @@
 
 namespace skein::backend {
 
-void step_log::load(std::vector<step_info> steps)
+void step_log::load(stored_workflow workflow, bool has_checkpoint)
 {
-    if (is_loaded_) {
-        return;
+    series* last = nullptr;
+    for (step_info& step : workflow.steps) {
+        last = &series_[{step.kind, std::move(step.name)}];
+        failure_count_ += step.error ? 1U : 0U;
+        last->records.push_back(
+            {step.number, step.ended_at.has_value(), std::move(step.value), std::move(step.error)});
+        last_number_ = step.number;
     }
-    for (auto& [key, named] : series_) {
-        named.records.clear(); // an earlier call may have run out of memory
-    }
-    for (step_info& step : steps) {
-        series_[{step.kind, std::move(step.name)}].records.push_back(
-            {step.number, step.ended_at.has_value(), std::move(step.value)});
-        last_number_ = std::max(last_number_, step.number);
-    }
+    // skein 0.4 did not store the step before a checkpoint, but a repeated name betrays the loop.
+    const bool is_in_loop = has_checkpoint && last != nullptr && last->records.size() > 1;
+    checkpoint_step_ = workflow.checkpoint_step.value_or(is_in_loop ? last_number_ : 0);
+    priority_ = workflow.priority;
     is_loaded_ = true;
+}
+
+void step_log::end_claim(job_action action, std::exception_ptr reason)
+{
+    require_running();
+    ending_ = std::move(action);
+    ending_reason_ = std::move(reason);
+    std::rethrow_exception(ending_reason_);
 }
 
 void step_log::require_running() const
 {
-    if (ending_ && ending_->wait) {
-        throw suspension();
-    }
-    if (ending_ && ending_->what == job_action::kind::fail) {
-        throw permanent_failure(ending_->error);
-    }
     if (ending_) {
-        throw error(errc::invalid_argument, ending_->error);
-    }
-    if (unknown_outcome_) {
-        std::rethrow_exception(unknown_outcome_);
+        std::rethrow_exception(ending_reason_);
     }
 }
 
-void step_log::suspend(core::suspended_wait wait, duration delay)
+const job_action* step_log::ending() const noexcept
 {
-    require_running();
-    ending_ = job_action{.what = job_action::kind::snooze,
-                         .delay = delay,
-                         .wait = std::make_shared<const core::suspended_wait>(wait)};
-    throw suspension();
+    if (ending_) {
+        return &*ending_;
+    }
+    return last_failure && last_failure->if_diverged ? &*last_failure->if_diverged : nullptr;
 }
 
-void step_log::refuse(job_action::kind consequence, const std::string& reason)
+void step_log::add_failure(const core::finished_step& step)
 {
-    ending_ = job_action{.what = consequence, .error = reason};
-    require_running();
+    series& named = series_[{step.key.kind, step.key.name}];
+    named.records.push_back({step.key.number, true, step.value, step.error});
+    passed_.push_back(&named);
+    ++named.passed_count;
+    ++failure_count_;
+    highest_passed_ = step.key.number;
+}
+
+const std::string* step_log::find_failure(const std::string& message) const noexcept
+{
+    const auto has_message = [&](const record& step) { return step.error == message; };
+    for (const auto& [key, named] : series_) {
+        if (std::ranges::any_of(named.records, has_message)) {
+            return &key.second;
+        }
+    }
+    return nullptr;
+}
+
+std::int64_t step_log::note_checkpoint(bool is_in_transaction) noexcept
+{
+    ++checkpoint_count_;
+    return running_ != nullptr && is_in_transaction ? running_->key().number : highest_passed_;
+}
+
+void step_log::leave_handler() noexcept
+{
+    handler_end_ = passed_.size();
+    if (last_failure && last_failure->unstored) {
+        last_failure.reset();
+    }
 }
 
 void step_log::rewind(std::size_t position) noexcept
 {
-    while (passed_.size() > position) {
-        --passed_.back()->passed_count;
-        passed_.pop_back();
+    for (; handler_end_ > position; --handler_end_) {
+        const auto last = passed_.begin() + static_cast<std::ptrdiff_t>(handler_end_ - 1);
+        --(*last)->passed_count;
+        passed_.erase(last);
     }
-    for (auto& [key, named] : series_) {
-        named.has_failed = false;
+    if (last_failure && !last_failure->unstored) {
+        last_failure.reset();
     }
 }
 
-/// Both refusals protect the rule that the n-th call of a name is the same step in every claim. A
-/// call inside another one is skipped once the outer one is stored. And after a failure, nothing
-/// tells a second try from the next round of a loop.
+/// The n-th call of a name must be the same step in every claim. A call inside another one would
+/// break that rule, because it is skipped once the outer one is stored.
 step_log::call::call(step_log& log, step_kind kind, std::string name)
-    : log_(log), kind_(kind), name_(std::move(name)), series_(log.series_[{kind_, name_}])
+    : log_(log), key_{0, kind, std::move(name)}, series_(log.series_[{kind, key_.name}])
 {
     log_.require_running();
     if (log_.running_ != nullptr) {
-        log_.refuse(job_action::kind::fail,
-                    "the handler awaits '" + name_ + "' while '" + log_.running_->name_ +
-                        "' has not ended; a job has one step or wait at a time, so await them one "
-                        "after the other, and none inside a step");
-    }
-    if (series_.has_failed) {
-        log_.refuse(job_action::kind::retry,
-                    "the handler calls '" + name_ +
-                        "' again after that step has failed; catch the failure inside the step, or "
-                        "give each call its own name");
+        const std::string reason =
+            "the handler awaits '" + key_.name + "' while '" + log_.running_->key_.name +
+            "' has not ended; a job has one step or wait at a time, so await them one after the "
+            "other, and none inside a step";
+        log_.end_claim({.what = job_action::kind::fail, .error = reason},
+                       std::make_exception_ptr(permanent_failure(reason)));
     }
     log_.running_ = this;
 }
 
-step_log::call::~call()
+/// A loop that resumes from a checkpoint skips calls, which would break the same rule.
+void step_log::call::begin(bool has_read_checkpoint)
 {
-    series_.has_failed = !has_passed_;
-    log_.running_ = nullptr;
+    const bool repeats_across_checkpoint =
+        (stored() != nullptr && stored()->number <= log_.checkpoint_step_) ||
+        (series_.passed_count != 0 && series_.checkpoint_count &&
+         series_.checkpoint_count != log_.checkpoint_count_);
+    if (has_read_checkpoint && repeats_across_checkpoint) {
+        throw permanent_failure(
+            "the handler calls '" + key_.name +
+            "' both before and after a checkpoint, so a resumed loop would skip work; put the item "
+            "in the name, and call the steps that precede the loop before reading the checkpoint");
+    }
+    if (has_read_checkpoint) {
+        series_.checkpoint_count = log_.checkpoint_count_;
+    }
+    key_.number = stored() != nullptr ? stored()->number : ++log_.last_number_;
 }
 
 const step_log::record* step_log::call::stored() const noexcept
@@ -101,47 +138,49 @@ const step_log::record* step_log::call::stored() const noexcept
                                                          : nullptr;
 }
 
-bool step_log::call::is_latest() const noexcept
+const step_log::record* step_log::call::previous() const noexcept
 {
-    return stored() != nullptr && stored()->number == log_.last_number_;
+    return series_.passed_count != 0 ? &series_.records[series_.passed_count - 1] : nullptr;
 }
 
-core::step_key step_log::call::key()
-{
-    return {stored() != nullptr ? stored()->number : ++log_.last_number_, kind_, name_};
-}
-
-void step_log::call::note_stored(record step)
+void step_log::call::note_stored(bool has_ended, std::optional<std::string> value)
 {
     series_.records.resize(std::max(series_.records.size(), series_.passed_count + 1));
-    series_.records[series_.passed_count] = std::move(step);
+    series_.records[series_.passed_count] = {key_.number, has_ended, std::move(value)};
 }
 
-std::optional<std::string> step_log::call::pass()
+void step_log::call::pass()
 {
-    std::optional<std::string> value = stored()->value;
     log_.passed_.push_back(&series_);
     ++series_.passed_count;
-    has_passed_ = true;
-    return value;
+    log_.highest_passed_ = std::max(log_.highest_passed_, key_.number);
 }
 
 const job_action* job_lease::ending() const noexcept
 {
-    return steps && steps->ending() ? &*steps->ending() : nullptr;
+    return steps ? steps->ending() : nullptr;
 }
 
 job_action job_lease::allowed_action(job_action&& wanted) const
 {
-    if (ending() == nullptr || wanted.what == job_action::kind::extend) {
-        return std::move(wanted);
-    }
-    if (wanted.what == job_action::kind::ack) {
+    using kind = job_action::kind;
+    const job_action* const decided = ending();
+    if (wanted.what == kind::ack && decided != nullptr) {
         throw error(errc::invalid_argument,
                     "job " + std::to_string(fence.id) +
                         " cannot be acknowledged, because one of its steps or waits has not ended");
     }
-    return *ending();
+    if (wanted.what == kind::ack && handler.has_worker && handler.returns_result) {
+        throw permanent_failure(
+            "a handler that returns a value cannot call ack, which would end the job without that "
+            "result; return instead, and commit your own writes with job.step");
+    }
+    // After a failure, the holder may choose when the job comes back.
+    if (decided == nullptr || wanted.what == kind::extend ||
+        (decided->what == kind::retry && wanted.what != kind::fail)) {
+        return std::move(wanted);
+    }
+    return *decided;
 }
 
 } // namespace skein::backend

@@ -1,9 +1,8 @@
 #pragma once
 
 #include "backend/job.hpp"
+#include "backend/workflows.hpp"
 #include "core/workflow.hpp"
-
-#include <skein/inspection/workflow_info.hpp>
 
 #include <cstddef>
 #include <cstdint>
@@ -25,80 +24,109 @@ public:
         std::int64_t number = 0;
         bool has_ended = false;
         std::optional<std::string> value = {};
+        std::optional<std::string> error = {};
+    };
+
+    /// The failure that the latest step has thrown, and that the handler may be catching.
+    struct thrown_failure {
+        std::int64_t attempt = 0; ///< in which the step has failed
+        /// Set if the failure is new. It is stored if the handler goes on.
+        std::optional<core::finished_step> unstored = {};
+        /// Set if the handler must go on to `next_step`, as it once did: how the claim ends
+        /// otherwise.
+        std::optional<job_action> if_diverged = {};
+        std::string next_step = {};
     };
 
     /// One call of a step or a wait, from its start until it returns or throws.
     class call;
 
     [[nodiscard]] bool is_loaded() const noexcept { return is_loaded_; }
-    /// Does nothing if another call has loaded the steps meanwhile.
-    void load(std::vector<step_info> steps);
+    void load(stored_workflow workflow, bool has_checkpoint);
+    [[nodiscard]] std::int64_t priority() const noexcept { return priority_; }
 
-    /// Throws if the handler must not go on with steps: the job is suspended, has misused a step,
-    /// or does not know what is stored.
+    /// Decides that the claim ends with `action`, and throws `reason`, as all further steps do. If
+    /// the end has been decided before, it throws the earlier reason.
+    [[noreturn]] void end_claim(job_action action, std::exception_ptr reason);
+    /// Throws if the end of the claim has been decided.
     void require_running() const;
+    /// Returns the action that replaces the handler's own outcome, or null.
+    [[nodiscard]] const job_action* ending() const noexcept;
 
-    /// Records what the end of the claim must do, and throws `suspension`.
-    [[noreturn]] void suspend(core::suspended_wait wait, duration delay);
-    /// Makes `require_running` throw `failure`, after a write whose outcome is unknown.
-    void give_up(std::exception_ptr failure) noexcept { unknown_outcome_ = std::move(failure); }
+    /// Notes a failure that has been stored after its call.
+    void add_failure(const core::finished_step& step);
+    [[nodiscard]] std::size_t failure_count() const noexcept { return failure_count_; }
 
-    /// The action that replaces the handler's own outcome: a suspension, or the failure of a
-    /// misuse.
-    [[nodiscard]] const std::optional<job_action>& ending() const noexcept { return ending_; }
+    /// Returns the name of a stored failure that has this message, or null.
+    [[nodiscard]] const std::string* find_failure(const std::string& message) const noexcept;
 
-    /// How many calls have succeeded. `rewind` makes all later calls count as not made.
+    /// Notes that the handler saves a checkpoint. Returns the highest number of the steps that
+    /// precede it, or 0. A running step counts if the checkpoint is part of its transaction.
+    std::int64_t note_checkpoint(bool is_in_transaction) noexcept;
+
+    /// How many calls have ended with a stored step.
     [[nodiscard]] std::size_t position() const noexcept { return passed_.size(); }
+    /// Notes that the handler has returned to its middleware, or has thrown.
+    void leave_handler() noexcept;
+    /// Makes the calls from `position` until `leave_handler` count as not made.
     void rewind(std::size_t position) noexcept;
+
+    std::optional<thrown_failure> last_failure; ///< cleared by the next call
 
 private:
     /// The steps of one kind and name, in the order of their numbers.
     struct series {
         std::vector<record> records;
         std::size_t passed_count = 0;
-        bool has_failed = false; ///< whether the last call has thrown
+        /// That of the log at the latest call, if the handler had read the checkpoint by then.
+        std::optional<std::size_t> checkpoint_count;
     };
-
-    /// Decides that the claim ends with a `retry` or a `fail`, and throws.
-    void refuse(job_action::kind consequence, const std::string& reason);
 
     std::map<std::pair<step_kind, std::string>, series> series_;
     std::vector<series*> passed_;
-    std::int64_t last_number_ = 0;
     bool is_loaded_ = false;
+    std::int64_t priority_ = 0;
+    std::int64_t last_number_ = 0;
+    std::size_t failure_count_ = 0;
+    std::size_t checkpoint_count_ = 0; ///< those that this claim has saved
+    std::int64_t checkpoint_step_ = 0; ///< see `stored_workflow`
+    std::int64_t highest_passed_ = 0;
+    std::size_t handler_end_ = 0; ///< the position at `leave_handler`
     const call* running_ = nullptr;
     std::optional<job_action> ending_;
-    std::exception_ptr unknown_outcome_;
+    std::exception_ptr ending_reason_;
 };
 
 class step_log::call {
 public:
-    /// Throws as `require_running` does, also if this call is a misuse.
+    /// Throws as `require_running` does, and ends the claim if another call is running.
     call(step_log& log, step_kind kind, std::string name);
     call(const call&) = delete;
     call& operator=(const call&) = delete;
-    ~call();
+    ~call() { log_.running_ = nullptr; }
 
-    // The log must be loaded for these.
+    /// The number is set by `begin`.
+    [[nodiscard]] const core::step_key& key() const noexcept { return key_; }
 
-    /// Returns null if this step is not stored.
+    /// Finds the step's place in the loaded log, which the following functions need. Throws
+    /// `permanent_failure` if a checkpoint makes that place ambiguous.
+    void begin(bool has_read_checkpoint);
+
+    /// Return this step, and the one of the same name before it; null if that is not stored.
     [[nodiscard]] const record* stored() const noexcept;
-    /// Whether it is stored, and no step after it.
-    [[nodiscard]] bool is_latest() const noexcept;
+    [[nodiscard]] const record* previous() const noexcept;
+    /// Whether no step is stored after this one.
+    [[nodiscard]] bool is_latest() const noexcept { return key_.number == log_.last_number_; }
 
-    /// Returns the key under which it is stored, or a new one.
-    [[nodiscard]] core::step_key key();
     /// Notes what the database has stored under `key`.
-    void note_stored(record step);
-    /// Counts the call as one that has succeeded, and returns the stored value.
-    std::optional<std::string> pass();
+    void note_stored(bool has_ended, std::optional<std::string> value = {});
+    /// Moves past the stored step, so that the next call of this name is another step.
+    void pass();
 
 private:
     step_log& log_;
-    const step_kind kind_;
-    const std::string name_;
+    core::step_key key_;
     series& series_;
-    bool has_passed_ = false;
 };
 
 } // namespace skein::backend

@@ -12,43 +12,73 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 namespace skein::backend {
 
 struct job_lease;
 
-/// The answer of `workflows::await_jobs`. At most one member is set, and none while a job is live.
+/// The answer of `workflows::await_jobs`. At most one member is set.
 struct awaited_jobs {
     /// The first id that no committed job has had. Nothing has been written then.
     std::optional<std::int64_t> unknown_id = {};
-    /// How the jobs have ended, in the order of their ids, with the results that are stored now.
-    std::optional<std::vector<job_end>> ends = {};
+    /// Set once the wait is over: how the jobs have ended, in the order of their ids. An element is
+    /// empty for a job that is still live, which is possible only after the deadline.
+    std::optional<std::vector<std::optional<job_end>>> ends = {};
+    /// While the wait lasts, the microseconds until its deadline, if it has one.
+    std::optional<std::int64_t> time_left = {};
 };
 
-/// Stores the steps, dependencies and signals of a database. api/steps.cpp has the policy.
+/// What a claim needs to know before its first step.
+struct stored_workflow {
+    std::vector<step_info> steps; ///< by number
+    std::int64_t priority = 0;
+    /// What `queue::save_checkpoint` has stored as `last_step`. Absent if the job has no
+    /// checkpoint, or one of skein 0.4.
+    std::optional<std::int64_t> checkpoint_step = {};
+};
+
+/// A live job or a dead letter that another job has created.
+struct descendant {
+    std::int64_t id = 0;
+    std::string queue;
+};
+
+/// Stores the steps, dependencies and signals of a database. api/workflow has the policy.
 ///
 /// **Steps** belong to a live job or a dead letter. They go when the job does, however it ends, and
-/// when it gets another payload.
+/// when it starts over. A write that adds a step, also a wait that has not ended, makes the current
+/// claim the job's first attempt, and forgets its lapses.
 ///
-/// A **dependency** of a job records how another job has ended, from the commit of that end until
-/// the dependent job is gone: an ack leaves no other trace. A redrive of the other job opens the
-/// record again. A new payload removes the dependencies that do not come from `after`.
+/// A job with a step **has begun**. It no longer expires, is never dropped, and takes no permit.
+/// Whenever it is due, it is claimed before the jobs of its priority that have not begun, and gets
+/// a slot of its concurrency key before them. But if its key has held it, it takes its turn.
+/// For its unique key, it counts as running. Another payload keeps its steps, and makes it due if
+/// it is suspended.
+///
+/// A **dependency** of a job records how another job has ended, with its result, from the commit of
+/// that end until the dependent job is gone. A redrive of the other job opens the record again.
+/// Starting over removes the dependencies that do not come from `after`.
+///
+/// A **child** knows its parent, and the root of its tree, for as long as the child itself is live
+/// or a dead letter.
 ///
 /// A **suspension** is a snooze whose `job_action::wait` is set:
 ///
 ///     sleep    The job is due after the delay.
 ///     signal   The same, but it is due at once when the signal ends its step, also if that has
 ///              happened before the suspension.
-///     jobs     The job is held until none of its awaited dependencies is live, which may be at
-///              once. It keeps its due time, and so its place in the order of claims.
+///     jobs     The job is due when none of its awaited dependencies is live, which may be at
+///              once. If its step has a deadline, it is due after the delay at the latest;
+///              otherwise it is held until then.
 ///
-/// A new or redriven job with awaited dependencies is held in the same way. Only a new payload ends
-/// that hold early, and only if it is that of a suspension. A job that is woken needlessly suspends
-/// itself again, but an engine must never miss a wake-up.
+/// A new or redriven job with awaited dependencies is held in the same way, except for those of a
+/// wait that has a deadline. A job that is woken needlessly suspends itself again, but an engine
+/// must never miss a wake-up.
 ///
 /// The functions that take a lease write only if its fence is valid, and lock the job against
-/// claims until their commit. Otherwise their result is false or empty, and they report
+/// claims until their commit. Otherwise their result is false or empty, and writes report
 /// `lease_lost` with the verb "step". Only `save_step` runs inside a user's transaction.
 class workflows {
 public:
@@ -57,17 +87,19 @@ public:
     workflows& operator=(const workflows&) = delete;
     virtual ~workflows() = default;
 
-    /// As `driver::transaction`.
+    /// As `driver::transaction`. If `work` runs only skein's own statements, the user's isolation
+    /// level does not apply, so that they do not conflict with each other.
     [[nodiscard]] virtual runtime::request<void>
-    transaction(std::function<void(skein::transaction&)> work) const = 0;
+    transaction(std::function<void(skein::transaction&)> work, bool has_user_sql) const = 0;
 
-    /// The steps of a job, by number. Only reads.
-    [[nodiscard]] virtual runtime::request<std::vector<step_info>>
-    steps(std::int64_t job_id) const = 0;
+    /// Only reads, and sees the fence and the steps at the same moment.
+    [[nodiscard]] virtual runtime::request<std::optional<stored_workflow>>
+    load(std::shared_ptr<job_lease> lease) const = 0;
 
     /// Stores a step as ended now, and its children as dependencies that are not awaited. A wait
     /// for jobs that exists keeps its beginning and gets the new value. If any other step has the
-    /// number, the result is false: another handle of the claim has stored that step.
+    /// number, the result is false: another handle of the claim has stored that step. But a step
+    /// that `is_repeated` succeeds if it finds itself stored, with the same name and value.
     [[nodiscard]] virtual runtime::request<bool> save_step(std::shared_ptr<job_lease> lease,
                                                            core::finished_step step) const = 0;
 
@@ -77,12 +109,24 @@ public:
     [[nodiscard]] virtual runtime::request<std::optional<core::wait_status>>
     poll_wait(std::shared_ptr<job_lease> lease, core::timed_wait wait) const = 0;
 
+    /// Removes the value from a wait for a signal, which then has not ended.
+    [[nodiscard]] virtual runtime::request<bool> reopen_wait(std::shared_ptr<job_lease> lease,
+                                                             std::int64_t step_number) const = 0;
+
     /// Makes these jobs, and no others, the awaited dependencies of the leased job. It begins the
     /// step unless that exists, and makes it one that has not ended while any of the jobs is live.
+    /// Its deadline is treated as by `poll_wait`.
     /// `ids` is sorted, distinct, not empty, and without the job's own id.
     [[nodiscard]] virtual runtime::request<std::optional<awaited_jobs>>
-    await_jobs(std::shared_ptr<job_lease> lease, core::step_key key,
+    await_jobs(std::shared_ptr<job_lease> lease, core::timed_wait wait,
                std::vector<std::int64_t> ids) const = 0;
+
+    /// Moves the deadline of the wait in which a job is suspended to now, and makes the job due.
+    [[nodiscard]] virtual runtime::request<bool> end_wait(std::int64_t job_id) const = 0;
+
+    /// The jobs whose parent or root is one of these, by id. `ids` is sorted. Only reads.
+    [[nodiscard]] virtual runtime::request<std::vector<descendant>>
+    descendants_of(std::vector<std::int64_t> ids) const = 0;
 
     /// Stores a signal unless one of its name is kept, and returns whether it did. The signal's
     /// value is copied into the steps that wait for it and whose deadline has not passed, so that

@@ -102,6 +102,7 @@ void add_commands(const command_group& program)
     add_work(program);
     add_result(program);
     add_signal(program);
+    add_end_wait(program);
     add_why(program);
     add_jobs(program);
     add_queue_state(program);

@@ -101,6 +101,10 @@ void add_result(const command_group& program);
 void add_jobs(const command_group& program);        ///< `find`, `cancel`, `change`, `stop`
 void add_queue_state(const command_group& program); ///< `pause`, `resume`
 
+// waits.cpp
+void add_signal(const command_group& program);
+void add_end_wait(const command_group& program);
+
 // work.cpp
 void add_work(const command_group& program);
 void add_group_work(const command_group& group); ///< called by `add_groups`
@@ -124,7 +128,6 @@ void add_dead(const command_group& program);
 void add_lock(const command_group& program);
 void add_notifications(const command_group& program); ///< `notify`, `listen`
 void add_schema(const command_group& program);
-void add_signal(const command_group& program);
 void add_stats(const command_group& program);
 void add_streams(const command_group& program);
 #ifdef SKEIN_WITH_POSTGRES

@@ -14,7 +14,7 @@ namespace skein::core {
 /// What has become of the earlier claims of a job.
 struct attempt_history {
     /// The claims that do not count as attempts: those that were given back, and all those before
-    /// a redrive or a new payload.
+    /// a redrive, a restart or the latest new step.
     std::int64_t uncounted = 0;
     std::int64_t lapses = 0; ///< the attempts whose lease has lapsed
 

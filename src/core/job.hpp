@@ -45,6 +45,7 @@ struct claimed_job {
     bool had_lapsed = false;           ///< whether the claim took over a lapsed lease
     claim_metadata metadata = {};
     attempt_history history = {}; ///< includes the lapse that this claim has ended
+    bool has_begun = false;       ///< whether the job has a stored step
 
     /// The number of this attempt, as users see it.
     [[nodiscard]] std::int64_t attempt() const noexcept
@@ -153,6 +154,7 @@ struct job_change {
     /// When it is due, as in `new_job`.
     std::optional<exact_time> run_at = std::nullopt;
     std::optional<exact_length> delay = std::nullopt;
+    bool starts_over = false;
 };
 
 /// Throws `invalid_payload`.

@@ -25,9 +25,14 @@ struct finished_step {
     std::string value;                       ///< any bytes
     std::int64_t elapsed = 0;                ///< the microseconds since it began
     std::vector<std::int64_t> children = {}; ///< sorted and distinct; for `step_kind::children`
+    /// Those of `children` that the step has created; the others hold a unique key.
+    std::vector<std::int64_t> created_children = {};
+    std::optional<std::string> error = {}; ///< valid UTF-8; see `step_info::error`
+    /// Whether an earlier try of this write may have been committed.
+    bool is_repeated = false;
 };
 
-/// A sleep, or a wait for the signal that `key` names.
+/// A sleep, a wait for jobs, or a wait for the signal that `key` names.
 struct timed_wait {
     step_key key;
     /// Microseconds, from zero to about 100 years. Absent: it has no deadline.
@@ -48,10 +53,15 @@ struct suspended_wait {
     step_kind kind = step_kind::sleep;
 };
 
+/// How many seconds a signal is kept by default: 400 days, which outlast a yearly sleep.
+inline constexpr std::int64_t default_signal_ttl = std::int64_t{400} * 24 * 60 * 60;
+
 struct new_signal {
     std::string name;
     std::string value;    ///< JSON text
     std::int64_t ttl = 0; ///< in seconds; 0 keeps it forever
+    /// Whether a signal that is kept gets this value and lifetime. It keeps its time of sending.
+    bool replaces = false;
 };
 
 /// Convert to and from the name that is stored, which is that of the enumerator. An unknown name

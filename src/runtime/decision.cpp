@@ -16,6 +16,16 @@ constexpr std::chrono::minutes max_unawaited_time{5};
 
 void decision::start()
 {
+    if (std::shared_ptr<operation> prerequisite = make_prerequisite()) {
+        is_pausing_ = true;
+        submit(std::move(prerequisite));
+    } else {
+        submit_attempt();
+    }
+}
+
+void decision::submit_attempt()
+{
     std::shared_ptr<operation> attempt = make_attempt();
     attempt->allow_while_closing();
     submit(std::move(attempt));
@@ -31,7 +41,7 @@ void decision::on_complete(std::exception_ptr failure, caller_group& callers) no
 {
     try {
         if (std::exchange(is_pausing_, false)) {
-            start(); // also if closing has ended the pause
+            submit_attempt(); // also if closing has ended the pause
             return;
         }
         if (failure && try_again_after(failure)) {
@@ -46,16 +56,21 @@ void decision::on_complete(std::exception_ptr failure, caller_group& callers) no
     end(std::move(failure), callers);
 }
 
+bool decision::outlasts(const std::exception_ptr& failure) const
+{
+    return is_obstacle(failure);
+}
+
 /// Starts the pause before the next attempt, unless the decision is given up.
 bool decision::try_again_after(const std::exception_ptr& failure)
 {
-    if (!is_obstacle(failure) || engine_.is_close_requested()) {
+    if (!outlasts(failure) || engine_.is_close_requested()) {
         return false;
     }
     if (state_ == state::awaited && task_stop_.stop_requested()) {
         cancel_wait();
     }
-    if (state_ != state::awaited) {
+    if (state_ != state::awaited && can_pile_up()) {
         const steady_time now = engine_.steady_now();
         unawaited_since_ = unawaited_since_.value_or(now);
         if (now - *unawaited_since_ >= max_unawaited_time) {

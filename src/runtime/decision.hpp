@@ -65,6 +65,16 @@ protected:
 
     [[nodiscard]] virtual std::shared_ptr<operation> make_attempt() = 0;
 
+    /// Returns an operation that must complete before the first attempt, or null.
+    [[nodiscard]] virtual std::shared_ptr<operation> make_prerequisite() { return nullptr; }
+
+    /// Whether nothing limits the number of such decisions. One that nobody awaits is then given up
+    /// in a long outage.
+    [[nodiscard]] virtual bool can_pile_up() const noexcept { return true; }
+
+    /// Whether another attempt follows this failure; by default, if it is an obstacle.
+    [[nodiscard]] virtual bool outlasts(const std::exception_ptr& failure) const;
+
     /// Called once, while the last attempt still exists.
     virtual void on_end(bool is_committed) noexcept = 0;
 
@@ -77,6 +87,7 @@ private:
     void on_complete(std::exception_ptr failure, caller_group& callers) noexcept final;
     [[nodiscard]] bool try_again_after(const std::exception_ptr& failure);
     void end(std::exception_ptr failure, caller_group& callers) noexcept;
+    void submit_attempt();
     void submit(std::shared_ptr<operation> op);
     void cancel_wait() noexcept;
     bool change_state(state from, state to) noexcept

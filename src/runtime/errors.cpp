@@ -7,6 +7,7 @@
 #include <skein/expected.hpp>
 
 #include <algorithm>
+#include <optional>
 
 namespace skein::inline v1_0 {
 
@@ -158,6 +159,26 @@ const asio_system_error& cancellation()
 // The first cancellation may come when no memory is left.
 [[maybe_unused]] const asio_system_error& prepared_cancellation = cancellation();
 
+std::optional<error> own_error_of(const std::exception_ptr& failure)
+{
+    try {
+        std::rethrow_exception(failure);
+    } catch (const error& thrown) {
+        return thrown;
+    } catch (...) {
+        return std::nullopt;
+    }
+}
+
+/// SQLite's primary result codes, which never change.
+enum class sqlite_result { io_error = 10, corrupt = 11, constraint = 19, not_a_database = 26 };
+
+bool has_result(const std::exception_ptr& failure, sqlite_result result)
+{
+    const std::optional<error> own = own_error_of(failure);
+    return own && (own->sqlite_code() & 0xff) == static_cast<int>(result);
+}
+
 bool has_code(const std::exception_ptr& failure, errc code)
 {
     return detail::code_of(failure) == code;
@@ -213,6 +234,19 @@ bool is_obstacle(const std::exception_ptr& failure)
     return is_busy(failure) || is_outage(failure);
 }
 
+bool is_disk_failure(const std::exception_ptr& failure)
+{
+    return has_code(failure, errc::disk_full) || (has_code(failure, errc::storage_failure) &&
+                                                  has_result(failure, sqlite_result::io_error));
+}
+
+bool violates_constraint(const std::exception_ptr& failure)
+{
+    const std::optional<error> own = own_error_of(failure);
+    return (own && own->sqlstate().starts_with("23")) ||
+           has_result(failure, sqlite_result::constraint);
+}
+
 bool is_final(const std::exception_ptr& failure)
 {
     try {
@@ -227,17 +261,8 @@ bool is_final(const std::exception_ptr& failure)
 
 bool is_final_or_corrupt(const std::exception_ptr& failure)
 {
-    // SQLITE_CORRUPT and SQLITE_NOTADB, which never change.
-    constexpr int corrupt = 11;
-    constexpr int not_a_database = 26;
-    try {
-        std::rethrow_exception(failure);
-    } catch (const error& thrown) {
-        const int primary = thrown.sqlite_code() & 0xff;
-        return primary == corrupt || primary == not_a_database || is_final(failure);
-    } catch (...) {
-        return is_final(failure);
-    }
+    return is_final(failure) || has_result(failure, sqlite_result::corrupt) ||
+           has_result(failure, sqlite_result::not_a_database);
 }
 
 std::string one_line_of(const std::exception_ptr& failure)

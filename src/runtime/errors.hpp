@@ -23,12 +23,28 @@ auto or_terminate(Step step) noexcept
 /// The text of an exception of any type; never empty.
 [[nodiscard]] std::string text_of(const std::exception_ptr& failure);
 
+/// Whether a `catch` clause for `Exception` catches the failure.
+template <class Exception>
+[[nodiscard]] bool is_caught_as(const std::exception_ptr& failure)
+{
+    try {
+        std::rethrow_exception(failure);
+    } catch (const Exception&) {
+        return true;
+    } catch (...) {
+        return false;
+    }
+}
+
 [[nodiscard]] bool is_busy(const std::exception_ptr& failure);
 [[nodiscard]] bool is_queue_full(const std::exception_ptr& failure);
 /// Whether a server could not be reached, or its answer was lost.
 [[nodiscard]] bool is_outage(const std::exception_ptr& failure);
 /// Whether the database is locked or out of reach, which usually passes by itself.
 [[nodiscard]] bool is_obstacle(const std::exception_ptr& failure);
+/// Whether the disk is full, or has failed to read or write.
+[[nodiscard]] bool is_disk_failure(const std::exception_ptr& failure);
+[[nodiscard]] bool violates_constraint(const std::exception_ptr& failure);
 
 /// Whether a retry is pointless: the operation was cancelled, or the database is closed, was
 /// replaced, belongs to the parent process or has the schema of a newer skein.

@@ -4,6 +4,7 @@
 
 #include <skein/clock.hpp>
 #include <skein/inspection/workflow_info.hpp>
+#include <skein/job_info.hpp>
 
 #include <algorithm>
 #include <array>
@@ -14,7 +15,7 @@
 #include <string_view>
 #include <utility>
 
-// The words for steps and dependencies that `skein show` and the dashboard share.
+// The words for steps and dependencies that explanations, the command and the dashboard share.
 
 namespace skein::text {
 
@@ -32,6 +33,41 @@ namespace skein::text {
     return milliseconds < 1 ? "<1 ms" : std::to_string(std::llround(milliseconds)) + " ms";
 }
 
+/// Returns the sleep or the wait in which the job is suspended, or null.
+[[nodiscard]] inline const step_info* find_current_wait(const workflow_info& workflow)
+{
+    const auto step = std::ranges::find_if(workflow.steps, &step_info::is_awaited);
+    return step == workflow.steps.end() ? nullptr : &*step;
+}
+
+/// Returns the last step if that is a wait for a signal and has not ended, or null. A value that
+/// cannot be decoded leaves a job in this state.
+[[nodiscard]] inline const step_info* find_unreceived_signal(const workflow_info& workflow)
+{
+    if (workflow.steps.empty()) {
+        return nullptr;
+    }
+    const step_info& last = workflow.steps.back();
+    return last.kind == step_kind::signal && !last.ended_at ? &last : nullptr;
+}
+
+/// Children that are not listed count as live.
+[[nodiscard]] inline bool may_have_live_children(const workflow_info& workflow)
+{
+    if (workflow.dependency_count > workflow.dependencies.size()) {
+        return std::ranges::count(workflow.steps, step_kind::children, &step_info::kind) != 0;
+    }
+    return std::ranges::any_of(workflow.dependencies, [](const job_dependency& other) {
+        return other.is_child && !other.outcome;
+    });
+}
+
+/// `job`: what `database::find_job` has returned for the id of a job that has existed.
+[[nodiscard]] inline bool has_ended(const std::optional<job_info>& job)
+{
+    return !job || job->state == job_state::finished || job->state == job_state::dead;
+}
+
 /// Returns how long a step has taken, or how long the job has been waiting in it. A wait that has
 /// not ended and is not awaited has no length.
 [[nodiscard]] inline std::optional<duration> length_of(const step_info& step, clock::wall_time now)
@@ -46,7 +82,8 @@ namespace skein::text {
 [[nodiscard]] inline std::string_view value_of(const step_info& step)
 {
     const bool is_users = step.kind == step_kind::function || step.kind == step_kind::signal;
-    return is_users && step.value ? std::string_view(*step.value) : std::string_view();
+    return is_users && step.value && !step.error ? std::string_view(*step.value)
+                                                 : std::string_view();
 }
 
 /// Returns how a wait stands: "waiting, ends in 5 h". Empty for a step that has ended as planned.

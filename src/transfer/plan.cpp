@@ -98,6 +98,7 @@ void add_workflows(plan_builder steps)
     steps.copy("steps", "skein_steps", source::steps, target::steps);
     steps.copy("", "skein_dependencies", source::dependencies, target::dependencies);
     steps.copy("", "skein_dependency_ends", source::dependency_ends, target::dependency_ends);
+    steps.copy("", "skein_children", source::children, target::children);
     steps.copy("", "", source::review_requests, target::review_requests);
     steps.copy("", "", source::slot_requests, target::slot_requests);
     steps.copy("signals", "skein_signals", source::signals, target::signals);
@@ -237,6 +238,7 @@ void add_workflows(plan_builder steps)
     steps.copy("steps", "_skein_steps", source::steps, target::steps,
                installing(optional_triggers::steps));
     steps.copy("", "_skein_dependencies", source::dependencies, target::dependencies, triggers);
+    steps.copy("", "_skein_children", source::children, target::children, triggers);
     steps.copy("signals", "_skein_signals", source::signals, target::signals);
 }
 

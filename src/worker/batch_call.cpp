@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <tuple>
 #include <utility>
 
 namespace skein::worker {
@@ -14,8 +15,7 @@ namespace {
 
 bool is_suspended(const std::shared_ptr<task>& member)
 {
-    const backend::job_action* const ending = static_cast<job_task&>(*member).held()->ending();
-    return ending != nullptr && ending->wait;
+    return member->lease().handler.is_suspended;
 }
 
 } // namespace
@@ -29,9 +29,61 @@ batch_call::batch_call(std::vector<std::shared_ptr<task>> jobs)
     }
 }
 
-asio::awaitable<handled> batch_call::handle(const detail::batch_function& handler)
+/// After a suspension has escaped, the handler is called again for the other jobs. After a second
+/// one, it is called for each of them alone; otherwise n jobs would be handled n * n / 2 times.
+asio::awaitable<handled> batch_call::handle(const detail::batch_function* handler)
 {
-    return detail::outcome_of(handler.call(entries_));
+    handled outcome;
+    for (int round = 0; round != 2; ++round) {
+        auto call = detail::outcome_of(handler->call(entries_));
+        outcome = co_await std::move(call);
+        if (outcome.how != handled::way::suspended || !prepare_next_call()) {
+            co_return outcome;
+        }
+    }
+    for (detail::batch_entry& entry : entries_) {
+        if (entry.mark || is_interrupted()) {
+            continue;
+        }
+        auto call = detail::outcome_of(handler->call({&entry, 1}));
+        handled own_outcome = co_await std::move(call);
+        const auto& lease = backend::job_lease::of(*entry.held);
+        if (!entry.mark && lease && !lease->handler.is_withdrawn) {
+            entry.mark = std::move(own_outcome);
+        }
+    }
+    co_return outcome;
+}
+
+bool batch_call::is_interrupted() const
+{
+    const backend::handler_state& state = tasks.front()->lease().handler;
+    return *state.is_worker_stopping || state.is_cancelled();
+}
+
+/// Marks the jobs whose claims have ended, which hides them from the handler, and rewinds the steps
+/// of the others. Returns whether the handler should be called again.
+bool batch_call::prepare_next_call()
+{
+    bool has_open_jobs = false;
+    for (std::size_t index = 0; index != tasks.size(); ++index) {
+        detail::batch_entry& entry = entries_[index];
+        if (entry.mark) {
+            continue;
+        }
+        const auto& member = static_cast<job_task&>(*tasks[index]);
+        if (member.is_moved_away() || !member.lease().is_unfinished() ||
+            member.held()->ending() != nullptr) {
+            entry.mark.emplace().how = handled::way::released;
+        } else {
+            std::optional<std::size_t> start = 0;
+            detail::leave_steps(*entry.held);
+            detail::rewind_steps(*entry.held, start);
+            has_open_jobs = true;
+        }
+    }
+    return has_open_jobs && std::ranges::any_of(tasks, is_suspended) &&
+           !tasks.front()->is_moved_away() && !is_interrupted();
 }
 
 bool batch_call::blame(const backend::lease& lease, cancel_reason reason)
@@ -79,6 +131,11 @@ namespace skein::detail {
 
 std::stop_token stop_token_of(const batch_base& held)
 {
+    for (const batch_entry& entry : batch_access::entries(held)) {
+        if (const auto& lease = backend::job_lease::of(*entry.held)) {
+            std::ignore = lease->handler.stop_token(); // its steps can see a cancellation, too
+        }
+    }
     return stop_token_of(batch_access::first_job(held));
 }
 
@@ -104,6 +161,13 @@ void rewind_steps(batch_base& held, std::optional<std::size_t>& position)
     }
     for (std::size_t index = 0; index != entries.size(); ++index) {
         rewind_steps(*entries[index].held, positions[*position + index]);
+    }
+}
+
+void leave_steps(const batch_base& held) noexcept
+{
+    for (const batch_entry& entry : batch_access::entries(held)) {
+        leave_steps(*entry.held);
     }
 }
 

@@ -26,7 +26,7 @@ public:
     };
 
     /// Calls the handler, which must outlive the call, as must this object. Throws nothing.
-    [[nodiscard]] asio::awaitable<handled> handle(const detail::batch_function& handler);
+    [[nodiscard]] asio::awaitable<handled> handle(const detail::batch_function* handler);
 
     /// Notes that the call is cancelled because of this lease. Returns false if no job has it.
     bool blame(const backend::lease& lease, cancel_reason reason);
@@ -37,6 +37,9 @@ public:
     const std::vector<std::shared_ptr<task>> tasks;
 
 private:
+    [[nodiscard]] bool prepare_next_call();
+    [[nodiscard]] bool is_interrupted() const;
+
     std::vector<detail::batch_entry> entries_; ///< belong to the handler while it runs
     std::vector<cancel_reason> own_reasons_;
 };

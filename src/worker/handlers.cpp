@@ -82,11 +82,18 @@ std::string_view payload_of_kind(std::string_view kind, std::string_view text)
 }
 
 // NOLINTNEXTLINE(cppcoreguidelines-avoid-reference-coroutine-parameters)
-asio::awaitable<void> note_inner(asio::awaitable<handled> work, handled& outcome)
+asio::awaitable<void> note_inner(asio::awaitable<handled> work, handled& outcome,
+                                 std::function<void()> on_end)
 {
     outcome = {};
     outcome.how = handled::way::returned;
-    outcome = co_await std::move(work);
+    try {
+        outcome = co_await std::move(work);
+    } catch (...) {
+        on_end();
+        throw;
+    }
+    on_end();
 }
 
 } // namespace skein::detail

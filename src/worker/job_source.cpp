@@ -2,6 +2,7 @@
 
 #include "api/arguments/common.hpp"
 #include "api/arguments/jobs.hpp"
+#include "backend/step_log.hpp"
 #include "core/json.hpp"
 #include "runtime/time.hpp"
 #include "worker/kind_policy.hpp"
@@ -27,19 +28,43 @@ task_end end_of(verdict::kind type, retry_outcome outcome) noexcept
     return outcome == retry_outcome::dead ? task_end::dead : worker::end_of(type);
 }
 
+handled::way way_of(backend::job_action::kind action) noexcept
+{
+    switch (action) {
+    case backend::job_action::kind::snooze:
+        return handled::way::snoozed;
+    case backend::job_action::kind::release:
+        return handled::way::released;
+    case backend::job_action::kind::fail:
+        return handled::way::failed_for_good;
+    default:
+        return handled::way::failed;
+    }
+}
+
 } // namespace
 
 std::shared_ptr<const core::suspended_wait> job_task::overrule(handled& outcome) const
 {
     const backend::job_action* const ending = held()->ending();
     if (ending == nullptr) {
+        const bool has_failed = held()->steps && outcome.how == handled::way::failed;
+        if (const std::string* const step =
+                has_failed ? held()->steps->find_failure(outcome.reason) : nullptr) {
+            outcome.reason +=
+                " (the step '" + *step + "' has stored this failure, and does not run again)";
+        }
         return nullptr;
     }
-    const bool is_permanent = ending->what == backend::job_action::kind::fail;
+    const bool is_race = ending->wait && outcome.how == handled::way::suspended_in_race;
     outcome = handled();
-    outcome.how = ending->wait   ? handled::way::snoozed
-                  : is_permanent ? handled::way::failed_for_good
-                                 : handled::way::failed;
+    if (is_race) {
+        outcome.how = handled::way::failed_for_good;
+        outcome.reason = "the handler combines a wait with || or &&, whose other branch cannot "
+                         "outlive the process; pass a time limit to wait_for or wait_all instead";
+        return nullptr;
+    }
+    outcome.how = way_of(ending->what);
     outcome.reason = ending->error;
     outcome.delay = ending->delay;
     return ending->wait;
@@ -179,13 +204,7 @@ std::vector<throttled_queue> job_source::throttled_queues() const
 void job_source::check_result(const std::string& result) const
 {
     arguments::require_room(*engine(), result);
-    try {
-        core::require_json(result);
-    } catch (const core::invalid_payload& refusal) {
-        throw error(errc::invalid_payload, std::string(refusal.what()) +
-                                               ". A returned std::string must be JSON; "
-                                               "return any other string as nlohmann::json");
-    }
+    arguments::checked([&] { core::require_json(result); });
 }
 
 void job_source::on_recorded(const task& ended, const verdict& decision, task_end end)

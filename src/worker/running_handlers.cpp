@@ -5,6 +5,7 @@
 #include "worker/kind_policy.hpp"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 namespace skein::worker {
@@ -128,7 +129,11 @@ bool running_handlers::is_behind_blocking_call(runtime::steady_time now)
 
 void running_handlers::spawn(const shared_call& call)
 {
-    call->claimed->lease().handler.is_worker_stopping = &run_.is_stop_requested;
+    for (const std::shared_ptr<task>& member : call->tasks()) {
+        backend::handler_state& handler = member->lease().handler;
+        handler.is_worker_stopping = &run_.is_stop_requested;
+        handler.has_worker = true;
+    }
     if (time_limit_of(*call->claimed, run_.settings) != no_limit) {
         asio::post(run_.strand, [this, run = run_.shared_from_this(), call] { set_limit(call); });
     }
@@ -138,7 +143,7 @@ void running_handlers::spawn(const shared_call& call)
                           const std::exception_ptr& failure, handled&& outcome) {
         on_ended(*ended, failure, std::move(outcome));
     };
-    auto work = call->batch ? call->batch->handle(*run_.source->batch_handler())
+    auto work = call->batch ? call->batch->handle(run_.source->batch_handler())
                             : run_.source->handle(*call->claimed);
     asio::co_spawn(
         call->strand, std::move(work),
@@ -207,7 +212,10 @@ void running_handlers::cancel(const shared_call& call, cancel_reason reason)
 {
     asio::post(call->strand, [call] { call->signal.emit(asio::cancellation_type::terminal); });
     // Not posted, because a handler that polls its token may be keeping its strand busy.
-    call->claimed->lease().handler.request_stop();
+    // The first job of a batch has the token, so the steps of the others learn of the stop earlier.
+    for (const std::shared_ptr<task>& member : call->tasks() | std::views::reverse) {
+        member->lease().handler.request_stop();
+    }
     if (call->reason == cancel_reason::none) {
         call->reason = reason;
     }
@@ -220,6 +228,16 @@ void running_handlers::cancel(const shared_call& call, cancel_reason reason)
                     mark_hung(*alive);
                 }
             });
+    }
+}
+
+/// Asio's `||` ignores a suspension, and would keep the slot until its other branch ends. Only a
+/// batch handler has more to do after a suspension.
+void running_handlers::cancel_if_lingering(const shared_call& call)
+{
+    const bool is_suspended = !call->batch && call->claimed->lease().handler.is_suspended;
+    if (std::exchange(call->was_suspended, is_suspended) && call->reason == cancel_reason::none) {
+        cancel(call, cancel_reason::suspended);
     }
 }
 
@@ -247,6 +265,7 @@ void running_handlers::check_leases(const std::optional<runtime::clock_reading>&
     const bool is_locked = run_.engine().is_write_lock_taken();
     duration next_check = lease_check_interval;
     for (const auto& [first_lease, call] : calls_) {
+        cancel_if_lingering(call);
         const task* const urgent = call->most_urgent(now);
         if (call->has_run_out || urgent == nullptr) {
             continue;

@@ -72,7 +72,8 @@ private:
         std::unique_ptr<skein::alarm> limit;
         std::unique_ptr<skein::alarm> grace;
         bool is_hung = false;
-        bool has_run_out = false; ///< whether it was cancelled for that reason
+        bool has_run_out = false;   ///< whether it was cancelled for that reason
+        bool was_suspended = false; ///< at the last check of the leases
         /// Until then, its lease may run out without a cancellation; see `check_leases`.
         runtime::steady_time spared_until;
         /// The maximum until it has begun.
@@ -93,6 +94,7 @@ private:
                      std::chrono::nanoseconds limit);
     void cancel(const shared_call& call, cancel_reason reason);
     void mark_hung(handler_call& call);
+    void cancel_if_lingering(const shared_call& call);
     void check_leases_after(std::chrono::nanoseconds delay);
     void check_leases(const std::optional<runtime::clock_reading>& skipped_from);
     void on_ended(handler_call& ended, const std::exception_ptr& failure, handled&& outcome);

@@ -1,5 +1,6 @@
 #include "worker/task.hpp"
 
+#include "runtime/asio.hpp"
 #include "runtime/errors.hpp"
 #include "worker/throttle.hpp"
 #include "worker/unknown_kinds.hpp"
@@ -10,6 +11,7 @@
 
 namespace skein::detail {
 
+// NOLINTNEXTLINE(misc-no-recursion): as deep as the operators are nested
 handled handled_failure(const std::exception_ptr& failure)
 {
     handled outcome;
@@ -25,6 +27,13 @@ handled handled_failure(const std::exception_ptr& failure)
         outcome.how = handled::way::suspended;
         outcome.reason =
             "the handler has thrown a skein::suspension that does not belong to its job";
+    } catch (const asio::multiple_exceptions& several) {
+        const std::exception_ptr cause = several.first_exception();
+        const handled::way first = cause ? handled_failure(cause).how : handled::way::failed;
+        if (first == handled::way::suspended || first == handled::way::suspended_in_race) {
+            outcome.how = handled::way::suspended_in_race;
+        }
+        outcome.reason = text_of(failure);
     } catch (const worker::unknown_kind& refusal) {
         outcome.how = handled::way::kind_unknown;
         outcome.reason = refusal.what();
@@ -125,6 +134,7 @@ verdict decide(handled&& outcome, cancel_reason reason, const backoff& retry_pol
         decision.reason = std::move(outcome.reason);
         return decision;
     case handled::way::suspended: // a wait of the job itself would have overruled that
+    case handled::way::suspended_in_race:
     case handled::way::failed:
         break;
     }

@@ -39,7 +39,17 @@ using detail::handler_function;
 /// Why a handler was cancelled. `stop_requested` concerns its job, and `stopping` the whole run.
 /// A lease that has `run_out` could not be extended in time; one that is `lost` belongs to nobody
 /// or to another worker. `other_job` means that another job of its batch was the cause.
-enum class cancel_reason { none, lost, run_out, stop_requested, time_limit, stopping, other_job };
+/// `suspended` means that the handler has kept running after its job was suspended.
+enum class cancel_reason {
+    none,
+    lost,
+    run_out,
+    stop_requested,
+    time_limit,
+    stopping,
+    other_job,
+    suspended
+};
 
 /// What a worker does with a job or message once its handler has ended.
 struct verdict {

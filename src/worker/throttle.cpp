@@ -10,6 +10,7 @@
 #include "backend/queue.hpp"
 #include "backend/rate_limit.hpp"
 #include "backend/transport.hpp"
+#include "backend/uncounted_wait.hpp"
 #include "runtime/await.hpp"
 #include "runtime/errors.hpp"
 #include "runtime/standing_clock.hpp"
@@ -87,6 +88,9 @@ asio::awaitable<void> take_permit(keyed_limit limit, std::chrono::microseconds p
 /// Other jobs do not wait in their slots, because a backlog would then keep other keys from those.
 asio::awaitable<void> admit_job(keyed_limit limit, std::shared_ptr<backend::job_lease> lease)
 {
+    if (lease->has_begun) {
+        co_return;
+    }
     const auto lookup = lease->queue->standing_at_list(limit.name(), lease->fence);
     const core::list_standing standing =
         co_await runtime::await_request(lease->queue->engine(), lookup);
@@ -122,12 +126,13 @@ private:
 
 /// A batch waits in its slot. A waiting list would release one job for each permit, and so break
 /// the batch up.
-asio::awaitable<void> admit_batch(rate_limit limit, std::shared_ptr<backend::lease> first)
+asio::awaitable<void> admit_batch(rate_limit limit, std::shared_ptr<backend::lease> first,
+                                  bool needs_permit)
 {
     backend::handler_state& handler = first->handler;
     {
         const withdrawable_wait waiting(handler);
-        if (!*handler.is_worker_stopping) {
+        if (needs_permit && !*handler.is_worker_stopping) {
             co_await limit.take();
         }
     }
@@ -137,30 +142,13 @@ asio::awaitable<void> admit_batch(rate_limit limit, std::shared_ptr<backend::lea
     }
 }
 
-/// Excludes its lifetime from a handler's time limit.
-class uncounted_wait {
-public:
-    uncounted_wait(backend::lease& held, const runtime::engine& database)
-        : held_(held), database_(database)
-    {
-        held_.handler.begin_wait(database_.steady_now());
-    }
-    uncounted_wait(const uncounted_wait&) = delete;
-    uncounted_wait& operator=(const uncounted_wait&) = delete;
-    ~uncounted_wait() { held_.handler.end_wait(database_.steady_now()); }
-
-private:
-    backend::lease& held_;
-    const runtime::engine& database_;
-};
-
 /// Awaits an admission, which costs the task neither time nor, if it fails, an attempt. `engine` is
 /// that of the task, and not always that of the limit.
 asio::awaitable<void> await_admission(asio::awaitable<void> admission, std::string limit_name,
                                       std::shared_ptr<backend::lease> lease,
                                       std::shared_ptr<runtime::engine> engine)
 {
-    const uncounted_wait pause(*lease, *engine);
+    const backend::uncounted_wait pause(*lease, *engine);
     try {
         co_await std::move(admission);
     } catch (const error& failure) {
@@ -199,7 +187,12 @@ asio::awaitable<void> await_turn(const rate_limit& limit, const std::optional<st
                                  const batch_base& held)
 {
     const auto& first = backend::job_lease::of(batch_access::first_job(held));
-    return worker::await_admission(worker::admit_batch(limit, first),
+    const bool needs_permit =
+        std::ranges::any_of(batch_access::entries(held), [](const batch_entry& entry) {
+            const auto& lease = backend::job_lease::of(*entry.held);
+            return lease != nullptr && !lease->has_begun;
+        });
+    return worker::await_admission(worker::admit_batch(limit, first, needs_permit),
                                    backend::rate_limit::of(limit)->settings().name, first,
                                    first->queue->engine());
 }

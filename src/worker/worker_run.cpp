@@ -232,7 +232,8 @@ void worker_run::on_handled(std::shared_ptr<task> claimed, handled&& outcome, ca
     // The handler has not awaited its own decision. Until that is written, the task keeps its
     // heartbeat and its slot.
     ++deciding_;
-    auto wait = backend::lease::wait_for_decision(std::shared_ptr<backend::lease>(claimed, &lease));
+    auto wait = backend::lease::wait_while(std::shared_ptr<backend::lease>(claimed, &lease),
+                                           &backend::lease::has_decision_under_way);
     runtime::perform(engine(), strand, std::move(wait),
                      [run = self(), claimed, outcome = std::move(outcome),
                       reason](const std::exception_ptr& /*closed*/) mutable {
@@ -249,6 +250,10 @@ void worker_run::conclude(std::shared_ptr<task> claimed, handled&& outcome, canc
     const backend::lease_stage stage = claimed->lease().decided_stage();
     if (claimed->is_moved_away() || stage >= backend::lease_stage::acked) {
         ++counts_.settled;
+        if (outcome.result && stage == backend::lease_stage::acked) {
+            warn(runtime::in_one_line("the result of " + claimed->name() +
+                                      " is not kept, because its handler has acknowledged it"));
+        }
         if (reporter_) {
             reporter_->record(*claimed, {}, end_of(stage));
         }

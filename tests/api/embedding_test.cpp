@@ -162,6 +162,52 @@ TEST_F(LoopBesideALock, OutlastsTheBusyTimeout)
     EXPECT_THAT(db_.warnings(), Contains(HasSubstr("a waiting call is trying again")));
 }
 
+TEST_F(LoopBesideALock, StoresAStepAsStubbornlyAsAnAck)
+{
+    auto step = db_.launch(held_.step("charge", [] { return std::string("paid"); }));
+    unlock_after(20s);
+    EXPECT_EQ(step.result(), "paid");
+}
+
+TEST_F(LoopBesideALock, DoesNotGiveAJobBackBeforeItsStepIsStored)
+{
+    auto step = db_.launch(held_.step("charge", [] {}));
+    db_.pass(6s, 100ms);
+    step.cancel();
+    db_.settle();
+    auto release = db_.launch(held_.release());
+    unlock_after(8s);
+    EXPECT_TRUE(release.result());
+    EXPECT_EQ(db_.run(db_.database().find_workflow(1)).steps.size(), 1U);
+}
+
+TEST_F(LoopBesideALock, LosesNoAttemptToAWaitThatCannotBegin)
+{
+    auto nap = db_.launch(held_.sleep("nap", 1h));
+    unlock_after(20s);
+    EXPECT_THROW(nap.result(), error);
+    held_ = job();
+    db_.settle();
+    EXPECT_EQ(db_.run(jobs_.find(1)).value().attempts, 0);
+}
+
+TEST_F(LoopBesideALock, TimeThatAStepWaitsForItDoesNotCountTowardTheTimeLimit)
+{
+    unlock_after(0s);
+    const auto handler = [&](job& held) -> asio::awaitable<void> {
+        other_.sql("BEGIN IMMEDIATE");
+        co_await held.sleep("nap", 0s);
+        other_.sql("BEGIN IMMEDIATE");
+        co_await held.step("book", [](transaction& /*tx*/) {});
+    };
+    auto worker = db_.launch(skein::run(jobs_, handler, {.time_limit = 1s}));
+    unlock_after(2s);
+    unlock_after(0s);
+    EXPECT_FALSE(db_.run(jobs_.find(2)));
+    worker.cancel();
+    db_.settle();
+}
+
 TEST_F(LoopBesideALock, StopsWaitingForAnAckThatIsStillCommitted)
 {
     task_group tasks;

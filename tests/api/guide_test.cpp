@@ -159,6 +159,43 @@ TEST(Trial, EndsAfterAWeek)
     EXPECT_EQ(skein::sync_wait(skein::testing::drain(trials, end_trial)).finished, 1U);
 }
 
+struct bank {
+    void bill() { throw std::runtime_error("declined " + std::to_string(++bills) + " times"); }
+    void close() { is_closed = true; }
+
+    int bills = 0;
+    bool is_closed = false;
+};
+
+asio::awaitable<bool> bill_patiently(skein::job& job, bank& account)
+{
+    for (int round = 1; round <= 5; ++round) {
+        try {
+            co_await job.step("bill", [&] { account.bill(); });
+            co_return true;
+        } catch (const std::exception& failure) {
+            job.set_progress(0, failure.what());
+        }
+        co_await job.sleep("try tomorrow", 24h);
+    }
+    co_await job.step("close account", [&] { account.close(); });
+    co_return false;
+}
+
+TEST(Bill, IsTriedFiveTimesBeforeTheAccountIsClosed)
+{
+    const auto clock = std::make_shared<skein::testing::manual_clock>();
+    const skein::database db{":memory:", {.clock = clock}};
+    skein::sync_wait(db.queue("bills").enqueue("{}"));
+    bank account;
+    const auto bill = [&](skein::job& job) { return bill_patiently(job, account); };
+    while (skein::sync_wait(skein::testing::drain(db.queue("bills"), bill)).snoozed == 1) {
+        clock->advance(24h);
+    }
+    EXPECT_EQ(account.bills, 5);
+    EXPECT_TRUE(account.is_closed);
+}
+
 TEST(SlowWorker, LosesItsJob)
 {
     const auto clock = std::make_shared<skein::testing::manual_clock>();

@@ -1,6 +1,7 @@
 #include "command/shell.hpp"
 #include "command/terminal.hpp"
 
+#include <skein/json.hpp>
 #include <skein/skein.hpp>
 #include <skein/testing/drain.hpp>
 #include <skein/testing/manual_clock.hpp>
@@ -9,6 +10,7 @@
 
 #include <chrono>
 #include <memory>
+#include <stdexcept>
 
 namespace {
 
@@ -30,6 +32,16 @@ protected:
 
     /// Adds job 1 to the queue "orders".
     void add_order() const { skein::sync_wait(db_.queue("orders").enqueue("1")); }
+
+    /// Runs orders that each wait for two children, for at most a day.
+    void split_orders() const
+    {
+        drain_orders([&](skein::job& job) -> asio::awaitable<void> {
+            const std::vector<skein::new_job> children(2, skein::new_job{"1"});
+            const auto ids = co_await job.enqueue_children("split", db_.queue("pages"), children);
+            co_await job.wait_all(ids, 24h);
+        });
+    }
 
     const std::shared_ptr<skein::testing::manual_clock> time_ =
         std::make_shared<skein::testing::manual_clock>(
@@ -82,9 +94,11 @@ TEST_F(CommandWorkflows, EnqueueRefusesAnUnknownInvalidOrMissingDependency)
 TEST_F(CommandWorkflows, SignalKeepsTheFirstValue)
 {
     EXPECT_EQ(run("skein signal a '[1,2]'"), (script_end{0, ""}));
-    EXPECT_EQ(run("skein signal a 3"),
-              (script_end{1, "skein: nothing has changed: the signal 'a' was sent before, and is "
-                             "still kept with its first value\n"}));
+    EXPECT_EQ(
+        run("skein signal a 3"),
+        (script_end{1,
+                    "skein: nothing has changed: the signal 'a' was sent before, and is "
+                    "still kept with its earlier value. To correct that value, give --replace\n"}));
     EXPECT_EQ(run("skein signal a --json"), (script_end{1, "{\"name\":\"a\",\"is_new\":false}\n"}));
     EXPECT_EQ(output_of("skein signal b --json"), "{\"name\":\"b\",\"is_new\":true}\n");
     EXPECT_THAT(run("skein signal c yes").text, HasSubstr("give --text"));
@@ -117,7 +131,8 @@ TEST_F(CommandWorkflows, ShowPrintsTheStepsOfAJobAndWhatItWaitsFor)
                       ContainsRegex("signal +reminder [^\n]* timed out\n"),
                       ContainsRegex("signal +approval [^\n]* waiting\n")));
     EXPECT_THAT(output_of("skein why 1"),
-                AllOf(HasSubstr("waits for the signal \"approval\""), HasSubstr("skein signal")));
+                AllOf(HasSubstr("waits for the signal \"approval\""),
+                      HasSubstr(": skein signal approval VALUE, or skein end-wait 1\n")));
     EXPECT_THAT(run("skein check").text, HasSubstr("1 job waits for a signal"));
 
     output_of("skein signal approval '{\"by\":\"ann\"}'");
@@ -155,6 +170,120 @@ TEST_F(CommandWorkflows, ShowPrintsParentsChildrenAndDependents)
     EXPECT_EQ(job["dependencies"][0].dump(), R"({"id":2,"is_awaited":true,"is_child":true})");
     EXPECT_EQ(job["dependencies"][1]["outcome"], "cancelled");
     EXPECT_THAT(output_of("skein show 2 --json"), HasSubstr(R"("parent":1,"dependents":[152]})"));
+}
+
+TEST_F(CommandWorkflows, SignalReplacesAValueThatHasKilledAJob)
+{
+    const auto handler = [](skein::job& job) -> asio::awaitable<std::string> {
+        const std::optional<int> code = co_await job.wait_for<int>("zip code", skein::forever);
+        co_return '0' + std::to_string(code.value());
+    };
+    output_of("skein enqueue orders 1 --attempts 1; skein signal 'zip code'");
+    time_->advance(1h);
+    drain_orders(handler);
+    EXPECT_THAT(
+        output_of("skein why 1"),
+        HasSubstr("skein signal 'zip code' VALUE --replace; skein dead redrive orders 1\n"));
+    EXPECT_EQ(run("skein signal 'zip code' --replace").code, 2);
+    EXPECT_EQ(output_of("skein signal 'zip code' 2134 --replace; skein dead redrive orders 1"),
+              "replaced; jobs that have received the earlier value keep it\n1 redriven\n");
+    drain_orders(handler);
+    EXPECT_EQ(output_of("skein result 1"), "02134\n");
+}
+
+TEST_F(CommandWorkflows, EndWaitEndsASleep)
+{
+    add_order();
+    EXPECT_EQ(
+        run("skein end-wait 1"),
+        (script_end{1, "skein: nothing has changed: job 1 is not suspended. See: skein why 1\n"}));
+    drain_orders(await_approval);
+    EXPECT_THAT(output_of("skein why 1"), HasSubstr("end the sleep: skein end-wait 1\n"));
+    EXPECT_EQ(output_of("skein end-wait 1 --json"), "{\"id\":1,\"was_suspended\":true}\n");
+    time_->advance(1h); // past the command's own clock
+    drain_orders(await_approval);
+    EXPECT_THAT(output_of("skein why 1"), HasSubstr("waits for the signal"));
+}
+
+TEST_F(CommandWorkflows, AWaitForJobsShowsItsTimeLimitAndCanBeEnded)
+{
+    add_order();
+    split_orders();
+    EXPECT_THAT(output_of("skein show 1"), AllOf(ContainsRegex("waits_for +the end of 2 jobs\n"),
+                                                 HasSubstr("waiting, times out in 24 h\n")));
+    EXPECT_THAT(output_of("skein show 1 --json"),
+                AllOf(HasSubstr(R"("waits_for":"jobs")"), HasSubstr(R"("deadline":)")));
+    EXPECT_THAT(output_of("skein why 1"), AllOf(HasSubstr("2 jobs: 2, 3; it times out in 2"),
+                                                HasSubstr(": skein why 2, or skein end-wait 1\n"),
+                                                Not(HasSubstr("not due"))));
+    EXPECT_THAT(run("skein check").text, HasSubstr("1 job waits for other jobs"));
+    output_of("skein end-wait 1");
+    time_->advance(1h);
+    split_orders();
+    EXPECT_THAT(output_of("skein why 1"), HasSubstr("it has finished"));
+}
+
+TEST_F(CommandWorkflows, WhyBlamesNeitherARateNorAnExpiryOnceAJobHasBegun)
+{
+    time_->set_wall(std::chrono::system_clock::now() - 24h - 10s);
+    skein::sync_wait(db_.queue("orders").enqueue("1", {.expires_in = 1h}));
+    drain_orders(await_approval);
+    output_of("skein configure orders --rate 1/h; skein enqueue orders 2");
+    EXPECT_THAT(output_of("skein why 1"), AllOf(HasSubstr("it is next"), Not(HasSubstr("rate"))));
+    EXPECT_THAT(output_of("skein why 2"), HasSubstr("has a rate"));
+    EXPECT_THAT(run("skein check").text, Not(HasSubstr("24 h"))) << "a sleep is not a backlog";
+}
+
+TEST_F(CommandWorkflows, CancelSparesChildrenAndSaysHowToCancelThem)
+{
+    add_order();
+    split_orders();
+    EXPECT_EQ(run("skein cancel pages 1 --with-descendants"), (script_end{1, "0 cancelled\n"}));
+    EXPECT_EQ(run("skein cancel orders 1 --with-descendants --dry-run").code, 2);
+    EXPECT_EQ(output_of("skein cancel orders 1"),
+              "1 cancelled\nskein: the children of a cancelled job continue. To cancel them: skein "
+              "cancel orders 1 --with-descendants\n");
+    EXPECT_THAT(output_of("skein show 2"), ContainsRegex("parent +1 .has ended.\n"));
+    EXPECT_THAT(output_of("skein show 2 --json"), HasSubstr(R"("parent_has_ended":true)"));
+    EXPECT_EQ(output_of("skein cancel orders 1 --with-descendants"), "2 cancelled\n");
+
+    add_order();
+    split_orders();
+    EXPECT_EQ(output_of("skein cancel orders --all --yes --with-descendants"), "3 cancelled\n");
+}
+
+TEST_F(CommandWorkflows, ChangeDiscardsStepsOnlyIfAskedTo)
+{
+    add_order();
+    add_order();
+    drain_orders(await_approval);
+    EXPECT_THAT(output_of("skein change orders 1 --set-payload 7; skein show 1"),
+                HasSubstr("charge"));
+    EXPECT_EQ(run("skein change pages 1 --start-over"),
+              (script_end{1, "0 changed, 0 steps discarded\n"}));
+    EXPECT_EQ(output_of("skein change orders 1 --start-over"), "1 changed, 2 steps discarded\n");
+    EXPECT_THAT(output_of("skein show 1"), Not(HasSubstr("charge")));
+    EXPECT_EQ(run("skein change orders --all --start-over").code, 2);
+    EXPECT_EQ(output_of("skein change orders --all --start-over --yes --json"),
+              "{\"changed\":2,\"discarded_steps\":2}\n");
+}
+
+TEST_F(CommandWorkflows, ShowPrintsTheErrorOfAStoredFailure)
+{
+    add_order();
+    drain_orders([](skein::job& job) -> asio::awaitable<void> {
+        std::string next_step = "deliver";
+        try {
+            co_await job.step("ship", [] { throw std::runtime_error("no truck"); });
+        } catch (const std::runtime_error&) {
+            next_step = "apologize";
+        }
+        co_await job.sleep(next_step, 24h);
+    });
+    EXPECT_THAT(output_of("skein show 1"), ContainsRegex("ship [^\n]* failed: no truck\n"));
+    const auto job = nlohmann::json::parse(output_of("skein show 1 --json"));
+    EXPECT_EQ(job["steps"][0]["error"], "no truck");
+    EXPECT_FALSE(job["steps"][0].contains("value"));
 }
 
 TEST_F(CommandWorkflows, ShowPrefersAQueueWithANumericNameToAJobId)

@@ -20,7 +20,7 @@ DATABASE = "include/skein/database.hpp"
 ELSEWHERE = {
     "database::lock": (DATABASE, r" lock\([^;]*seconds\{(\d+)", "s"),
     "database::ping": (DATABASE, r" ping\([^;]*seconds\{(\d+)", "s"),
-    "database::signal": KEPT,
+    "database::signal": ("src/core/workflow.hpp", r"default_signal_ttl = std::int64_t\{(\d+)\} \* 24 \* 60 \* 60", "days"),
     "enqueue_options::priority": ("src/api/arguments/jobs.cpp", r"priority.value_or\((\d+)", ""),
     "maintenance_options::notifications": (MAINTENANCE, r"days default_notification_age\{(\d+)", "days"),
     "maintenance_options::rate_limits": (MAINTENANCE, r"days default_rate_limit_age\{(\d+)", "days"),

@@ -259,13 +259,14 @@ protected:
     void expect_upgrade_by(const std::string& statement) const
     {
         const std::string held_jobs =
-            "SELECT * FROM _skein_limited_jobs; SELECT * FROM _skein_job_limits;"
+            " FROM _skein_limited_jobs; SELECT * FROM _skein_job_limits;"
             "SELECT * FROM _skein_limited_letters; SELECT * FROM _skein_paused_jobs;"
             "SELECT * FROM _skein_holds; SELECT * FROM _honker_live";
-        const std::vector<std::string> before = file_.sql(held_jobs);
+        // The first table gets the column has_begun.
+        const std::vector<std::string> before = file_.sql("SELECT *, 0" + held_jobs);
         const extension_connection program(directory_ / "test.db");
         program.sql(statement);
-        EXPECT_EQ(file_.sql(held_jobs), before);
+        EXPECT_EQ(file_.sql("SELECT *" + held_jobs), before);
         EXPECT_EQ(file_.value("SELECT max(slot_state) FROM _skein_limited_jobs"), "2");
         EXPECT_EQ(program.value("PRAGMA writable_schema"), "0");
     }

@@ -78,16 +78,17 @@ protected:
     const std::string script_ = postgres::schema_text({"harel", "second"});
 };
 
-TEST_F(PostgresOldSchema, IsUpgradedInOneTransactionThatRebuildsNoTableOrIndex)
+TEST_F(PostgresOldSchema, IsUpgradedInOneTransactionThatRebuildsOnlyTwoIndexes)
 {
-    const std::string files = "SELECT array_agg(relfilenode ORDER BY relname) FROM pg_class WHERE"
-                              " relnamespace = current_schema()::regnamespace AND relname ~ "
-                              "'^skein_(jobs|steps|events)|_transport_'";
-    const std::string before = other_.sql(files);
+    other_.sql("CREATE TEMP TABLE files AS SELECT relname, relfilenode FROM pg_class WHERE"
+               " relnamespace = current_schema()::regnamespace AND relname ~ "
+               "'^skein_(jobs|steps|events)|_transport_'");
     upgrade();
     EXPECT_EQ(upgraded_modules(), "8");
     EXPECT_EQ(other_.sql("SELECT count(DISTINCT xmin::text) FROM skein_parts"), "1");
-    EXPECT_EQ(other_.sql(files), before);
+    EXPECT_EQ(other_.sql("SELECT array_agg(relname ORDER BY relname) FROM files"
+                         " WHERE relfilenode NOT IN (SELECT relfilenode FROM pg_class)"),
+              "{skein_jobs_limited,skein_jobs_ready}");
 }
 
 TEST_F(PostgresOldSchema, IsUpgradedByAWriteInATransaction)

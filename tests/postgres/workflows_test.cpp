@@ -66,6 +66,7 @@ protected:
         return third_.sql(
             "SELECT (SELECT count(*) FROM skein_steps) + (SELECT count(*) FROM skein_dependencies)"
             " + (SELECT count(*) FROM skein_dependency_ends)"
+            " + (SELECT count(*) FROM skein_children)"
             " + (SELECT count(*) FROM skein_review_requests)"
             " + (SELECT count(*) FROM skein_signal_deliveries)");
     }
@@ -161,6 +162,14 @@ TEST_P(PostgresWaitRace, LosesNoEndOfTheLastChild)
     EXPECT_EQ(rows_left(), "0");
 }
 
+TEST_P(PostgresWaitRace, LosesNoEndBeforeTheLimitOfAWait)
+{
+    start_family(1);
+    race([&] { return sync_wait(parent_->wait_all(ids_, 24h)); },
+         [&] { other_.sql(ack(ids_[0])); });
+    EXPECT_TRUE(claim_parent());
+}
+
 INSTANTIATE_TEST_SUITE_P(InEachOrder, PostgresWaitRace, ::testing::ValuesIn(wait_races()));
 
 TEST_F(PostgresWorkflows, WakeAParentWhoseLastChildrenEndInOverlappingTransactions)
@@ -210,6 +219,37 @@ TEST_F(PostgresWorkflows, LeaveNothingOfAParentThatEndsTogetherWithItsChild)
     other_.sql("COMMIT");
     EXPECT_FALSE(claim_parent());
     EXPECT_EQ(rows_left(), "0");
+}
+
+TEST_F(PostgresWorkflows, UseTheDefaultIsolationLevelOnlyForStatementsOfTheUser)
+{
+    other_.sql("ALTER TABLE skein_steps ADD level TEXT"
+               " DEFAULT current_setting('transaction_isolation')");
+    database_options options;
+    support::allow_slow_server(options);
+    options.postgres.schema = schema_;
+    const database strict =
+        postgres::open(server_ + " options=-cdefault_transaction_isolation=serializable", options);
+    const queue jobs = strict.queue("parents");
+    sync_wait(jobs.enqueue("1"));
+    job held = sync_wait(jobs.claim());
+    sync_wait(held.enqueue_children("children", jobs, std::vector<new_job>(1, new_job{"1"})));
+    sync_wait(held.step("own", [](transaction&) {}));
+    EXPECT_EQ(other_.sql("SELECT string_agg(level, ', ' ORDER BY number) FROM skein_steps"),
+              "read committed, serializable");
+}
+
+TEST_F(PostgresWorkflows, ReplaceTheUndeliveredCopyOfASignalFromSql)
+{
+    start_parent();
+    EXPECT_THROW(sync_wait(parent_->wait_for("go", forever)), suspension);
+    suspend_parent();
+    other_.sql("SELECT skein_signal('go')");
+    EXPECT_EQ(other_.sql("SELECT (expires_at - sent_at / 1000000) / 86400 FROM skein_signals"),
+              "400");
+    sync_wait(db_.replace_signal("go", "7"));
+    ASSERT_TRUE(claim_parent());
+    EXPECT_EQ(sync_wait(parent_->wait_for("go", forever)), "7");
 }
 
 TEST_F(PostgresWorkflows, AreServedByClaimsInSql)

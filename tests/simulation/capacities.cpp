@@ -84,6 +84,12 @@ asio::awaitable<void> capacities::handle(process* host, job* held)
     if (stage_.plan.is_winding_down) {
         co_return;
     }
+    if (stage_.plan.has_workflows && held->id() % 2 == 0) {
+        const auto nothing = [] {};
+        co_await held->step("begin", nothing);
+        begun_.insert(held->id());
+        co_await held->sleep("rest", 3s);
+    }
     auto work = host->sleep(chance.up_to(4s));
     co_await std::move(work);
     if (chance.one_in(4)) {
@@ -101,11 +107,12 @@ void capacities::on_event(const process& host, const job_event& event)
                              name_of_job(event.id) + ": " + what + " in " + host.name);
     if (what == "enqueued") {
         enqueued_.insert(event.id);
-    } else if (what == "acked" || what == "failed") {
+    } else if (what == "acked" || what == "failed" || what == "cancelled") {
         ended_.insert(event.id);
         deaths_ += what == "failed" ? 1 : 0;
     }
-    require(what != "lease_lost" || host.was_impaired_since(0s), "a running job was taken away");
+    require(what != "lease_lost" || ended_.contains(event.id) || host.was_impaired_since(0s),
+            "a running job was taken away");
     for (producer& call : producers_) { // another process may have taken the room
         call.lacked_room_at = what == "enqueued" ? stage_.surroundings.now() : call.lacked_room_at;
     }
@@ -138,10 +145,9 @@ asio::awaitable<void> capacities::enqueue(producer* self)
 {
     world& chance = stage_.surroundings;
     const std::shared_ptr<void> at_end(nullptr, [self](void*) { self->is_over = true; });
-    // With so many attempts, none of these jobs takes the place of a crash suspect.
     enqueue_options options{.due = chance.one_of<duration>({0s, 0s, 2s}),
                             .priority = chance.one_of<std::int64_t>({0, 0, 1}),
-                            .max_attempts = 1000};
+                            .max_attempts = attempts_of_bounded_jobs};
     if (chance.one_in(2)) {
         options.concurrency = {.key = "tenant"};
     }
@@ -224,6 +230,9 @@ void capacities::check_usage(const queue_usage& usage, const queue_counts& count
                     std::cmp_less_equal(counts.dead, kept_dead_letters),
                 "the capacity is exceeded");
     }
+    if (usage.dropped_jobs != usage_.dropped_jobs && !std::ranges::includes(ended_, begun_)) {
+        stage_.surroundings.reach("a job is dropped beside a workflow");
+    }
     usage_ = usage;
     highest_limit_ = settings_.max_jobs.value_or(0);
     may_have_dropped_ = settings_.when_full == overflow_policy::drop_oldest;
@@ -233,6 +242,8 @@ asio::awaitable<void> capacities::check_drops(database db)
 {
     const results ends = db.results();
     for (const std::int64_t id : enqueued_) {
+        require(ended_.contains(id) || !begun_.contains(id),
+                name_of_job(id) + " is dropped although it has begun");
         const job_end end = co_await ends.wait(id);
         require(ended_.contains(id) != (end.outcome == job_outcome::dropped),
                 name_of_job(id) + " is reported as " + to_string(end.outcome));

@@ -42,8 +42,8 @@ bool may_be_claimable(const stage& parts, const item_record& job)
     // Only a claim notices that a delay has to begin again.
     const bool may_be_due = job.delay.may_be_over(clocks) ||
                             job.delay.began_at <= clocks.stepped_at() ||
-                            workflow_ledger::may_be_signalled(job);
-    return may_be_due && !workflow_ledger::must_await_jobs(job) && !rules.is_paused(job.order) &&
+                            workflow_ledger::may_be_woken(job);
+    return may_be_due && !parts.book.flows.must_await_jobs(job) && !rules.is_paused(job.order) &&
            (job.is_held || !rules.is_key_full(job.order));
 }
 
@@ -63,7 +63,8 @@ bool is_true(const stage& parts, const std::list<worker>& workers, const item_re
     case reason_kind::awaits_jobs:
         return may_wait && parts.book.flows.is_true(job, reason);
     case reason_kind::rate_limited:
-        return may_wait && (job.order.queue == throttled_queue || rules.has_rate(job.order));
+        return may_wait && !job.has_begun &&
+               (job.order.queue == throttled_queue || rules.has_rate(job.order));
     case reason_kind::paused:
         return may_wait && rules.is_paused(job.order);
     case reason_kind::key_full:
@@ -80,7 +81,7 @@ bool is_true(const stage& parts, const std::list<worker>& workers, const item_re
     case reason_kind::lease_lapsed:
         return may_have_lapsed(job, clocks);
     case reason_kind::crash_suspect:
-        return may_wait && job.is_suspect();
+        return may_wait && job.may_be_suspect();
     case reason_kind::expired:
         return may_wait &&
                (job.may_have_expired(clocks) || job.next_attempt() > job.order.max_attempts);

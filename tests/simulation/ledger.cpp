@@ -21,7 +21,8 @@ bool has_passed_time_limit(const call& running, instant now)
 /// Called when a request moves the due time of a job, which may be suspended.
 void on_moved(item_record& job)
 {
-    if (job.wait && job.wait->step != nullptr) {
+    if (job.wait && job.wait->step != nullptr &&
+        (job.wait->kind != step_kind::jobs || job.wait->step->length)) {
         job.wait->is_certain = false;
     }
 }
@@ -65,6 +66,16 @@ void ledger::on_enqueued(std::int64_t id, const job_order& order)
     turns_.on_added(added);
 }
 
+void ledger::on_duplicate(std::int64_t id, enqueue_outcome outcome)
+{
+    const item_record& holder = job(id);
+    if (holder.has_begun &&
+        (outcome == enqueue_outcome::changed || !holder.order.holds_while_running)) {
+        world_.fail(name_of_job(id) + " absorbs a request although it has begun",
+                    {name_of_job(id)});
+    }
+}
+
 void ledger::on_debounced(std::int64_t id, const job_order& order)
 {
     item_record& moved = job(id);
@@ -88,6 +99,7 @@ void ledger::on_done_in_sql(std::int64_t id)
 {
     item_record& done = job(id);
     done.has_succeeded = true;
+    done.is_done_in_sql = true;
     done.is_acknowledged = true;
     done.is_held = false;
     flows.on_taken(done);
@@ -119,8 +131,10 @@ ledger::running_call ledger::begin(call started)
     }
     started.places.insert(started.places.begin(), started.item);
     started.began_at = world_.now();
-    const item_record::claim* const own = items_[started.item].claim_of(*runner.host);
-    started.is_of_suspect = own != nullptr && own->is_of_suspect;
+    if (item_record::claim* const own = items_[started.item].claim_of(*runner.host)) {
+        own->runner = &runner;
+        started.is_of_suspect = own->is_of_suspect;
+    }
     return calls_.insert(calls_.end(), std::move(started));
 }
 
@@ -186,8 +200,11 @@ bool ledger::had_reason_to_cancel(const call& ended)
         return item.is_cancelled || item.is_asked_to_stop ||
                item.had_impaired_holder(ended.runner->host);
     };
-    return has_passed_time_limit(ended, world_.now()) || ended.runner->stopper.stop_requested() ||
-           gives_reason(ended.item) || std::ranges::any_of(ended.batch, gives_reason);
+    const item_record::claim* const own = items_[ended.item].claim_of(*ended.runner->host);
+    const bool lingers = own != nullptr && own->is_suspended && ended.batch.empty();
+    return lingers || has_passed_time_limit(ended, world_.now()) ||
+           ended.runner->stopper.stop_requested() || gives_reason(ended.item) ||
+           std::ranges::any_of(ended.batch, gives_reason);
 }
 
 bool ledger::is_running(const std::string& item) const
@@ -202,8 +219,8 @@ void ledger::check_tick()
     check_places();
     check_suspects();
     rules.check_claims();
-    turns_.check();
     flows.check_tick();
+    turns_.check();
 }
 
 /// These are the limits of the promise that nothing overlaps.

@@ -38,6 +38,8 @@ public:
 
     /// Adds a job. The observer has already added one that skein enqueued, with a default order.
     void on_enqueued(std::int64_t id, const job_order& order);
+    /// A request has created no job, because this one holds its unique key.
+    void on_duplicate(std::int64_t id, enqueue_outcome outcome);
     /// Another request has moved the due time of a unique job.
     void on_debounced(std::int64_t id, const job_order& order);
     void on_changed(std::int64_t id, std::int64_t priority, std::optional<instant> delay);
@@ -99,7 +101,7 @@ private:
     void check_suspects();
 
     world& world_;
-    turns turns_{world_, rules};
+    turns turns_{world_, rules, flows};
     std::map<std::string, item_record> items_;
     limits::job_map live_jobs_;
     std::map<std::string, const item_record*> suspects_; ///< those that may still be held

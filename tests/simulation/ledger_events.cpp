@@ -20,12 +20,27 @@ countdown delay_from_now(const world& clocks, duration length)
 }
 
 /// A release and the next claim of its job may use two connections to a server, and be answered in
-/// either order. Only a release lets a claim have the same attempt as the claim before it.
+/// either order. Only a release lets a claim have the same attempt as the claim before it, or the
+/// first.
 bool has_overtaken_release(const item_record& job, const process& host, const job_event& event)
 {
     const auto* const claim = std::get_if<job_event::claimed>(&event.what);
     return support::tested_engine() == engine_kind::postgres && claim != nullptr && job.is_held &&
-           job.claims.back().holder == &host && job.claims.back().attempt == claim->attempt;
+           job.claims.back().holder == &host &&
+           (claim->attempt == 1 ||
+            (job.claims.back().attempt == claim->attempt &&
+             (job.doubtful_attempts() == 0 || job.claims.back().is_suspended)));
+}
+
+/// Learns from an event whether a step was stored although its handler has not heard so.
+void resolve_doubt(item_record& job, const job_event& event)
+{
+    if (const auto* const claim = std::get_if<job_event::claimed>(&event.what)) {
+        job.resolve_doubt(claim->attempt != job.next_attempt());
+    } else if (std::holds_alternative<job_event::retried>(event.what) &&
+               job.next_attempt() > job.order.max_attempts) {
+        job.resolve_doubt(true);
+    }
 }
 
 } // namespace
@@ -69,6 +84,7 @@ void ledger::on_job(process& host, const job_event& event)
         --subject.awaited_releases;
         return;
     }
+    resolve_doubt(subject, event);
     const std::int64_t expected_attempt = subject.next_attempt();
     const bool is_suspect = subject.is_suspect();
     // On a server, the claim of a new job may be answered before its enqueue.
@@ -93,6 +109,8 @@ void ledger::on_job(process& host, const job_event& event)
         on_job_released(subject, release->delay);
     } else if (what == "dependency_failed") {
         flows.on_dependency_failed(subject);
+    } else if (what == "acked") {
+        subject.acknowledged_at = world_.apparent_now();
     }
     follow(subject);
 }
@@ -109,8 +127,14 @@ void ledger::on_job_claimed(item_record& job, const job_event::claimed& claim)
                         std::to_string(job.order.max_attempts),
                     {name});
     }
-    if (!job.delay.may_be_over(world_) && !workflow_ledger::may_be_signalled(job)) {
+    // A server may report the end of a child after this claim, so `on_taken` checks such a wait.
+    const bool awaits_children =
+        job.wait && job.wait->step != nullptr && job.wait->kind == step_kind::jobs;
+    if (!job.delay.may_be_over(world_) && !workflow_ledger::may_be_woken(job) && !awaits_children) {
         world_.fail(name + " is claimed early", {name});
+    }
+    if (job.has_begun && job.lifetime && job.lifetime->may_be_over(world_)) {
+        world_.reach("a workflow outlasts its lifetime");
     }
     if (expected.is_of_suspect) {
         suspects_.emplace(name, &job);
@@ -125,7 +149,12 @@ void ledger::on_job_retried(item_record& job, duration delay)
 {
     ++job.retries;
     const std::int64_t doublings = job.retries + job.lost_claims - 1;
-    if (delay > std::min<instant>(first_backoff * (1 << doublings), longest_backoff)) {
+    // A stopped worker that gives up an outcome drops the job, which gets the default backoff.
+    const item_record::claim& last = job.claims.back();
+    const bool may_be_dropped = last.runner != nullptr && last.runner->stopper.stop_requested() &&
+                                last.holder->was_impaired_since(last.at);
+    if (delay > std::min<instant>(first_backoff * (1 << doublings), longest_backoff) &&
+        !may_be_dropped) {
         world_.fail(name_of_job(job.id) + " backs off for too long", {name_of_job(job.id)});
     }
     job.delay = delay_from_now(world_, delay);
@@ -159,8 +188,7 @@ void ledger::on_job_redriven(item_record& job)
         !unique_key.empty() && std::ranges::any_of(live_jobs_, [&](const auto& numbered) {
             return numbered.second->order.unique_key == unique_key;
         });
-    job.retries = 0;
-    job.lost_claims = 0;
+    job.reset_attempts();
     job.delay = {};
     job.lifetime.reset();
     flows.on_redriven(job);

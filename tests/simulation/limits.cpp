@@ -121,7 +121,9 @@ void limits::on_claimed(const item_record& job)
         if (place.is_paused) {
             world_.fail(name + " is claimed from during a pause", {name_of_job(job.id)});
         }
-        if (place.rate && !place.meter.use(*place.rate, world_)) {
+        if (place.rate && job.has_begun) {
+            world_.reach("a workflow resumes under a rate");
+        } else if (place.rate && !job.may_have_begun && !place.meter.use(*place.rate, world_)) {
             world_.fail("the stored rate of " + name + " is exceeded", {name_of_job(job.id)});
         }
     };
@@ -225,7 +227,8 @@ bool limits::may_queue_be_full(const job_order& order) const
 bool limits::may_key_hold(const item_record& job) const
 {
     const usage& key = usage_of(job.order.key);
-    return key.rate || count_others(key.live, job) >= key_limit(job.order).lowest;
+    return (key.rate && !job.has_begun) ||
+           count_others(key.live, job) >= key_limit(job.order).lowest;
 }
 
 bool limits::is_key_full(const job_order& order) const
@@ -233,11 +236,21 @@ bool limits::is_key_full(const job_order& order) const
     return std::ssize(safely_leased(usage_of(order.key).held)) >= key_limit(order).highest;
 }
 
+bool limits::may_await_permit(const item_record& job) const
+{
+    const auto has_precedence = [&](const auto& numbered) {
+        return numbered.second->order.priority > job.order.priority;
+    };
+    return !job.has_begun || (usage_of(job.order.queue).rate &&
+                              std::ranges::any_of(usage_of(job.order.key).live, has_precedence));
+}
+
 bool limits::may_keep_back(const item_record& job) const
 {
     const usage& queue = usage_of(job.order.queue);
     const usage& key = usage_of(job.order.key);
-    return queue.is_paused || is_rate_busy(queue) || is_rate_busy(key) ||
+    return queue.is_paused ||
+           ((is_rate_busy(queue) || is_rate_busy(key)) && may_await_permit(job)) ||
            (queue.concurrency && count_others(queue.held, job) >= *queue.concurrency) ||
            count_others(key.held, job) >= key_limit(job.order).lowest;
 }

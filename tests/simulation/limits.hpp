@@ -66,6 +66,8 @@ public:
     [[nodiscard]] bool is_alone_in_key(const item_record& job) const;
     /// Returns how many live jobs of the queue have a key.
     [[nodiscard]] std::int64_t count_keyed_jobs(const std::string& queue) const;
+    /// A job that has begun needs no permit, but one of a higher priority may have its key's slot.
+    [[nodiscard]] bool may_await_permit(const item_record& job) const;
     /// Whether a pause, a limit or a stored rate may be what keeps the job from being claimed.
     [[nodiscard]] bool may_keep_back(const item_record& job) const;
     [[nodiscard]] bool may_queue_be_full(const job_order& order) const;
@@ -74,6 +76,10 @@ public:
     /// Whether healthy processes hold as many jobs as the key allows.
     [[nodiscard]] bool is_key_full(const job_order& order) const;
     [[nodiscard]] bool is_throttle_busy(const paced& rate) const;
+    [[nodiscard]] bool has_one_slot(const job_order& order) const
+    {
+        return key_limit(order).highest == 1;
+    }
     /// The highest limit that the key has ever had.
     [[nodiscard]] std::int64_t highest_limit(const job_order& order) const;
 

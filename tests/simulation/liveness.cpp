@@ -23,7 +23,8 @@ void liveness::watch_slots()
     }
 }
 
-/// Returns the oldest and the newest live jobs that no handler is running.
+/// Returns the oldest and the newest live jobs that no handler is running, and the workflows that
+/// are due to resume.
 std::vector<const item_record*> liveness::sample_waiting_jobs() const
 {
     constexpr std::size_t from_each_end = 4;
@@ -40,6 +41,14 @@ std::vector<const item_record*> liveness::sample_waiting_jobs() const
     };
     add_from(stage_.book.live_jobs(), from_each_end);
     add_from(stage_.book.live_jobs() | std::views::reverse, 2 * from_each_end);
+    if (stage_.plan.has_workflows) {
+        for (const auto& [id, job] : stage_.book.live_jobs()) {
+            if (job->has_begun && !job->is_held && job->delay.is_over(stage_.surroundings) &&
+                std::ranges::count(jobs, job) == 0) {
+                jobs.push_back(job);
+            }
+        }
+    }
     return jobs;
 }
 
@@ -53,7 +62,7 @@ std::optional<instant> liveness::slot_free_since(const item_record& job) const
             (runner.knows_novel_jobs || !job.order.is_novel)) {
             // A suspect that waits for its process keeps the slot of its key from other jobs.
             const bool may_await_suspect =
-                job.is_suspect() || !stage_.book.rules.is_alone_in_key(job);
+                job.may_be_suspect() || !stage_.book.rules.is_alone_in_key(job);
             const instant busy_at = may_await_suspect ? runner.host->had_suspect_at : long_ago;
             earliest = std::min(earliest, std::max(runner.full_at, busy_at));
         }
@@ -66,8 +75,9 @@ bool liveness::is_claimable(const item_record& job) const
     const world& clocks = stage_.surroundings;
     const limits& rules = stage_.book.rules;
     if (job.may_have_expired(clocks) || rules.may_keep_back(job) ||
-        workflow_ledger::may_await_jobs(job) ||
-        (job.order.queue == throttled_queue && rules.is_throttle_busy(stage_.plan.rate))) {
+        stage_.book.flows.may_await_jobs(job) ||
+        (job.order.queue == throttled_queue && !job.has_begun &&
+         rules.is_throttle_busy(stage_.plan.rate))) {
         return false;
     }
     if (job.has_safe_lease()) { // a worker has prefetched it
@@ -96,14 +106,15 @@ bool liveness::is_claimable_by(const job_explanation& explanation) const
 instant liveness::patience_with(const item_record& job) const
 {
     const world& clocks = stage_.surroundings;
-    if (job.order.queue == throttled_queue) {
+    if (job.order.queue == throttled_queue && !job.has_begun) {
         // A job that its key holds back has its turn in the waiting list, but uses no permit.
         const instant turn = instant{1'000} / stage_.plan.rate.permits;
         return patience + turn * stage_.book.rules.count_keyed_jobs(throttled_queue);
     }
-    const bool is_calm = !job.is_held && job.delay.is_over(clocks) &&
-                         clocks.stepped_at() + patience < clocks.now() &&
-                         !stage_.book.rules.has_rate(job.order);
+    const bool is_calm =
+        !job.is_held && job.delay.is_over(clocks) &&
+        clocks.stepped_at() + patience < clocks.now() &&
+        !(stage_.book.rules.has_rate(job.order) && stage_.book.rules.may_await_permit(job));
     return is_calm ? short_patience : patience;
 }
 
@@ -113,7 +124,7 @@ instant liveness::patience_with(const item_record& job) const
 bool liveness::may_await_suspect_pass(const item_record& job) const
 {
     const auto is_suspect_ahead = [&](const item_record* other) {
-        return other->is_suspect() &&
+        return other->may_be_suspect() &&
                (other == &job || (!job.order.key.empty() && other->order.key == job.order.key));
     };
     return support::tested_engine() == engine_kind::postgres &&

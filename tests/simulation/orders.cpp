@@ -37,7 +37,9 @@ job_order choose_order(const stage& parts, const std::string& queue, bool is_bur
         order.key_limit = chance.one_in(8) ? 2 : 1;
     }
     if (plan.has_unique_keys && !is_burst && chance.one_in(3)) {
-        order.unique_key = chance.one_of({"unique key a of ", "unique key b of "}) + queue;
+        order.holds_while_running = chance.one_in(2);
+        order.unique_key =
+            (order.holds_while_running ? "unique key a of " : "unique key b of ") + queue;
         if (chance.one_in(3)) {
             order.delay = chance.milliseconds_up_to(3s);
             order.longest_wait = 4s;
@@ -48,7 +50,7 @@ job_order choose_order(const stage& parts, const std::string& queue, bool is_bur
 
 std::vector<std::string> places_of(const job_order& order)
 {
-    std::vector<std::string> places{order.key, order.unique_key};
+    std::vector<std::string> places{order.key, order.holds_while_running ? order.unique_key : ""};
     std::erase(places, "");
     return places;
 }
@@ -72,7 +74,7 @@ new_job make_job(world& chance, const job_order& order, const std::string& note)
     }
     if (!order.unique_key.empty()) {
         options.unique = {.key = order.unique_key,
-                          .holds_while_running = true,
+                          .holds_while_running = order.holds_while_running,
                           .moves_due_time = order.longest_wait || chance.one_in(4),
                           .max_wait = order.longest_wait};
     }

@@ -35,6 +35,31 @@ bool item_record::is_suspect() const
     return (lost_claims != 0 || is_held) && next_attempt() == order.max_attempts;
 }
 
+bool item_record::may_be_suspect() const
+{
+    return is_suspect() || (is_held && next_attempt() - doubtful_attempts() == order.max_attempts);
+}
+
+void item_record::reset_attempts()
+{
+    retries = lost_claims = doubtful_retries = doubtful_lost_claims = 0;
+}
+
+void item_record::doubt_attempts()
+{
+    doubtful_retries = retries;
+    doubtful_lost_claims = lost_claims;
+}
+
+void item_record::resolve_doubt(bool were_reset)
+{
+    if (were_reset) {
+        retries -= doubtful_retries;
+        lost_claims -= doubtful_lost_claims;
+    }
+    doubtful_retries = doubtful_lost_claims = 0;
+}
+
 std::string name_of_job(std::int64_t id)
 {
     return "job " + std::to_string(id);

@@ -25,6 +25,9 @@ inline const std::array all_queues{plain_queue, throttled_queue, mixed_queue};
 inline const std::string bounded_queue = "bounded"; ///< see capacities.hpp
 inline const std::string loop_source = "loops"; ///< a queue and a transport; see claim_loops.hpp
 
+/// With so many attempts, none of these jobs takes the place of a crash suspect.
+inline constexpr std::int64_t attempts_of_bounded_jobs = 1000;
+
 /// The longest pauses of all workers, after the first failure and after many.
 inline constexpr instant first_backoff{200};
 inline constexpr instant longest_backoff{2'000};
@@ -74,6 +77,7 @@ struct job_order {
     std::string key = {}; ///< its concurrency key; empty if it has none
     std::int64_t key_limit = 1;
     std::string unique_key = {};
+    bool holds_while_running = true;
     bool is_novel = false;
     std::int64_t priority = 0;
     std::int64_t max_attempts = 3;
@@ -114,7 +118,7 @@ struct wait_record {
     step_kind kind = step_kind::jobs;
     job_list jobs = {};
     std::size_t since = 0;         ///< for `jobs`: a position in the history
-    scripted_step* step = nullptr; ///< for the other kinds
+    scripted_step* step = nullptr; ///< null for `after`
     std::optional<instant> longest_delay = {};
     bool is_certain = true; ///< otherwise the job may not be waiting
 };
@@ -129,6 +133,10 @@ struct item_record {
         bool is_of_suspect = false;           ///< see `is_suspect`
         std::optional<instant> snooze = {};   ///< what its handler has asked for
         std::optional<wait_record> wait = {}; ///< likewise
+        bool is_suspended = false;            ///< a step or a wait has thrown `suspension`
+        /// Its process has closed a locked database, and so given up the write of a step.
+        bool is_closed_in_outage = false;
+        const worker* runner = nullptr; ///< once its handler has begun
     };
 
     std::vector<claim> claims;
@@ -149,11 +157,18 @@ struct item_record {
     countdown since_enqueue; ///< its length is zero
     countdown delay;
     std::optional<countdown> lifetime;
-    std::int64_t retries = 0;     ///< since the latest redrive
-    std::int64_t lost_claims = 0; ///< likewise: those that have ended without an outcome
-    int awaited_releases = 0;     ///< those whose event the next claim has overtaken
+    std::int64_t retries = 0;          ///< since the latest redrive, restart or new step
+    std::int64_t lost_claims = 0;      ///< likewise: those that have ended without an outcome
+    std::int64_t doubtful_retries = 0; ///< see `doubt_attempts`
+    std::int64_t doubtful_lost_claims = 0;
+    int awaited_releases = 0; ///< those whose event the next claim has overtaken
     bool lacks_unique_key = false;
     std::optional<wait_record> wait; ///< until its next claim
+    scripted_step* latest_wait = nullptr;
+    bool has_begun = false; ///< it surely has a stored step
+    bool may_have_begun = false;
+    bool is_done_in_sql = false;
+    instant acknowledged_at{}; ///< see `world::apparent_now`
     job_list children;
     std::size_t redriven_at = 0; ///< a position in the history
 
@@ -173,10 +188,21 @@ struct item_record {
 
     /// Whether a job has lost a lease by its next claim, which is its last attempt.
     [[nodiscard]] bool is_suspect() const;
+    /// The same, whether or not its doubtful attempts count.
+    [[nodiscard]] bool may_be_suspect() const;
+
+    void reset_attempts();
+    /// Notes that the attempts so far may have been reset. The next claim shows whether they were.
+    void doubt_attempts();
+    [[nodiscard]] std::int64_t doubtful_attempts() const
+    {
+        return doubtful_retries + doubtful_lost_claims;
+    }
+    void resolve_doubt(bool were_reset);
 
     [[nodiscard]] bool may_have_expired(const world& clocks) const
     {
-        return lifetime && lifetime->may_be_over(clocks);
+        return !has_begun && lifetime && lifetime->may_be_over(clocks);
     }
 };
 

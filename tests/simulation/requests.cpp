@@ -26,12 +26,26 @@ struct job_request {
     job_order order;
 };
 
+/// Notes if a request has the unique key of a workflow that has begun and waits.
+void note_meeting(const stage& parts, const job_order& order)
+{
+    const auto is_met = [&](const auto& numbered) {
+        const item_record& job = *numbered.second;
+        return job.has_begun && !job.is_held && job.order.unique_key == order.unique_key;
+    };
+    if (!order.unique_key.empty() && std::ranges::any_of(parts.book.live_jobs(), is_met)) {
+        parts.surroundings.reach(order.longest_wait ? "a debounce meets a workflow"
+                                                    : "a unique job meets a workflow");
+    }
+}
+
 /// All requests are for one queue.
 asio::awaitable<void> enqueue(stage parts, database db, std::vector<job_request> requests)
 {
     std::vector<new_job> jobs;
     for (job_request& request : requests) {
         parts.book.rules.on_request(request.order);
+        note_meeting(parts, request.order);
         jobs.push_back(std::move(request.job));
     }
     const queue target = db.queue(requests.front().order.queue);
@@ -44,7 +58,10 @@ asio::awaitable<void> enqueue(stage parts, database db, std::vector<job_request>
                 parts.surroundings.note(name_of_job(id), describe(order));
             }
             parts.book.on_enqueued(id, order);
-        } else if (outcome == enqueue_outcome::changed) {
+            continue;
+        }
+        parts.book.on_duplicate(id, outcome);
+        if (outcome == enqueue_outcome::changed) {
             parts.surroundings.note(name_of_job(id), "is moved by one that " + describe(order));
             parts.book.on_debounced(id, order);
         }
@@ -221,7 +238,7 @@ asio::awaitable<void> make_request(stage parts, database db)
     if (about_every(30s) && chance.one_in(2)) {
         return redrive_all(parts, std::move(db));
     }
-    if (parts.plan.has_workflows && chance.one_in(4)) {
+    if (parts.plan.has_workflows && chance.one_in(3)) {
         return steer_workflows(parts, std::move(db));
     }
     if (!parts.book.job_ids.empty() && chance.one_in(4)) {
@@ -235,6 +252,11 @@ asio::awaitable<void> set_up(stage parts, database db)
     const plain_job payload;
     const queue first = db.queue(plain_queue);
     co_await first.enqueue(payload);
+    if (parts.plan.surrounds_workflows) {
+        const queue_settings settings{.rate = paced(20, 1s, 3)};
+        co_await first.replace_settings(settings);
+        parts.book.rules.replace_settings(plain_queue, settings);
+    }
     if (parts.plan.has_scheduler) {
         const std::string expression = "@every " + std::to_string(schedule_interval.count()) + 's';
         const scheduler schedules = db.scheduler();

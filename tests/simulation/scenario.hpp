@@ -1,6 +1,7 @@
 #pragma once
 
 #include "simulation/ledger.hpp"
+#include "simulation/simulation.hpp"
 #include "simulation/storage.hpp"
 #include "simulation/world.hpp"
 
@@ -75,8 +76,25 @@ struct scenario {
           longest_work(chance.one_of<instant>({instant{200}, instant{3'000}, instant{40'000}})),
           ticks_per_request(chance.one_of<std::size_t>({3, 20, 200})),
           ticks_per_fault(chance.one_of<std::size_t>({60, 200, 100'000})),
-          has_workflows(seed % 3 != 0), has_claim_loops(seed % 2 != 0)
+          has_workflows(seed % 3 != 0), has_claim_loops(seed % 2 != 0),
+          has_batches(!has_workflows || chance.one_in(3)),
+          has_weeks(has_workflows && chance.one_in(2))
     {
+        if (is_busy_with_workflows(seed)) {
+            surround_workflows();
+        }
+    }
+
+    /// Makes a busy run, in which workflows meet every feature that has a rule for them.
+    void surround_workflows()
+    {
+        has_throttling = has_keys = has_unique_keys = has_settings = has_expiry = true;
+        has_batches = has_weeks = surrounds_workflows = true;
+        has_bursts = has_tenants = has_messages = has_novel_jobs = false;
+        processes = 2;
+        longest_work = instant{200};
+        ticks_per_request = 4;
+        ticks_per_fault = 300;
     }
 
     std::size_t processes;
@@ -103,14 +121,17 @@ struct scenario {
     /// on a server have them.
     bool has_workflows;
     bool has_claim_loops; ///< not left to chance either
+    bool has_batches;     ///< workers and relays may take batches
+    bool has_weeks; ///< waits last for days, the wall clock leaps over them, and maintenance runs
+    bool surrounds_workflows = false; ///< with a stored rate, and with faults during their steps
 
     /// Runs with bursts take long enough without it.
     [[nodiscard]] bool has_bounded_queue() const { return !has_bursts; }
-    /// Whether workers and relays may take batches. Those handlers follow no scripts.
-    [[nodiscard]] bool has_batches() const { return !has_workflows; }
 
     /// Set for the last part of a run, in which every new handler succeeds at once.
     bool is_winding_down = false;
+    /// Set while another program locks the file.
+    bool is_locked = false;
 };
 
 /// What the parts of a run act on.

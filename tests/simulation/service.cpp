@@ -1,5 +1,6 @@
 #include "simulation/service.hpp"
 
+#include "simulation/performance.hpp"
 #include "simulation/workflow_call.hpp"
 
 #include <skein/batch.hpp>
@@ -9,6 +10,7 @@
 #include <skein/worker.hpp>
 
 #include <algorithm>
+#include <functional>
 #include <list>
 #include <span>
 #include <stdexcept>
@@ -20,105 +22,6 @@ namespace skein::simulation {
 namespace {
 
 using namespace std::chrono_literals;
-
-/// One call of a handler: what it has chosen to do, and its entry in the ledger.
-class performance {
-public:
-    performance(const stage& parts, call started)
-        : chance_(parts.surroundings), book_(parts.book), host_(*started.runner->host),
-          stop_(started.stop), call_(book_.begin(std::move(started)))
-    {
-        const scenario& plan = parts.plan;
-        if (plan.is_winding_down) {
-            return;
-        }
-        work =
-            chance_.one_in(4) ? 0s : chance_.up_to(chance_.one_in(3) ? plan.longest_work : 200ms);
-        ignores_cancellation_ = plan.has_stubborn_handlers && chance_.one_in(2);
-        uses_database = plan.has_busy_handlers && chance_.one_in(2);
-        if (plan.has_failures && chance_.one_in(3)) {
-            intent_ = chance_.one_in(40)
-                          ? ending::is_killed
-                          : chance_.one_of({ending::fails, ending::fails, ending::snoozes,
-                                            ending::fails_for_good});
-        }
-    }
-
-    performance(const performance&) = delete;
-    performance& operator=(const performance&) = delete;
-
-    /// A handler that has not ended by itself was killed, or an operation has thrown.
-    ~performance()
-    {
-        const bool is_killed = host_.state() == condition::killed;
-        end(is_killed ? ending::is_killed
-                      : (stop_.stop_requested() ? ending::is_interrupted : ending::fails));
-    }
-
-    [[nodiscard]] std::stop_token heeded_stop() const
-    {
-        return ignores_cancellation_ ? std::stop_token() : stop_;
-    }
-
-    /// Ends the call in the ledger. Returns only if it succeeds.
-    void conclude()
-    {
-        throw_unless_successful();
-        end(ending::succeeds);
-    }
-
-    void throw_unless_successful()
-    {
-        // The ledger would never hear what has become of a call that has yet to be answered.
-        if (intent_ == ending::is_killed && (host_.awaits_server() || host_.open_steps != 0)) {
-            intent_ = ending::fails;
-        }
-        if (intent_ == ending::is_killed && !heeded_stop().stop_requested()) {
-            chance_.note("", "a handler kills " + host_.name);
-            host_.set_condition(condition::killed);
-        }
-        // A failure after a cancellation could not be told from the cancellation itself.
-        const bool gives_up =
-            heeded_stop().stop_requested() || (stop_.stop_requested() && intent_ == ending::fails);
-        if (gives_up || host_.state() == condition::killed) {
-            throw std::runtime_error("interrupted");
-        }
-        if (intent_ == ending::snoozes) {
-            const instant length = chance_.milliseconds_up_to(3s);
-            book_.on_snooze(*call_, length);
-            end(intent_);
-            throw snooze(length);
-        }
-        if (intent_ == ending::fails) {
-            end(intent_);
-            throw std::runtime_error("broken");
-        }
-        if (intent_ == ending::fails_for_good) {
-            end(intent_);
-            throw permanent_failure("hopeless");
-        }
-    }
-
-    void end(ending how)
-    {
-        if (!std::exchange(has_ended_, true)) {
-            book_.end(call_, how);
-        }
-    }
-
-    instant work{};
-    bool uses_database = false;
-
-private:
-    world& chance_;
-    ledger& book_;
-    process& host_;
-    const std::stop_token stop_;
-    const ledger::running_call call_;
-    ending intent_ = ending::succeeds;
-    bool ignores_cancellation_ = false;
-    bool has_ended_ = false;
-};
 
 /// Extends the lease, enqueues another job, or acknowledges in a transaction that is rolled back.
 template <class Held>
@@ -173,39 +76,36 @@ asio::awaitable<void> perform(stage parts, call started, Held* held)
 
 /// Does its work, and may fail, between any two steps. It sometimes swallows a suspension, works
 /// on, and then returns or throws. `held` lives until the coroutine has ended.
-asio::awaitable<void> perform_workflow(stage parts, call started, job* held, std::size_t number)
+asio::awaitable<std::string> perform_workflow(stage parts, call started, job* held,
+                                              std::size_t number)
 {
     world& chance = parts.surroundings;
     process& host = *started.runner->host;
     performance act(parts, started);
-    workflow_call steps(parts, started, *held, number);
+    workflow_call& steps = act.steps.emplace(parts, started, *held, number);
     co_await asio::this_coro::reset_cancellation_state(asio::disable_cancellation());
-    try {
-        co_await steps.run_until(chance.below(steps.step_count() + 1));
+    const std::function own_work = [&]() -> asio::awaitable<void> {
         auto work = host.sleep(act.work, act.heeded_stop());
         co_await std::move(work);
         act.throw_unless_successful();
-        co_await steps.run_until(steps.step_count());
+    };
+    try {
+        auto work = steps.run_script(own_work);
+        co_await std::move(work);
         act.conclude();
-        co_return;
+        co_return steps.state();
     } catch (...) {
-        if (!steps.is_suspended()) {
-            throw;
-        }
-        if (!chance.one_in(3)) {
-            steps.report_suspension();
-            act.end(ending::waits);
+        if (!steps.is_suspended() || !chance.one_in(5)) {
             throw;
         }
     }
     auto work = host.sleep(std::min<instant>(act.work, 3s), act.heeded_stop());
     co_await std::move(work);
     co_await steps.try_another_step();
-    steps.report_suspension();
-    act.end(ending::waits);
     if (chance.one_in(2)) {
         throw std::runtime_error("confused");
     }
+    co_return "confused";
 }
 
 void perform_blocking(const stage& parts, const call& started)
@@ -221,7 +121,10 @@ call call_for(const stage& parts, worker& runner, const job& held, const Payload
 {
     parts.book.check_attempt(held, *runner.host);
     parts.book.flows.on_begun(held.id(), payload.note);
-    if (runner.rate) {
+    const item_record& record = parts.book.job(held.id());
+    if (runner.rate && record.has_begun) {
+        parts.surroundings.reach("a throttled workflow resumes");
+    } else if (runner.rate && !record.may_have_begun) {
         parts.book.rules.on_permit(*runner.rate, name_of_job(held.id()));
     }
     return {&runner, name_of_job(held.id()), payload.places, stop,
@@ -270,14 +173,41 @@ std::list<performance> begin_batch(const stage& parts, worker& runner, const bat
         if (jobs.size() > (held.attempt() == held.max_attempts() ? 1 : max_size)) {
             parts.surroundings.fail(name_of_job(held.id()) + " is in too large a batch", names);
         }
-        call started = held.kind().empty()
-                           ? call_for(parts, runner, held, held.payload<plain_job>(), stop)
-                           : call_for(parts, runner, held, held.payload<brief_job>(), stop);
+        const auto start = [&](const auto& payload) {
+            return call_for(parts, runner, held, payload, stop);
+        };
+        const bool is_workflow = held.kind() == workflow_job::kind.name;
+        call started = is_workflow           ? start(held.payload<workflow_job>())
+                       : held.kind().empty() ? start(held.payload<plain_job>())
+                                             : start(held.payload<brief_job>());
         started.time_limit = runner.time_limit; // the handler declares no kind
         started.batch = names;
-        acts.emplace_back(parts, std::move(started));
+        acts.emplace_back(parts, started);
+        if (is_workflow) {
+            acts.back().steps.emplace(parts, started, item.job(),
+                                      held.payload<workflow_job>().script);
+        }
     }
     return acts;
+}
+
+/// Takes each workflow of a batch as far as it gets.
+asio::awaitable<void> run_scripts(stage parts, std::list<performance>* acts)
+{
+    for (performance& act : *acts) {
+        if (!act.steps) {
+            continue;
+        }
+        if (acts->size() > 1) {
+            parts.surroundings.reach("a workflow runs in a batch");
+        }
+        try {
+            auto work = act.steps->run_script(nullptr);
+            co_await std::move(work);
+        } catch (...) {
+            act.has_script_thrown = true;
+        }
+    }
 }
 
 /// Marks one job after the other, and may throw before it has marked them all.
@@ -290,8 +220,15 @@ void conclude_batch(const stage& parts, std::list<performance>& acts, batch<>& j
             throw std::runtime_error("the whole batch is broken");
         }
         try {
-            act.conclude();
-            item->mark_done();
+            if (!act.steps) {
+                act.conclude();
+                item->mark_done();
+            } else if (!act.has_script_thrown) {
+                act.conclude();
+                item->mark_done(act.steps->state());
+            } else if (!act.steps->is_suspended()) {
+                item->mark_retried("a step has failed");
+            }
         } catch (const snooze& request) {
             item->mark_snoozed(request.delay());
         } catch (const permanent_failure& failure) {
@@ -318,6 +255,7 @@ asio::awaitable<void> run_batches(const stage& parts, worker& runner, const work
         co_await asio::this_coro::reset_cancellation_state(asio::disable_cancellation());
         auto work = runner.host->sleep(acts.front().work, acts.front().heeded_stop());
         co_await std::move(work);
+        co_await run_scripts(parts, &acts);
         conclude_batch(parts, acts, jobs);
     };
     const auto function = [parts, &runner, sizes](batch<>& jobs, const std::stop_token& stop) {
@@ -327,7 +265,7 @@ asio::awaitable<void> run_batches(const stage& parts, worker& runner, const work
     };
     const queue source = runner.host->db().queue(runner.queue);
     const std::stop_token stop = runner.stopper.get_token();
-    return parts.surroundings.one_in(3)
+    return !parts.plan.has_workflows && parts.surroundings.one_in(3)
                ? run(source, batched(blocking(runner.host->threads(), function), sizes), options,
                      stop)
                : run(source, batched(coroutine, sizes), options, stop);
@@ -357,7 +295,8 @@ asio::awaitable<void> run_jobs(const stage& parts, worker& runner)
 {
     world& chance = parts.surroundings;
     auto options = choose_options<worker_options>(chance, runner);
-    if (parts.plan.has_batches() && runner.queue == plain_queue && !chance.one_in(3)) {
+    if (parts.plan.has_batches && runner.queue == plain_queue &&
+        !chance.one_in(parts.plan.has_workflows ? 2 : 3)) {
         return run_batches(parts, runner, options);
     }
     options.prefetch = chance.one_of<std::size_t>({0, 0, 4, 50});
@@ -365,11 +304,21 @@ asio::awaitable<void> run_jobs(const stage& parts, worker& runner)
     const auto run_with = [&](auto handler) {
         return run(db.queue(runner.queue), std::move(handler), options, runner.stopper.get_token());
     };
+    const auto flow = [parts, &runner](job& held, const workflow_job& payload,
+                                       const std::stop_token& stop) {
+        return perform_workflow(parts, call_for(parts, runner, held, payload, stop), &held,
+                                payload.script);
+    };
     const bool blocks = chance.one_in(3);
     if (runner.rate) {
         const rate_limit limit = db.rate_limit("rate", *runner.rate);
-        return blocks ? run_with(throttled(limit, blocking_handler<plain_job>(parts, runner)))
-                      : run_with(throttled(limit, coroutine_handler<plain_job>(parts, runner)));
+        return blocks
+                   ? run_with(handlers(
+                         throttled(limit, flow),
+                         otherwise(throttled(limit, blocking_handler<plain_job>(parts, runner)))))
+                   : run_with(handlers(
+                         throttled(limit, flow),
+                         otherwise(throttled(limit, coroutine_handler<plain_job>(parts, runner)))));
     }
     const auto brief = coroutine_handler<brief_job>(parts, runner);
     if (runner.queue == mixed_queue) {
@@ -377,11 +326,6 @@ asio::awaitable<void> run_jobs(const stage& parts, worker& runner)
                    ? run_with(handlers(brief, coroutine_handler<novel_job>(parts, runner)))
                    : run_with(brief);
     }
-    const auto flow = [parts, &runner](job& held, const workflow_job& payload,
-                                       const std::stop_token& stop) {
-        return perform_workflow(parts, call_for(parts, runner, held, payload, stop), &held,
-                                payload.script);
-    };
     return blocks ? run_with(handlers(brief, flow,
                                       otherwise(blocking_handler<plain_job>(parts, runner))))
                   : run_with(handlers(brief, flow,
@@ -420,10 +364,13 @@ void service::start(process& host)
     if (stage_.plan.has_messages) {
         start_worker(host, "");
     }
+    if (stage_.plan.has_weeks) {
+        host.spawn(host.db().maintain({.interval = 5s}));
+    }
     if (stage_.plan.has_scheduler) {
         host.spawn(host.db().scheduler().run());
     }
-    if (stage_.plan.has_relay && stage_.plan.has_batches()) {
+    if (stage_.plan.has_relay && stage_.plan.has_batches) {
         const auto sink = [&book = stage_.book, &host](std::span<const relayed_event> events) {
             for (const relayed_event& next : events) {
                 book.on_relayed(next.event.offset);

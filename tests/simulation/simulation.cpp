@@ -40,7 +40,7 @@ public:
             client_.spawn(bounded_.replace_settings(client_.db()));
             settle();
         }
-        const instant time_with_faults = plan_.has_workflows ? 45s : 60s; // workflows cost more
+        const instant time_with_faults = plan_.has_workflows ? 38s : 60s; // workflows cost more
         while (world_.now() < time_with_faults && !world_.failure()) {
             pass_tick();
         }
@@ -51,7 +51,7 @@ public:
         if (!world_.failure()) {
             finish_all_work();
         }
-        return {world_.failure(), world_.history()};
+        return {world_.failure(), world_.history(), world_.reached_cases()};
     }
 
 private:
@@ -62,6 +62,12 @@ private:
         if (!world_.is_clock_set() && world_.one_in(600)) {
             step_clock();
         }
+        if (!plan_.is_winding_down && plan_.surrounds_workflows) {
+            aim_fault();
+        }
+        if (is_time_to_leap()) {
+            step_clock(week + 24h);
+        }
         if (!plan_.is_winding_down && world_.one_in(plan_.ticks_per_fault)) {
             cause_fault();
         }
@@ -71,7 +77,7 @@ private:
         if (!plan_.is_winding_down && plan_.has_bounded_queue()) {
             use_bounded_queue();
         }
-        loops_.note_faults(is_locked_);
+        loops_.note_faults(plan_.is_locked);
         for (process* const host : living()) {
             host->wake_sleepers();
             if (plan_.has_claim_loops && host->state() == condition::healthy) {
@@ -81,7 +87,7 @@ private:
         }
         settle();
         book_.check_tick();
-        loops_.note_faults(is_locked_);
+        loops_.note_faults(plan_.is_locked);
         loops_.check_tick();
         liveness_.watch_slots();
         if (world_.now() % 1s == 0s) {
@@ -121,14 +127,14 @@ private:
     [[nodiscard]] bool is_blind(const process& host) const
     {
         return host.state() == condition::frozen ||
-               (is_locked_ && host.blind_until + time_to_recover >= world_.now());
+               (plan_.is_locked && host.blind_until + time_to_recover >= world_.now());
     }
 
     // Requests and faults.
 
     void request()
     {
-        if (is_locked_ || !world_.one_in(10)) {
+        if (plan_.is_locked || !world_.one_in(10)) {
             if (!std::exchange(is_requesting_, true)) {
                 client_.spawn(await_request());
             }
@@ -146,7 +152,7 @@ private:
     void use_bounded_queue()
     {
         const std::vector<process*> hosts = living();
-        if (!is_locked_ && world_.one_in(200)) {
+        if (!plan_.is_locked && world_.one_in(200)) {
             client_.spawn(bounded_.replace_settings(client_.db()));
         } else if (!hosts.empty() && world_.one_in(20)) {
             process& host = *hosts[world_.below(hosts.size())];
@@ -170,7 +176,7 @@ private:
         if (world_.one_in(5)) {
             step_clock();
         } else if (world_.one_in(4)) {
-            block_everyone();
+            block_everyone(world_.up_to(longest_fault));
         } else if (plan_.has_throttling && world_.one_in(5)) {
             change_rate();
         } else if (victim != nullptr && victim->state() == condition::healthy) {
@@ -182,11 +188,49 @@ private:
         }
     }
 
-    void step_clock()
+    /// Few random faults strike during a step. The outage comes last, and outlasts `busy_timeout`.
+    void aim_fault()
+    {
+        for (process* const host : living()) {
+            if (world_.now() < next_aimed_fault_ || host->open_steps == 0 ||
+                host->state() != condition::healthy) {
+                continue;
+            }
+            if (world_.now() < 30s) {
+                for (worker* const runner : workers_of(*host)) {
+                    service_.restart(*runner);
+                }
+                next_aimed_fault_ = world_.now() + 6s;
+            } else {
+                block_everyone(7s);
+                next_aimed_fault_ = instant::max();
+            }
+        }
+    }
+
+    /// At the end of a run, the clock leaps only until the long waits are over.
+    [[nodiscard]] bool is_time_to_leap() const
+    {
+        const auto waits_long = [](const auto& numbered) {
+            const item_record& job = *numbered.second;
+            return job.wait && job.wait->step != nullptr && job.wait->step->length >= week &&
+                   job.delay.length > 1min;
+        };
+        if (world_.now() <= world_.stepped_at() + time_to_recover) {
+            return false;
+        }
+        if (!plan_.is_winding_down) {
+            return plan_.has_weeks && world_.now() % 9s == 0s;
+        }
+        return world_.now() % 8s == 0s && std::ranges::any_of(book_.live_jobs(), waits_long);
+    }
+
+    void step_clock(std::optional<instant> length = {})
     {
         if (world_.is_clock_set()) {
             constexpr instant year = std::chrono::days{365};
-            world_.step_wall_clock(world_.one_of<instant>({2s, 20s, 1h, -2s, -20s, -year}));
+            world_.step_wall_clock(
+                length ? *length : world_.one_of<instant>({2s, 20s, 1h, -2s, -20s, -year}));
         } else {
             world_.set_wall_clock();
         }
@@ -208,20 +252,19 @@ private:
     }
 
     /// Another program holds the write lock of the file, or the server is away.
-    void block_everyone()
+    void block_everyone(instant length)
     {
-        const instant length = world_.up_to(longest_fault);
-        if (is_locked_) {
+        if (plan_.is_locked) {
             return;
         }
-        is_locked_ = storage_->lock();
+        plan_.is_locked = storage_->lock();
         for (process* const host : living()) {
             expect_backoff(*host, length);
-            if (!is_locked_ && host->state() == condition::healthy) {
+            if (!plan_.is_locked && host->state() == condition::healthy) {
                 cut_off(*host, length);
             }
         }
-        if (is_locked_) {
+        if (plan_.is_locked) {
             world_.note("", "another program locks the file for " + in_seconds(length));
             locked_at_ = world_.now();
             unlocks_at_ = world_.now() + length;
@@ -268,14 +311,20 @@ private:
         after(length, [this, &victim] { kill(victim, 0s); });
     }
 
-    void redeploy(process& victim, instant /*length*/)
+    std::vector<worker*> workers_of(const process& host)
     {
-        std::vector<worker*> old_workers;
+        std::vector<worker*> workers;
         for (worker& runner : service_.workers()) {
-            if (runner.host == &victim && !runner.stopper.stop_requested()) {
-                old_workers.push_back(&runner);
+            if (runner.host == &host && !runner.stopper.stop_requested()) {
+                workers.push_back(&runner);
             }
         }
+        return workers;
+    }
+
+    void redeploy(process& victim, instant /*length*/)
+    {
+        const std::vector<worker*> old_workers = workers_of(victim);
         service_.restart(*old_workers[world_.below(old_workers.size())]);
     }
 
@@ -307,16 +356,16 @@ private:
     /// Ends the faults whose time is over, and replaces dead processes.
     void recover()
     {
-        if (is_locked_ && world_.now() >= unlocks_at_) {
+        if (plan_.is_locked && world_.now() >= unlocks_at_) {
             world_.note("", "the file is free again");
             storage_->unlock();
             excuse_stopped_workers();
-            is_locked_ = false;
+            plan_.is_locked = false;
             disturbed_at_ = world_.now();
             world_.ring_short_alarms();
             settle();
         }
-        if (is_locked_ || world_.now() <= disturbed_at_ + time_to_recover) {
+        if (plan_.is_locked || world_.now() <= disturbed_at_ + time_to_recover) {
             return;
         }
         while (!recoveries_.empty() && recoveries_.begin()->first <= world_.now()) {
@@ -414,9 +463,9 @@ private:
     liveness liveness_{stage_, service_.workers()};
     std::multimap<instant, std::function<void()>> recoveries_;
     bool is_requesting_ = false;
-    bool is_locked_ = false;
     instant locked_at_{};
     instant unlocks_at_{};
+    instant next_aimed_fault_ = 5s;
     instant disturbed_at_ = long_ago;
     int wall_steps_ = 0;
 

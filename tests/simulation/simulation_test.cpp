@@ -6,30 +6,97 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <iostream>
+#include <set>
 #include <string>
 
 namespace {
 
 using namespace skein;
 
+using case_set = std::set<std::string>;
+
+/// The cases that the seeds must reach on every engine; see `world::reach`.
+const case_set main_cases{
+    "a signal wakes a wait with a limit",
+    "a wait reaches its deadline",
+    "a wait lasts for a week",
+    "a standard failure is caught again",
+    "a declared failure is caught again",
+    "an undeclared failure is caught again",
+    "a step resets the attempts",
+    "a workflow resumes under a rate",
+    "a workflow outlasts its lifetime",
+};
+
+/// Those for which only a file is fast enough.
+const case_set rare_cases{
+    "children wake a wait with a limit",
+    "a result is read after a week",
+    "a step is cancelled",
+    "a stop gives a workflow back",
+    "a full queue gives a workflow back",
+    "a unique job meets a workflow",
+    "a throttled workflow resumes",
+    "a wait ends before its children",
+    "a corrected signal is received",
+    "a workflow gets another payload",
+    "a workflow starts over",
+    "an operator ends a wait",
+    "an operator cancels descendants",
+    "the features meet in one seed",
+};
+
+const case_set meeting_features{
+    "a job is dropped beside a workflow", "a debounce meets a workflow",
+    "a workflow resumes under a rate",    "a workflow runs in a batch",
+    "a step ends in an outage",           "a wait lasts for a week",
+};
+
+/// Returns the history, and removes the cases that the seed has reached.
+std::string check_seed(unsigned seed, case_set& missing_cases)
+{
+    const simulation::report outcome = simulation::simulate(seed);
+    if (outcome.failure) {
+        ADD_FAILURE() << "SKEIN_SEED=" << seed << ": " << *outcome.failure;
+    }
+    for (const std::string& name : outcome.reached_cases) {
+        missing_cases.erase(name);
+    }
+    if (std::ranges::includes(outcome.reached_cases, meeting_features)) {
+        missing_cases.erase("the features meet in one seed");
+    }
+    return outcome.history;
+}
+
 TEST(Simulation, KeepsEveryInvariant)
 {
     const char* const chosen_seed = std::getenv("SKEIN_SEED");
     const auto first = static_cast<unsigned>(chosen_seed != nullptr ? std::stoul(chosen_seed) : 1);
-    const unsigned usual_seeds = support::tested_engine() == engine_kind::sqlite ? 12 : 3;
-    const bool is_replay = chosen_seed != nullptr && support::effort(1) == 1;
-    const unsigned seeds = is_replay ? 1 : support::effort(usual_seeds);
-    for (unsigned seed = first; seed != first + seeds; ++seed) {
-        const simulation::report outcome = simulation::simulate(seed);
-        if (is_replay) {
-            std::cout << outcome.history;
-        }
-        if (outcome.failure) {
-            ADD_FAILURE() << "SKEIN_SEED=" << seed << ": " << *outcome.failure;
+    const bool is_file = support::tested_engine() == engine_kind::sqlite;
+    case_set missing_cases = main_cases;
+    if (is_file) {
+        missing_cases.insert(rare_cases.begin(), rare_cases.end());
+    }
+    if (chosen_seed != nullptr && support::effort(1) == 1) {
+        std::cout << check_seed(first, missing_cases);
+        return;
+    }
+    const unsigned end = first + support::effort(is_file ? 12 : 3);
+    for (unsigned seed = first; seed != end; ++seed) {
+        check_seed(seed, missing_cases);
+    }
+    // Any change of the library shifts the choices of a seed, so further seeds make up for chance.
+    for (unsigned seed = end; seed != end + 120 && !missing_cases.empty() && !HasFailure();
+         ++seed) {
+        if (simulation::is_busy_with_workflows(seed)) {
+            std::cout << "seed " << seed << " looks for: " << *missing_cases.begin() << '\n';
+            check_seed(seed, missing_cases);
         }
     }
+    EXPECT_EQ(missing_cases, case_set());
 }
 
 TEST(Simulation, ReplaysASeedExactlyOnAFile)

@@ -1,55 +1,86 @@
 #pragma once
 
+#include "simulation/plain_run.hpp"
 #include "simulation/scenario.hpp"
-#include "simulation/workflow_ledger.hpp"
+#include "simulation/script.hpp"
 
 #include <skein/job.hpp>
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <string>
 
 namespace skein::simulation {
 
-/// Takes one call of a handler through the script of its job, and tells the ledger what happens.
-class workflow_call {
+/// One call of a durable handler. It performs the steps of a script through `skein::job`, chooses
+/// their answers, and records their effects.
+class workflow_call final : public interpreter {
 public:
     workflow_call(const stage& parts, const call& started, job& held, std::size_t script_number);
 
-    [[nodiscard]] std::size_t step_count() const { return script_.size(); }
+    /// Runs the script, whose result is then `state()`. It may await `own_work` before one step.
+    [[nodiscard]] asio::awaitable<void> run_script(std::function<asio::awaitable<void>()> own_work);
 
-    /// Goes on until that many steps have returned. It passes on what a step throws.
-    [[nodiscard]] asio::awaitable<void> run_until(std::size_t count);
-
-    [[nodiscard]] bool is_suspended() const { return wait_.has_value(); }
+    [[nodiscard]] bool is_suspended() const { return is_suspended_; }
+    /// Whether a step has thrown an error that must not cost the job an attempt.
+    [[nodiscard]] bool is_obstructed() const { return is_obstructed_; }
     /// Checks that a handler which has caught its suspension can run no further step.
     [[nodiscard]] asio::awaitable<void> try_another_step();
     /// Called just before a suspended handler ends.
     void report_suspension();
 
 private:
+    [[nodiscard]] asio::awaitable<std::string> perform(scripted_step* step) override;
+    [[nodiscard]] bool is_last_attempt() const override;
+    [[nodiscard]] asio::awaitable<void> before_step() override;
+
     // These return the value of the step as a text.
     [[nodiscard]] asio::awaitable<std::string> start(scripted_step& step);
-    [[nodiscard]] asio::awaitable<std::string> run_function(const scripted_step* step);
-    [[nodiscard]] asio::awaitable<std::string> run_transaction(const scripted_step* step);
+    [[nodiscard]] asio::awaitable<std::string> run_function(scripted_step* step);
+    [[nodiscard]] asio::awaitable<std::string> run_transaction(scripted_step* step);
     [[nodiscard]] asio::awaitable<std::string> enqueue_children(const scripted_step* step);
+    [[nodiscard]] asio::awaitable<std::string> enqueue_bounded_child(const scripted_step* step);
     [[nodiscard]] asio::awaitable<std::string> wait_with_limit(scripted_step* step);
-    [[nodiscard]] asio::awaitable<std::string> wait_for_children(const scripted_step* step);
+    [[nodiscard]] asio::awaitable<std::string> wait_for_children(scripted_step* step);
 
-    void check_run(const scripted_step& step);
-    void check_error(const error& failure);
+    [[nodiscard]] step_answer choose_answer(const scripted_step& step);
+    step_effect& add_effect(const scripted_step& step, const step_answer& answer);
+    void on_returned(scripted_step& step, const std::string& value);
+    void on_thrown(scripted_step& step, const std::exception& failure);
+    void on_suspension(scripted_step& step);
+    void on_gone_on();
+    void on_stored(scripted_step& step, bool is_new);
+    void expect_write();
+    void check_error(const scripted_step& step, const std::exception& failure);
+    [[nodiscard]] bool may_be_given_back(const scripted_step& step) const;
+    [[nodiscard]] bool holds_job() const;
+
+    /// What is known of one call of a step.
+    struct step_call {
+        scripted_step* step = nullptr;
+        instant began_at{};
+        std::size_t position = 0; ///< in the history
+        bool is_new = false;      ///< no earlier call can have stored it
+        step_answer answer = {};  ///< once it has failed
+    };
 
     const stage parts_;
     const call call_;
     process& host_;
     job& held_;
     item_record& record_;
-    script& script_;
+    durable_run& run_;
     const std::size_t claim_index_;
     const std::size_t began_at_; ///< a position in the history
-    std::size_t passed_count_ = 0;
+    std::function<asio::awaitable<void>()> own_work_;
+    step_call current_;
+    std::optional<step_call> failed_; ///< until the handler has gone on from its failure
     job_list children_;
     std::optional<wait_record> wait_;
+    bool is_suspended_ = false;
+    bool has_error_ = false;
+    bool is_obstructed_ = false;
 };
 
 } // namespace skein::simulation

@@ -37,16 +37,22 @@ bool has_outcome(const item_record& job, job_outcome outcome, std::size_t since)
 
 std::size_t workflow_ledger::add(script steps)
 {
+    durable_run& run = runs_.emplace_back(durable_run{std::move(steps)});
+    label(run.steps, label_prefix + std::to_string(runs_.size()));
+    return runs_.size();
+}
+
+void workflow_ledger::label(script& steps, const std::string& prefix)
+{
     std::size_t position = 0;
-    for (scripted_step& step : scripts_.emplace_back(std::move(steps))) {
-        step.label =
-            label_prefix + std::to_string(scripts_.size()) + '.' + std::to_string(++position);
+    for (scripted_step& step : steps) {
+        step.label = prefix + '.' + std::to_string(++position);
         if (step.kind == step_kind::signal) {
             step.signal->waits.push_back(&step);
             step.is_signalled = step.signal->value.has_value();
         }
+        label(step.compensation, step.label);
     }
-    return scripts_.size();
 }
 
 signal_record& workflow_ledger::add_signal()
@@ -63,9 +69,10 @@ void workflow_ledger::on_begun(std::int64_t id, const std::string& note)
     }
 }
 
-void workflow_ledger::on_wait_called(scripted_step& step)
+void workflow_ledger::on_wait_called(scripted_step& step, bool is_winding_down)
 {
     if (!step.since_call && step.length) {
+        step.length = is_winding_down ? std::min(*step.length, tick) : *step.length;
         step.since_call = countdown::from_now(world_, *step.length);
         step.was_clock_set = world_.is_clock_set();
     }
@@ -74,17 +81,24 @@ void workflow_ledger::on_wait_called(scripted_step& step)
 /// Unlike a delay, a wait that began in 1970 is over when the clock is set.
 bool workflow_ledger::may_be_over(const scripted_step& wait) const
 {
-    return wait.since_call &&
-           (wait.since_call->may_be_over(world_) || wait.was_clock_set != world_.is_clock_set());
+    return wait.is_ended_by_operator ||
+           (wait.since_call &&
+            (wait.since_call->may_be_over(world_) || wait.was_clock_set != world_.is_clock_set()));
 }
 
-wait_record workflow_ledger::on_suspension(const item_record& job, scripted_step& step,
-                                           instant called_at)
+/// If the clock is set back before the job resumes, the wait begins again.
+bool workflow_ledger::is_surely_ended(const scripted_step& wait) const
 {
-    if (step.value) {
+    return wait.is_ended_by_operator && !world_.was_set_back();
+}
+
+void workflow_ledger::on_suspension(const item_record& job, wait_record& wait, instant called_at)
+{
+    scripted_step& step = *wait.step;
+    const bool may_check_again = step.kind == step_kind::jobs && step.answer;
+    if ((step.answer || is_surely_ended(step)) && !may_check_again) {
         fail(job.id, "waits again in " + step.label);
     }
-    wait_record wait{.kind = step.kind, .step = &step};
     if (step.length && !step.since_suspension) {
         step.since_suspension = countdown::from_now(world_, *step.length);
     }
@@ -92,41 +106,84 @@ wait_record workflow_ledger::on_suspension(const item_record& job, scripted_step
         const instant waited = called_at - step.since_suspension->began_at;
         wait.longest_delay = *step.length - std::max(waited, instant::zero());
     }
-    return wait;
 }
 
-void workflow_ledger::on_returned(const item_record& job, scripted_step& step,
-                                  const std::string& value)
+void workflow_ledger::on_answered(durable_run& run, scripted_step& step, const step_answer& answer)
 {
-    if (step.value) {
-        if (*step.value != value) {
-            fail(job.id, "gets another value from " + step.label);
-        }
+    if (step.answer) {
         return;
     }
-    world_.note(name_of_job(job.id), "has passed " + step.label + " with '" + value + "'");
-    step.value = value;
-    step.returned_at = world_.events();
-    if (step.kind == step_kind::function && !value.starts_with(step.label + ' ')) {
+    const item_record& job = *run.job;
+    world_.note(name_of_job(job.id), "has passed " + step.label + " with '" + answer.text + "'");
+    step.answer = answer;
+    step.answered_at = world_.events();
+    compare_soon(run);
+    if (step.kind == step_kind::function && !answer.text.starts_with(step.label + ' ')) {
         fail(job.id, "gets the value of another step from " + step.label);
-    } else if (step.kind == step_kind::signal && !value.empty()) {
+    } else if (step.kind == step_kind::signal && answer.text != in_vain) {
         expect(job, "gets a signal that was not the first",
-               [&step] { return step.value == step.signal->value; });
-    } else if (value.empty() && step.kind != step_kind::jobs && !may_be_over(step)) {
-        fail(job.id, "ends its wait early in " + step.label);
-    } else if (step.is_signalled) {
+               [&step] { return step.answer->text == step.signal->value; });
+        if (step.signal->may_be_wrong) {
+            world_.reach("a corrected signal is received");
+        }
+    } else if (step.is_signalled && !(step.signal->may_be_wrong && world_.was_set_back())) {
         fail(job.id, "has missed " + step.name);
+    } else if (step.kind == step_kind::signal || step.kind == step_kind::sleep) {
+        if (!may_be_over(step)) {
+            fail(job.id, "ends its wait early in " + step.label);
+        } else if (!step.is_ended_by_operator) {
+            world_.reach(step.length >= week ? "a wait lasts for a week"
+                                             : "a wait reaches its deadline");
+        }
+    }
+}
+
+void workflow_ledger::allow_other_ends(durable_run& run, scripted_step& step)
+{
+    if (step.kind != step_kind::jobs || !step.answer || !step.answer->text.starts_with(in_vain) ||
+        step.compensation.front().is_stored) {
+        return;
+    }
+    step.answer.reset();
+    for (step_effect& effect : run.effects) {
+        if (effect.step == &step || effect.step == &step.compensation.front()) {
+            effect.is_superseded = true;
+        }
     }
 }
 
 void workflow_ledger::check_ends(const item_record& job, const wait_record& wait,
-                                 std::vector<job_end> ends)
+                                 const std::vector<job_end>& ends)
 {
-    expect(job, "is told of an end that has not happened", [wait, ends = std::move(ends)] {
-        return std::ranges::equal(wait.jobs, ends, [&](const auto* other, const job_end& end) {
-            return has_outcome(*other, end.outcome, wait.since);
-        });
-    });
+    for (std::size_t index = 0; index != wait.jobs.size(); ++index) {
+        const item_record& child = *wait.jobs[index];
+        const job_end& end = ends.at(index);
+        if (end.outcome == job_outcome::unknown && may_be_over(*wait.step)) {
+            world_.reach("a wait ends before its children");
+            continue;
+        }
+        expect(job, "is told of an end that has not happened",
+               [&child, outcome = end.outcome, since = wait.since] {
+                   return has_outcome(child, outcome, since);
+               });
+        if (end.outcome != job_outcome::finished || child.order.script == 0 ||
+            child.is_done_in_sql) {
+            continue;
+        }
+        if (!end.result || end.value<std::string>() != run_of(child.order.script).result) {
+            fail(job.id, "does not get the result that " + name_of_job(child.id) + " has returned");
+        } else if (!wait.step->answer && child.is_acknowledged &&
+                   world_.apparent_now() > child.acknowledged_at + week) {
+            world_.reach("a result is read after a week");
+        }
+    }
+}
+
+void workflow_ledger::compare_soon(durable_run& run)
+{
+    if (std::ranges::count(changed_runs_, &run) == 0) {
+        changed_runs_.push_back(&run);
+    }
 }
 
 void workflow_ledger::on_sent(signal_record& signal, const std::string& value)
@@ -137,10 +194,6 @@ void workflow_ledger::on_sent(signal_record& signal, const std::string& value)
     }
     for (scripted_step* const step : signal.waits) {
         step->is_signalled = !may_be_over(*step);
-        item_record* const job = step->suspended_job;
-        if (step->is_signalled && job != nullptr && job->wait && job->wait->step == step) {
-            job->delay = {};
-        }
     }
 }
 
@@ -163,17 +216,47 @@ void workflow_ledger::on_released(item_record& job)
     if (job.delay.length - rounding > job.wait->longest_delay.value_or(instant::max())) {
         fail(job.id, "is suspended beyond the end of its wait");
     }
-    if (scripted_step* const step = job.wait->step) {
-        step->suspended_job = &job;
-        job.delay = step->is_signalled ? countdown() : job.delay;
+    job.latest_wait = job.wait->step;
+    suspended_jobs_.emplace(job.id, &job);
+}
+
+/// From then on, the job must be claimed like any other.
+void workflow_ledger::wake_if_answered(item_record& job)
+{
+    const wait_record& wait = *job.wait;
+    const bool is_answered = wait.kind == step_kind::jobs
+                                 ? std::ranges::all_of(wait.jobs, &item_record::has_ended)
+                                 : wait.step->is_signalled;
+    if (wait.is_certain && is_answered) {
+        job.delay = {};
     }
+}
+
+void workflow_ledger::on_wait_ended(item_record& job)
+{
+    world_.note(name_of_job(job.id), "is woken by an operator");
+    world_.reach("an operator ends a wait");
+    if (job.latest_wait == nullptr) {
+        fail(job.id, "was in no wait that could be ended");
+        return;
+    }
+    job.latest_wait->is_ended_by_operator = true;
+    job.delay = {};
 }
 
 void workflow_ledger::on_taken(item_record& job)
 {
     const std::optional<wait_record> wait = std::exchange(job.wait, {});
     if (wait && wait->is_certain) {
-        expect(job, "is taken before its jobs have ended", [wait] { return have_ended(*wait); });
+        expect(job, "is taken before its jobs have ended",
+               [this, wait] { return !must_last(*wait); });
+        if (wait->step != nullptr && wait->step->length && !may_be_over(*wait->step)) {
+            if (wait->step->is_signalled) {
+                world_.reach("a signal wakes a wait with a limit");
+            } else if (wait->kind == step_kind::jobs) {
+                world_.reach("children wake a wait with a limit");
+            }
+        }
     }
     if (!job.order.after.empty()) {
         expect(job, "is taken without the success of its jobs",
@@ -206,12 +289,12 @@ void workflow_ledger::on_redriven(item_record& job)
     }
 }
 
-void workflow_ledger::on_new_script(item_record& job, std::size_t number)
+void workflow_ledger::on_started_over(item_record& job, std::size_t script_number)
 {
-    job.order.script = number;
+    job.order.script = script_number;
     job.children.clear();
-    job.retries = 0;
-    job.lost_claims = 0;
+    job.reset_attempts();
+    job.has_begun = job.may_have_begun = false;
     if (job.wait && job.wait->step != nullptr) {
         job.delay = {};
     }
@@ -231,6 +314,18 @@ void workflow_ledger::expect(const item_record& job, std::string fault,
 
 void workflow_ledger::check_tick()
 {
+    for (durable_run* const run : std::exchange(changed_runs_, {})) {
+        if (const std::optional<std::string> difference = compare_with_plain_run(*run)) {
+            fail(run->job->id, *difference);
+        }
+    }
+    std::erase_if(suspended_jobs_, [](const auto& numbered) {
+        const item_record& job = *numbered.second;
+        return job.has_ended() || !job.wait || job.wait->step == nullptr;
+    });
+    for (const auto& [id, job] : suspended_jobs_) {
+        wake_if_answered(*job);
+    }
     for (const expectation& next : std::exchange(expectations_, {})) {
         if (!next.condition()) {
             fail(next.id, next.fault);
@@ -245,20 +340,34 @@ void workflow_ledger::fail(std::int64_t id, const std::string& fault)
 
 // Questions.
 
-bool workflow_ledger::may_be_signalled(const item_record& job)
+bool workflow_ledger::may_be_woken(const item_record& job)
 {
-    return job.wait && job.wait->kind == step_kind::signal && job.wait->step->signal->may_be_sent;
+    if (!job.wait || job.wait->step == nullptr || job.wait->kind == step_kind::sleep) {
+        return false;
+    }
+    return job.wait->kind == step_kind::jobs ? have_ended(*job.wait)
+                                             : job.wait->step->signal->may_be_sent;
 }
 
-bool workflow_ledger::may_await_jobs(const item_record& job)
+bool workflow_ledger::may_await_jobs(const item_record& job) const
 {
+    const scripted_step* const step = job.wait ? job.wait->step : nullptr;
+    const bool is_over =
+        step != nullptr && (is_surely_ended(*step) ||
+                            (step->since_suspension && step->since_suspension->is_over(world_)));
     return lacks_success(job.order) ||
-           (job.wait && !std::ranges::all_of(job.wait->jobs, &item_record::has_ended));
+           (job.wait && !is_over && !std::ranges::all_of(job.wait->jobs, &item_record::has_ended));
 }
 
-bool workflow_ledger::must_await_jobs(const item_record& job)
+bool workflow_ledger::must_last(const wait_record& wait) const
 {
-    return lacks_success(job.order) || (job.wait && job.wait->is_certain && !have_ended(*job.wait));
+    return wait.is_certain && !have_ended(wait) &&
+           (wait.step == nullptr || !may_be_over(*wait.step));
+}
+
+bool workflow_ledger::must_await_jobs(const item_record& job) const
+{
+    return lacks_success(job.order) || (job.wait && must_last(*job.wait));
 }
 
 bool workflow_ledger::is_true(const item_record& job, const job_reason& reason) const
@@ -270,7 +379,7 @@ bool workflow_ledger::is_true(const item_record& job, const job_reason& reason) 
         const bool sleeps = reason.kind == reason_kind::sleeping;
         // On a server, a wait lasts until a claim has delivered its signal.
         const bool may_await_delivery =
-            may_be_signalled(job) && support::tested_engine() == engine_kind::postgres;
+            may_be_woken(job) && support::tested_engine() == engine_kind::postgres;
         return job.wait->kind == (sleeps ? step_kind::sleep : step_kind::signal) &&
                (!job.delay.is_over(world_) || may_await_delivery);
     }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "simulation/plain_run.hpp"
 #include "simulation/records.hpp"
 #include "simulation/world.hpp"
 
@@ -18,58 +19,34 @@
 
 namespace skein::simulation {
 
-struct signal_record {
-    std::string name;
-    std::vector<scripted_step*> waits = {};
-    bool may_be_sent = false;              ///< a sender has begun
-    std::optional<std::string> value = {}; ///< a sender has learned that it was the first
-};
-
-/// One step or wait of a workflow, and what has become of it.
-struct scripted_step {
-    step_kind kind = step_kind::function;
-    std::string name;                   ///< as the library knows it; it may repeat
-    std::optional<instant> length = {}; ///< of a function or a sleep, or the limit of a wait
-    bool takes_transaction = false;
-    signal_record* signal = nullptr; ///< what it waits for, or sends in its transaction
-    std::vector<job_order> children = {};
-
-    std::string label = {};                ///< unique in the run; it marks values and effects
-    std::optional<std::string> value = {}; ///< what it has first returned
-    std::size_t returned_at = 0;           ///< a position in the history
-
-    // A sleep or a wait for a signal begins between its first call and its first suspension.
-    std::optional<countdown> since_call = {};
-    std::optional<countdown> since_suspension = {};
-    bool was_clock_set = false;
-    bool is_signalled = false; ///< surely in time
-    item_record* suspended_job = nullptr;
-};
-
-/// What the handler of one payload does.
-using script = std::vector<scripted_step>;
-
-/// The part of the ledger that follows steps, waits, signals and dependencies.
+/// The part of the ledger that follows waits, signals and dependencies. It checks that their
+/// answers are true and come in time. What a handler does with them is compared with the plain
+/// coroutine.
 class workflow_ledger {
 public:
     explicit workflow_ledger(world& surroundings) : world_(surroundings) {}
 
     /// Returns its number, from 1.
     [[nodiscard]] std::size_t add(script steps);
-    [[nodiscard]] script& script_of(std::size_t number) { return scripts_.at(number - 1); }
+    [[nodiscard]] durable_run& run_of(std::size_t number) { return runs_.at(number - 1); }
     [[nodiscard]] signal_record& add_signal();
 
     // What handlers and senders do.
 
     /// Called for each job that begins. The note of a job names the step that has enqueued it.
     void on_begun(std::int64_t id, const std::string& note);
-    void on_wait_called(scripted_step& step);
-    /// Returns the wait for a call that began at that time, and has thrown `suspension`.
-    [[nodiscard]] wait_record on_suspension(const item_record& job, scripted_step& step,
-                                            instant called_at);
-    /// `value` is empty for a sleep, and for a wait whose limit has passed.
-    void on_returned(const item_record& job, scripted_step& step, const std::string& value);
-    void check_ends(const item_record& job, const wait_record& wait, std::vector<job_end> ends);
+    /// A wait that begins while the run winds down is shortened.
+    void on_wait_called(scripted_step& step, bool is_winding_down);
+    /// Completes the wait of a call that began at that time, and has thrown `suspension`.
+    void on_suspension(const item_record& job, wait_record& wait, instant called_at);
+    /// Only the first answer of a step counts.
+    void on_answered(durable_run& run, scripted_step& step, const step_answer& answer);
+    /// Forgets the answer of a wait for jobs, if one of them had failed and no step rests on that.
+    static void allow_other_ends(durable_run& run, scripted_step& step);
+    void check_ends(const item_record& job, const wait_record& wait,
+                    const std::vector<job_end>& ends);
+    /// Compares the run with the plain coroutine at the end of the tick.
+    void compare_soon(durable_run& run);
     /// Called after the commit of a signal that was stored.
     void on_sent(signal_record& signal, const std::string& value);
 
@@ -81,7 +58,8 @@ public:
     void on_taken(item_record& job);
     void on_dependency_failed(const item_record& job);
     void on_redriven(item_record& job);
-    void on_new_script(item_record& job, std::size_t number);
+    static void on_started_over(item_record& job, std::size_t script_number);
+    void on_wait_ended(item_record& job);
 
     /// Checks a condition at the end of the tick, since a process may be told of an effect before
     /// its cause. `fault` says what is wrong with the job if the condition is false.
@@ -90,9 +68,10 @@ public:
 
     // Questions.
 
-    [[nodiscard]] static bool may_be_signalled(const item_record& job);
-    [[nodiscard]] static bool may_await_jobs(const item_record& job);
-    [[nodiscard]] static bool must_await_jobs(const item_record& job);
+    /// Whether a signal or the end of other jobs may have made it due before its time limit.
+    [[nodiscard]] static bool may_be_woken(const item_record& job);
+    [[nodiscard]] bool may_await_jobs(const item_record& job) const;
+    [[nodiscard]] bool must_await_jobs(const item_record& job) const;
     /// For the reasons `sleeping`, `awaits_signal` and `awaits_jobs`.
     [[nodiscard]] bool is_true(const item_record& job, const job_reason& reason) const;
 
@@ -105,11 +84,17 @@ private:
         std::function<bool()> condition;
     };
 
+    void label(script& steps, const std::string& prefix);
+    static void wake_if_answered(item_record& job);
+    [[nodiscard]] bool must_last(const wait_record& wait) const;
     [[nodiscard]] bool may_be_over(const scripted_step& wait) const;
+    [[nodiscard]] bool is_surely_ended(const scripted_step& wait) const;
     void fail(std::int64_t id, const std::string& fault);
 
     world& world_;
-    std::deque<script> scripts_;
+    std::deque<durable_run> runs_;
+    std::vector<durable_run*> changed_runs_;
+    std::map<std::int64_t, item_record*> suspended_jobs_;
     std::map<std::string, std::int64_t> effects_; ///< the ids of jobs, by their notes
     std::vector<expectation> expectations_;
 };

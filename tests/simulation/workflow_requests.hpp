@@ -9,7 +9,8 @@ namespace skein::simulation {
 /// May give a job a script, and jobs to run after.
 void add_workflow(const stage& parts, job_order& order);
 
-/// Sends a signal that a job awaits, will await or has awaited, or gives a job another script.
+/// Sends a signal that a job awaits, will await or has awaited, or undoes a mistake as an operator
+/// would.
 [[nodiscard]] asio::awaitable<void> steer_workflows(stage parts, database db);
 
 /// Ends the waits that have no limit.

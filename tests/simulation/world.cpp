@@ -166,6 +166,7 @@ void world::step_wall_clock(instant step)
 {
     note("", "the wall clock steps by " + in_seconds(step));
     clock_->wall_offset = clock_->wall_offset.load() + step;
+    was_set_back_ = was_set_back_ || step < instant::zero();
     steps_ahead_ += std::max(step, instant::zero());
     stepped_at_ = now();
 }

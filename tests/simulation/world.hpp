@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <random>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,7 @@ using instant = std::chrono::milliseconds;
 
 /// Time passes in steps of this length.
 inline constexpr instant tick{50};
+inline constexpr instant week = std::chrono::weeks{1};
 inline constexpr instant long_ago = -std::chrono::hours{1};
 
 /// What all parts of one run share: its time, its random choices, and its history.
@@ -43,6 +45,7 @@ public:
     void step_wall_clock(instant step);
     /// When it was last stepped or set.
     [[nodiscard]] instant stepped_at() const { return stepped_at_; }
+    [[nodiscard]] bool was_set_back() const { return was_set_back_; }
     /// `now` plus all steps ahead, which nobody can tell from time that has passed.
     [[nodiscard]] instant apparent_now() const { return now() + steps_ahead_; }
 
@@ -67,6 +70,10 @@ public:
     /// Records that an invariant is broken. Only the first call counts.
     void fail(const std::string& invariant, const std::vector<std::string>& subjects);
 
+    /// Records that the run has reached a case, which simulation_test.cpp may require.
+    void reach(const std::string& name) { reached_cases_.insert(name); }
+    [[nodiscard]] const std::set<std::string>& reached_cases() const { return reached_cases_; }
+
     /// The broken invariant, followed by the latest history of its subjects.
     [[nodiscard]] const std::optional<std::string>& failure() const { return failure_; }
     [[nodiscard]] std::string history() const;
@@ -85,9 +92,11 @@ private:
     std::shared_ptr<simulated_clock> clock_;
     std::mt19937 random_;
     bool is_clock_set_ = false;
+    bool was_set_back_ = false;
     instant stepped_at_ = long_ago;
     instant steps_ahead_{};
     std::vector<entry> history_;
+    std::set<std::string> reached_cases_;
     std::optional<std::string> failure_;
 };
 

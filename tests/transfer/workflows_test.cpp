@@ -9,6 +9,7 @@
 #include <array>
 #include <chrono>
 #include <memory>
+#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -263,6 +264,38 @@ TEST_P(TransferOfWorkflows, LetsDeadLettersGoOnWhereTheyFailed)
     drain_all(db, handler);
     EXPECT_EQ(runs, 2) << "once for each job";
     EXPECT_FALSE(sync_wait(db.find_job(2)));
+}
+
+TEST_P(TransferOfWorkflows, KeepsFailuresResultsLineageAndTheLimitOfAWaitForJobs)
+{
+    const database before = source();
+    const std::vector<new_job> three(3, new_job{"0"});
+    const std::array<std::int64_t, 2> awaited{2, 3};
+    int runs = 0;
+    const auto go_to_wait = [&](const database& db, job& held) {
+        const auto refuse = [&] { throw std::out_of_range("run " + std::to_string(++runs)); };
+        EXPECT_THROW(sync_wait(held.step("ship", refuse)), std::out_of_range);
+        sync_wait(held.enqueue_children("split", db.queue("children"), three));
+        return sync_wait(held.wait_all(awaited, 24h));
+    };
+    sync_wait(before.queue("q").enqueue("1", {.concurrency = {.key = "k"}}));
+    job held = sync_wait(before.queue("q").claim());
+    EXPECT_THROW(go_to_wait(before, held), suspension);
+    sync_wait(held.release());
+    sync_wait(before.results().save(2, "7", 1h));
+    sync_wait(sync_wait(before.queue("children").claim()).ack());
+    sync_wait(before.queue("q").enqueue("5", {.concurrency = {.key = "k"}}));
+
+    const database db = move_everything();
+    EXPECT_EQ(sync_wait(db.find_workflow(1)).steps.at(0).error, "run 1");
+    workflow_clock_->advance(2h);
+    sync_wait(db.queue("children").cancel(3));
+    held = sync_wait(db.queue("q").claim());
+    ASSERT_EQ(held.id(), 1) << "it has begun, and so comes first";
+    EXPECT_EQ(go_to_wait(db, held).at(0).value().result, "7");
+    EXPECT_EQ(runs, 1);
+    sync_wait(held.ack());
+    EXPECT_EQ(sync_wait(db.cancel_with_descendants(1)), 1U);
 }
 
 TEST_P(TransferOfWorkflows, ClosesTheSourceAgainstSignals)

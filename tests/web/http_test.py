@@ -94,9 +94,14 @@ class Pages(Dashboard):
         self.assertIn("after other jobs", self.get("queue?name=last").page.text)
         with sqlite3.connect(self.database()) as file:
             file.execute("UPDATE _skein_dependencies SET is_child = 1")
+            file.execute("INSERT INTO _skein_children (id, parent_id, root_id) VALUES (1, 3, 3)")
         page = self.get("job?id=1").page
         self.assertRegex(page.text, r"Parent\s*job 3")
         self.assertIn("job?id=3", page.links)
+        self.assertNotIn("(has ended)", page.text)
+        self.assertIn("Its children continue", self.post("job?id=3", {"do": "cancel"}).page.text)
+        self.skein("cancel", "last", "3")
+        self.assertIn("job 3 (has ended)", self.get("job?id=1").page.text)
 
     def test_show_steps_as_text(self):
         self.enqueue("orders", "1", delay="1d")
@@ -107,6 +112,16 @@ class Pages(Dashboard):
         self.assertIn("60 stimed out", text)
         self.assertIn('It waits for the signal "<i>approval"', text)
         self.assertIn("waiting, times out in ", text)
+        self.assertIn("The job keeps its steps", text)
+
+    def test_show_the_error_of_a_failed_step_instead_of_its_value(self):
+        self.enqueue("orders", "1")
+        self.store_steps(1, [("function", "ship", 1, "internal value")])
+        with sqlite3.connect(self.database()) as file:
+            file.execute("UPDATE _skein_steps SET error = '<b>no truck'")
+        text = self.get("job?id=1").page.text
+        self.assertIn("failed: <b>no truck", text)
+        self.assertNotIn("internal value", text)
 
     def test_show_only_the_first_and_the_last_of_many_steps(self):
         self.enqueue("orders", "1")

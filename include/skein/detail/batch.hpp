@@ -67,6 +67,7 @@ run_blocking(const asio::any_io_executor& executor, const batch_base& held, bloc
 [[nodiscard]] SKEIN_EXPORT asio::awaitable<void>
 await_turn(const rate_limit& limit, const std::optional<std::string>& key, const batch_base& held);
 SKEIN_EXPORT void rewind_steps(batch_base& held, std::optional<std::size_t>& position);
+SKEIN_EXPORT void leave_steps(const batch_base& held) noexcept;
 
 /// What the library does with a batch, and a handler cannot.
 struct batch_access {

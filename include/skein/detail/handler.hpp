@@ -43,6 +43,7 @@ struct handled {
         snoozed,
         released,
         suspended,
+        suspended_in_race, ///< in one branch of Asio's `||` or `&&`
         kind_unknown
     };
 
@@ -69,6 +70,12 @@ struct handled {
 /// The token that fires when the worker cancels the handler of this job or message.
 [[nodiscard]] SKEIN_EXPORT std::stop_token stop_token_of(const job& held);
 [[nodiscard]] SKEIN_EXPORT std::stop_token stop_token_of(const message& held);
+
+/// Tells a job that its handler returns a value, which an early `ack` would lose.
+SKEIN_EXPORT void expect_result(const job& held) noexcept;
+
+/// Returns the JSON text that is kept for a returned string; see `job_end::result`.
+[[nodiscard]] SKEIN_EXPORT std::string encode_string_result(std::string_view text);
 
 struct batch_function;
 
@@ -228,7 +235,7 @@ template <class Result>
 std::string encoded(const Result& result)
 {
     if constexpr (std::convertible_to<const Result&, std::string_view>) {
-        return std::string(std::string_view(result));
+        return encode_string_result(result);
     } else {
         return encode_payload(result);
     }
@@ -301,6 +308,9 @@ asio::awaitable<handled> call(std::shared_ptr<Handler> handler, Held& held, payl
     auto value = payload_for<Handler>(held, part);
     const std::stop_token stop =
         signature<Handler>::takes_stop_token ? stop_token_of(held) : std::stop_token();
+    if constexpr (std::same_as<Held, job> && !std::is_void_v<result_of<Handler>>) {
+        expect_result(held);
+    }
     handled outcome;
     auto work = invoke_handler(*handler, held, value, stop);
     co_await record_outcome(std::move(work), outcome);
@@ -346,7 +356,7 @@ consteval void require_callable()
                       "a message has no result: its handler returns nothing. So does the handler "
                       "of a batch, which keeps results with mark_done(result)");
         static_assert(storable<result_of<Handler>>,
-                      "what a handler returns is kept as JSON: it returns JSON text, a type with "
+                      "what a handler returns is kept as JSON: it returns a string, a type with "
                       "a payload_codec (see <skein/json.hpp>), or nothing");
         if constexpr (requires { typename form_of<Held, Handler>::payload; }) {
             static_assert(

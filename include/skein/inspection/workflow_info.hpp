@@ -27,14 +27,17 @@ struct step_info {
 
     clock::wall_time began_at;
     std::optional<clock::wall_time> ended_at; ///< absent for a wait that has not ended
-    /// When a sleep ends, or the time limit for a signal passes. Absent for the other kinds, and
+    /// When a sleep ends, or the time limit of a wait passes. Absent for the other kinds, and
     /// without a limit.
     std::optional<clock::wall_time> deadline;
 
     /// What a function has returned, or the value of a signal. It is absent for a sleep, for a wait
-    /// that has not ended, and for a signal that has not come in time. For children and for a wait
-    /// for jobs, its format is not specified.
+    /// that has not ended, and for a signal that has not come in time. For children, for a wait
+    /// for jobs and for a failure, its format is not specified.
     std::optional<std::string> value;
+
+    /// The message of the exception, if the step has failed and its handler has gone on.
+    std::optional<std::string> error;
 
     /// Whether the job is suspended in this wait now. A wait that a new version of the handler no
     /// longer reaches never ends, and is not awaited.
@@ -66,8 +69,7 @@ struct workflow_info {
     std::size_t dependency_count = 0; ///< including those that are not listed
     std::size_t awaited_count = 0;    ///< all dependencies with `job_dependency::is_awaited`
 
-    /// The job that has enqueued this one as a child, while that job is live or a dead letter. If
-    /// several jobs share a child through its unique key, the parent is the one with the lowest id.
+    /// The job that has created this one as a child, even if that job has ended.
     std::optional<std::int64_t> parent;
     /// The other live jobs and dead letters that have this job as a dependency, by id.
     std::vector<std::int64_t> dependents;

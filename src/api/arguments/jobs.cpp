@@ -255,7 +255,9 @@ core::new_signal checked_signal(std::size_t limit, std::string_view name, const 
                                 time_to_live ttl)
 {
     core::new_signal signal{
-        .name = owned_step_name("name", name), .value = {}, .ttl = checked_result_ttl("ttl", ttl)};
+        .name = owned_step_name("name", name),
+        .value = {},
+        .ttl = checked_result_ttl("ttl", ttl.value_or(duration(core::default_signal_ttl)))};
     std::string encoded;
     const std::string_view text = value.text(encoded);
     require_room(limit, text, {{"name", name}});
@@ -267,7 +269,7 @@ core::new_signal checked_signal(std::size_t limit, std::string_view name, const 
 core::job_change checked_change(const backend::queue& queue, const job_change& changes)
 {
     std::string encoded;
-    core::job_change change{.priority = changes.priority};
+    core::job_change change{.priority = changes.priority, .starts_over = changes.starts_over};
     if (changes.payload) {
         const std::string_view payload = changes.payload->text(encoded);
         require_room(*queue.engine(), payload, {{"queue", queue.name()}});

@@ -267,8 +267,10 @@ private:
                  (is_for_signal ? "a signal" : "other jobs") + ": job " +
                  std::to_string(waits.oldest_job) + " has waited for " + subject + " for " +
                  format_duration(std::max(age_of(waits.since), duration::zero())),
-             is_for_signal ? "if that is too long, send the signal or cancel the job"
-                           : "if that is too long, ask why the awaited job has not ended",
+             is_for_signal ? "if that is too long, send the signal with its value, end the wait, "
+                             "or cancel the job"
+                           : "if that is too long, ask why the awaited job has not ended, or end "
+                             "the wait of a suspended job",
              finding_subject::queue, waits.queue});
     }
 

@@ -11,6 +11,7 @@
 #include "runtime/await.hpp"
 #include "text/estimates.hpp"
 #include "text/excerpt.hpp"
+#include "text/workflows.hpp"
 
 #include <skein/database.hpp>
 #include <skein/job_info.hpp>
@@ -37,6 +38,12 @@ struct job_surroundings {
     std::size_t running_jobs = 0;
     workflow_info workflow;
 };
+
+/// A job that has begun does not expire, and needs no permit.
+bool has_begun(const workflow_info& workflow)
+{
+    return !workflow.steps.empty();
+}
 
 std::string excerpt_of(const std::string& error)
 {
@@ -115,8 +122,9 @@ job_reason reason_for_lease(const job_info& job, const std::vector<worker_info>&
 }
 
 /// Returns nothing for a job that waits for a claim.
-std::optional<job_reason>
-reason_for_state(const job_info& job, const std::vector<worker_info>& workers, clock::wall_time now)
+std::optional<job_reason> reason_for_state(const job_info& job, const workflow_info& workflow,
+                                           const std::vector<worker_info>& workers,
+                                           clock::wall_time now)
 {
     if (job.state == job_state::finished) {
         return reason_for_end(job_outcome::finished);
@@ -137,7 +145,7 @@ reason_for_state(const job_info& job, const std::vector<worker_info>& workers, c
     }
     // A lifetime that began before the clock was set begins again instead.
     const bool has_expired =
-        job.expires_at && *job.expires_at <= now &&
+        !has_begun(workflow) && job.expires_at && *job.expires_at <= now &&
         !core::is_untrue_time(runtime::to_seconds(*job.expires_at), runtime::to_seconds(now));
     if (has_expired || job.attempts >= job.max_attempts) {
         return job_reason{reason_kind::expired,
@@ -148,24 +156,27 @@ reason_for_state(const job_info& job, const std::vector<worker_info>& workers, c
     return std::nullopt;
 }
 
+std::string time_left(clock::wall_time deadline, clock::wall_time now)
+{
+    return format_duration(runtime::time_between(now, std::max(now, deadline)));
+}
+
 job_reason reason_for_timed_wait(const step_info& step, clock::wall_time now)
 {
-    const std::string rest =
-        step.deadline ? format_duration(runtime::time_between(now, std::max(now, *step.deadline)))
-                      : "";
+    const std::string rest = step.deadline ? time_left(*step.deadline, now) : "";
     if (step.kind == step_kind::sleep) {
         return {reason_kind::sleeping,
                 "it sleeps in " + in_quotes(step.name) +
                     (step.deadline ? " for another " + rest : " indefinitely"),
-                "wait, or cancel it"};
+                "wait, or end the sleep"};
     }
     return {reason_kind::awaits_signal,
             "it waits for the signal " + in_quotes(step.name) +
                 (step.deadline ? " for at most another " + rest : " without a time limit"),
-            "send the signal, or wait"};
+            "wait, send the signal with its value, or end the wait"};
 }
 
-job_reason reason_for_dependencies(const workflow_info& workflow)
+job_reason reason_for_dependencies(const workflow_info& workflow, clock::wall_time now)
 {
     if (workflow.awaited_count == 0) {
         return {reason_kind::awaits_jobs, "the jobs that it has waited for have ended",
@@ -181,14 +192,22 @@ job_reason reason_for_dependencies(const workflow_info& workflow)
         }
     }
     reason.what += workflow.awaited_count > reason.blocking_jobs.size() ? ", and others" : "";
+    if (const step_info* const wait = text::find_current_wait(workflow)) {
+        reason.what += wait->deadline ? "; it times out in " + time_left(*wait->deadline, now) : "";
+        reason.advice = "wait, ask what keeps an awaited job from ending, or end the wait";
+    }
     return reason;
 }
 
 job_reason reason_for_delay(const job_info& job, const job_surroundings& facts)
 {
-    const auto step = std::ranges::find_if(facts.workflow.steps, &step_info::is_awaited);
-    if (step != facts.workflow.steps.end() && step->kind != step_kind::jobs) {
+    const step_info* const step = text::find_current_wait(facts.workflow);
+    if (step != nullptr && step->kind != step_kind::jobs) {
         return reason_for_timed_wait(*step, facts.now);
+    }
+    // A job that waits for others with a time limit is scheduled for that limit, and not held.
+    if (step != nullptr && step->deadline > facts.now) {
+        return reason_for_dependencies(facts.workflow, facts.now);
     }
     const std::string wait = format_duration(runtime::time_between(facts.now, job.run_at));
     std::string what = "it is not due for another " + wait;
@@ -332,7 +351,7 @@ std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surround
                                "it waits for a permit of the rate limit " + in_quotes(hold.name),
                                "wait, or start workers with a higher rate"});
         } else if (hold.reason == hold_reason::other_jobs) {
-            reasons.push_back(reason_for_dependencies(facts.workflow));
+            reasons.push_back(reason_for_dependencies(facts.workflow, facts.now));
         }
     }
     if (will_be_held) {
@@ -391,9 +410,15 @@ asio::awaitable<job_surroundings> read_surroundings(std::shared_ptr<const backen
     co_return facts;
 }
 
-/// A dead letter may die again if it is redriven before a dead job that it depends on.
-void name_dead_dependency(const workflow_info& workflow, job_reason& reason)
+/// A dead letter may die again if it is redriven before its signal is corrected, or before a dead
+/// job that it depends on.
+void advise_on_redrive(const workflow_info& workflow, job_reason& reason)
 {
+    if (const step_info* const wait = text::find_unreceived_signal(workflow)) {
+        reason.advice = "replace the signal " + in_quotes(wait->name) +
+                        " if its value is the cause, then redrive the job";
+        return;
+    }
     const auto dead = std::ranges::find(workflow.dependencies, std::optional(job_outcome::dead),
                                         &job_dependency::outcome);
     if (dead != workflow.dependencies.end()) {
@@ -425,15 +450,19 @@ asio::awaitable<job_explanation> explain(std::shared_ptr<const backend::driver> 
         const auto find_workflow = workflows->find(id);
         workflow = co_await runtime::await_request(driver->engine(), find_workflow);
     }
-    if (std::optional<job_reason> reason = reason_for_state(job, workers, now)) {
+    if (std::optional<job_reason> reason = reason_for_state(job, workflow, workers, now)) {
         if (reason->kind == reason_kind::dead) {
-            name_dead_dependency(workflow, *reason);
+            advise_on_redrive(workflow, *reason);
         }
         explanation.reasons.push_back(*std::move(reason));
         co_return explanation;
     }
     job_surroundings facts = co_await read_surroundings(driver, &job);
     facts.now = now;
+    if (has_begun(workflow)) {
+        facts.settings.rate.reset();
+        facts.key_rate.reset();
+    }
     facts.workflow = std::move(workflow);
     facts.workers = workers;
     facts.capacity = text::queue_capacity(workers, job.queue);

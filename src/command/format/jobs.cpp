@@ -181,8 +181,7 @@ asio::awaitable<exit_code> print_pages(output out, std::optional<std::size_t> li
     co_return count == 0 ? exit_code::nothing : exit_code::done;
 }
 
-asio::awaitable<std::vector<std::int64_t>> confirm_jobs(page_reader read, std::string before,
-                                                        std::string noun, std::string after)
+asio::awaitable<std::vector<std::int64_t>> list_ids(page_reader read)
 {
     list_options options{.limit = 20'000}; // a server sorts the queue for each page
     std::vector<std::int64_t> ids;
@@ -196,6 +195,13 @@ asio::awaitable<std::vector<std::int64_t>> confirm_jobs(page_reader read, std::s
     // A job that changes its state meanwhile may be listed twice.
     std::ranges::sort(ids);
     ids.erase(std::ranges::unique(ids).begin(), ids.end());
+    co_return ids;
+}
+
+asio::awaitable<std::vector<std::int64_t>> confirm_jobs(page_reader read, std::string before,
+                                                        std::string noun, std::string after)
+{
+    std::vector<std::int64_t> ids = co_await list_ids(read);
     const std::string question = before + counted(ids.size(), noun) + after;
     co_await confirm(question);
     co_return ids;

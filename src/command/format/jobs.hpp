@@ -38,6 +38,9 @@ using page_reader = std::function<asio::awaitable<list_page<job_info>>(list_opti
 [[nodiscard]] asio::awaitable<exit_code> print_pages(output out, std::optional<std::size_t> limit,
                                                      page_reader read);
 
+/// Returns the ids of the jobs on all pages, in ascending order.
+[[nodiscard]] asio::awaitable<std::vector<std::int64_t>> list_ids(page_reader read);
+
 /// Lists jobs, and asks about their number: "Cancel ", "job" and "?" give "Cancel 3 jobs?".
 ///
 /// Returns: their ids. The answer applies to these, and not to others that match by then.

@@ -1,6 +1,7 @@
 #include "command/format/values.hpp"
 
 #include "command/failure.hpp"
+#include "text/percent_codes.hpp"
 #include <CLI/Error.hpp>
 
 #include <algorithm>
@@ -127,6 +128,18 @@ std::optional<due_time> due_arguments::time() const
         throw failure(exit_code::misuse, "--delay and --at: both are given; give one of them");
     }
     return delay ? std::optional<due_time>(*delay) : std::optional<due_time>(moment);
+}
+
+std::string shell_word(const std::string& name)
+{
+    if (!name.empty() && !name.starts_with('~') && text::percent_encoded(name) == name) {
+        return name;
+    }
+    std::string word = "'";
+    for (const char character : name) {
+        word += character == '\'' ? std::string("'\\''") : std::string(1, character);
+    }
+    return word + '\'';
 }
 
 } // namespace skein::command

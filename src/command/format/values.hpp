@@ -49,4 +49,7 @@ using text::grouped;
 /// `zone`: "Europe/Berlin"; empty: the zone of the process. It becomes the zone of the process.
 [[nodiscard]] std::string local_time(clock::wall_time time, const std::string& zone = {});
 
+/// Quotes a name for a shell, if it needs that.
+[[nodiscard]] std::string shell_word(const std::string& name);
+
 } // namespace skein::command

@@ -3,6 +3,7 @@
 #include "command/format/jobs.hpp"
 #include "command/format/values.hpp"
 #include "command/terminal/plain_text.hpp"
+#include "text/excerpt.hpp"
 #include "text/workflows.hpp"
 
 #include <algorithm>
@@ -13,13 +14,6 @@
 namespace skein::command {
 
 namespace {
-
-/// Returns the sleep or the wait for a signal in which the job is suspended, if any.
-const step_info* find_timed_wait(const workflow_info& workflow)
-{
-    const auto step = std::ranges::find_if(workflow.steps, &step_info::is_awaited);
-    return step != workflow.steps.end() && step->kind != step_kind::jobs ? &*step : nullptr;
-}
 
 bool is_held_for_jobs(const job_info& job)
 {
@@ -39,7 +33,7 @@ json_object step_object(const step_info& step, clock::wall_time now)
         object.add("duration_s",
                    std::chrono::round<std::chrono::microseconds>(*length) / duration(1));
     }
-    object.add("is_awaited", step.is_awaited);
+    object.add("is_awaited", step.is_awaited).add("error", step.error);
     if (const std::string_view value = text::value_of(step); !value.empty()) {
         object.add_json("value", value);
     }
@@ -54,10 +48,10 @@ json_object dependency_object(const job_dependency& other)
 }
 
 json_object workflow_object(const job_info& job, const workflow_info& workflow,
-                            clock::wall_time now)
+                            const std::optional<job_info>& parent, clock::wall_time now)
 {
     json_object object = object_of(job);
-    if (const step_info* const wait = find_timed_wait(workflow)) {
+    if (const step_info* const wait = text::find_current_wait(workflow)) {
         object.add("waits_for", to_string(wait->kind));
     } else if (is_held_for_jobs(job)) {
         object.add("waits_for", to_string(step_kind::jobs));
@@ -71,6 +65,9 @@ json_object workflow_object(const job_info& job, const workflow_info& workflow,
         object.add_list("steps", steps);
     }
     object.add("parent", workflow.parent);
+    if (workflow.parent && text::has_ended(parent)) {
+        object.add("parent_has_ended", true);
+    }
     std::vector<json_object> dependencies;
     dependencies.reserve(workflow.dependencies.size());
     for (const job_dependency& other : workflow.dependencies) {
@@ -85,7 +82,8 @@ json_object workflow_object(const job_info& job, const workflow_info& workflow,
 }
 
 /// Returns the facts of a job, with its wait and its relatives in words.
-table fact_table(const job_info& job, const workflow_info& workflow)
+table fact_table(const job_info& job, const workflow_info& workflow,
+                 const std::optional<job_info>& parent)
 {
     table facts({{"JOB"}, {std::to_string(job.id)}});
     const nlohmann::ordered_json members = nlohmann::ordered_json::parse(object_of(job).text());
@@ -94,17 +92,19 @@ table fact_table(const job_info& job, const workflow_info& workflow)
             facts.add({cell(name), value.is_string() ? value.get<std::string>() : value.dump()});
         }
     }
-    if (const step_info* const wait = find_timed_wait(workflow)) {
+    const step_info* const wait = text::find_current_wait(workflow);
+    if (wait != nullptr && wait->kind != step_kind::jobs) {
         const char* const what =
             wait->kind == step_kind::sleep ? "the end of the sleep '" : "the signal '";
         facts.add({"waits_for", what + wait->name + '\''});
-    } else if (is_held_for_jobs(job)) {
+    } else if (wait != nullptr || is_held_for_jobs(job)) {
         facts.add({"waits_for", workflow.awaited_count == 0
                                     ? "the next claim: the awaited jobs have ended"
                                     : "the end of " + counted(workflow.awaited_count, "job")});
     }
     if (workflow.parent) {
-        facts.add({"parent", *workflow.parent});
+        facts.add({"parent", std::to_string(*workflow.parent) +
+                                 (text::has_ended(parent) ? " (has ended)" : "")});
     }
     std::string dependents;
     for (const std::int64_t id : workflow.dependents) {
@@ -127,10 +127,15 @@ table step_table(const workflow_info& workflow, clock::wall_time now)
     for (const step_info& step : workflow.steps) {
         const std::optional<duration> length = text::length_of(step, now);
         const std::string status = text::status_of(step, now);
-        rows.add(
-            {step.number, to_string(step.kind), excerpt(step.name), text::utc(step.began_at),
-             length ? text::rough_length(*length) : "",
-             status.empty() ? cell(excerpt(text::value_of(step))) : cell(status, colour::yellow)});
+        cell detail =
+            status.empty() ? cell(excerpt(text::value_of(step))) : cell(status, colour::yellow);
+        if (step.error) {
+            detail =
+                cell("failed: " + without_controls(text::error_excerpt(*step.error, widest_text)),
+                     colour::red);
+        }
+        rows.add({step.number, to_string(step.kind), excerpt(step.name), text::utc(step.began_at),
+                  length ? text::rough_length(*length) : "", detail});
     }
     return rows;
 }
@@ -148,14 +153,19 @@ table dependency_table(const workflow_info& workflow)
 
 } // namespace
 
-void print_job(const output& out, const job_info& job, const workflow_info& workflow)
+asio::awaitable<void> print_job(output out, skein::database db, job_info job)
 {
+    const workflow_info workflow = co_await db.find_workflow(job.id);
+    std::optional<job_info> parent;
+    if (workflow.parent) {
+        parent = co_await db.find_job(*workflow.parent);
+    }
     const clock::wall_time now = std::chrono::system_clock::now();
     if (out.is_json()) {
-        out.print(workflow_object(job, workflow, now));
-        return;
+        out.print(workflow_object(job, workflow, parent, now));
+        co_return;
     }
-    out.print(fact_table(job, workflow));
+    out.print(fact_table(job, workflow, parent));
     if (job.last_error) { // it may have many lines
         out.write("last_error\n" + without_controls(*job.last_error, "\n\t") + '\n');
     }

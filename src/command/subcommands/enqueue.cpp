@@ -106,7 +106,7 @@ void print_end(const output& out, std::int64_t id, const job_end& end)
         }
         out.print(object);
     } else if (end.result) {
-        out.write_stored(*end.result + '\n');
+        out.write_stored(end.value<std::string>() + '\n');
     } else if (end.outcome != job_outcome::finished) {
         const std::string reason = end.died_at ? ": " + end.last_error.value_or("") : "";
         print_error("job " + std::to_string(id) + " is " + outcome + reason);
@@ -162,7 +162,7 @@ void add_enqueue(const command_group& program)
     add_duration(command, "--delay", args->due.delay, "How long until the job is due");
     add_time(command, "--at", args->due.moment, "When the job is due");
     add_duration(command, "--expires", args->expires_in,
-                 "After this long, an unclaimed job becomes a dead letter");
+                 "After this long, an unclaimed job without steps becomes a dead letter");
     command.add_option("--priority", args->priority,
                        "Jobs with a higher priority are claimed first (default: 0)");
     command.add_option("--attempts", args->max_attempts,

@@ -294,8 +294,7 @@ asio::awaitable<void> show_by_id(output out, skein::database db, std::string nam
         throw failure(exit_code::nothing,
                       "no job " + name + " is stored. To learn why: skein why " + name);
     }
-    const workflow_info workflow = co_await db.find_workflow(*id);
-    print_job(out, *job, workflow);
+    co_await print_job(out, db, *job);
 }
 
 asio::awaitable<exit_code> show(session ctx, show_arguments args)
@@ -323,8 +322,7 @@ asio::awaitable<exit_code> show(session ctx, show_arguments args)
             throw failure(exit_code::nothing,
                           "'" + args.queue + "' has no job " + std::to_string(id));
         }
-        const workflow_info workflow = co_await db.find_workflow(id);
-        print_job(ctx.out, *job, workflow);
+        co_await print_job(ctx.out, db, *job);
     }
     co_return exit_code::done;
 }
@@ -369,9 +367,10 @@ jobs are as `ls` and `find` print them. A job of a workflow also has:
 
   waits_for     sleep, signal or jobs
   steps         number kind name began_at ended_at deadline duration_s
-                is_awaited value
+                is_awaited value error
   dependencies  id is_child is_awaited outcome; at most 100, the awaited first
-  parent, dependents (at most 100), dependency_count and awaited_count)text");
+  parent, parent_has_ended, dependents (at most 100), dependency_count and
+  awaited_count)text");
 }
 
 } // namespace skein::command

@@ -7,6 +7,7 @@
 #include "command/subcommands.hpp"
 #include "text/format.hpp"
 #include "text/partial_work.hpp"
+#include "text/workflows.hpp"
 
 #include <skein/job_filter.hpp>
 
@@ -129,11 +130,17 @@ struct find_arguments {
     search_arguments search = {};
 };
 
+struct cancel_arguments {
+    job_selection jobs;
+    bool includes_descendants = false;
+};
+
 struct change_arguments {
     job_selection jobs;
     std::optional<std::string> payload;
     std::optional<std::int64_t> priority;
     due_arguments due;
+    bool starts_over = false;
 };
 
 asio::awaitable<exit_code> list_queue_jobs(session ctx, find_arguments args)
@@ -174,6 +181,19 @@ asio::awaitable<exit_code> find(session ctx, find_arguments args)
     co_return code;
 }
 
+asio::awaitable<list_page<job_info>> find_live_jobs(skein::queue queue,
+                                                    std::vector<std::int64_t> ids)
+{
+    list_page<job_info> jobs;
+    for (const std::int64_t id : ids) {
+        const std::optional<job_info> job = co_await queue.find(id);
+        if (job && !text::has_ended(job)) {
+            jobs.push_back(*job);
+        }
+    }
+    co_return jobs;
+}
+
 /// Lists the selected jobs, for `--dry-run`.
 asio::awaitable<exit_code> preview(session ctx, job_selection jobs, std::string outcome)
 {
@@ -185,13 +205,7 @@ asio::awaitable<exit_code> preview(session ctx, job_selection jobs, std::string 
         co_await list_queue_jobs(ctx, listing);
         co_return end_dry_run(count, "job", outcome);
     }
-    std::vector<job_info> live_jobs;
-    for (const std::int64_t id : jobs.ids) {
-        const std::optional<job_info> job = co_await queue.find(id);
-        if (job && job->state != job_state::finished && job->state != job_state::dead) {
-            live_jobs.push_back(*job);
-        }
-    }
+    const list_page<job_info> live_jobs = co_await find_live_jobs(queue, jobs.ids);
     print_jobs(ctx.out, live_jobs);
     co_return end_dry_run(live_jobs.size(), "job", outcome);
 }
@@ -208,8 +222,58 @@ asio::awaitable<std::vector<std::int64_t>> confirm_selection(skein::queue queue,
     co_return ids;
 }
 
-asio::awaitable<exit_code> cancel(session ctx, job_selection jobs)
+/// Returns the given ids, or those of the jobs that match now.
+asio::awaitable<std::vector<std::int64_t>> selected_ids(skein::queue queue, job_selection jobs)
 {
+    const page_reader read = [&](list_options options) {
+        return queue.list(jobs.filter(), options);
+    };
+    if (jobs.ids.empty()) {
+        jobs.ids = co_await list_ids(read);
+    }
+    co_return jobs.ids;
+}
+
+/// A job that is no longer stored has no queue to compare, but may still have descendants.
+asio::awaitable<std::size_t> cancel_trees(skein::database db, job_selection jobs)
+{
+    const std::vector<std::int64_t> ids = co_await selected_ids(db.queue(jobs.queue), jobs);
+    std::size_t count = 0;
+    for (const std::int64_t id : ids) {
+        const std::optional<job_info> job = co_await text::after_items(count, db.find_job(id));
+        if (!job || job->queue == jobs.queue) {
+            const std::size_t size =
+                co_await text::after_items(count, db.cancel_with_descendants(id));
+            count += size;
+        }
+    }
+    co_return count;
+}
+
+/// Returns what to tell a user who cancels these jobs without their children; empty if they have
+/// none. Each job costs a read, so of those that match conditions, only a page is checked.
+asio::awaitable<std::string> note_on_children(skein::database db, job_selection jobs)
+{
+    const skein::queue queue = db.queue(jobs.queue);
+    auto search = jobs.ids.empty() ? queue.list(jobs.filter()) : find_live_jobs(queue, jobs.ids);
+    const list_page<job_info> page = co_await std::move(search);
+    std::string parents;
+    for (const job_info& job : page) {
+        const workflow_info workflow = co_await db.find_workflow(job.id);
+        parents += text::may_have_live_children(workflow) ? ' ' + std::to_string(job.id) : "";
+    }
+    if (parents.empty()) {
+        co_return parents;
+    }
+    const std::string scope =
+        page.next ? "those of the first " + counted(page.size(), "job") : "them";
+    co_return "the children of a cancelled job continue. To cancel " + scope + ": skein cancel " +
+        shell_word(jobs.queue) + parents + " --with-descendants";
+}
+
+asio::awaitable<exit_code> cancel(session ctx, cancel_arguments args)
+{
+    job_selection& jobs = args.jobs;
     jobs.require_one_selection();
     if (jobs.is_dry_run) {
         const exit_code code = co_await preview(ctx, jobs, "cancelled");
@@ -217,18 +281,28 @@ asio::awaitable<exit_code> cancel(session ctx, job_selection jobs)
     }
     const skein::database db = ctx.open(intent::change);
     const skein::queue queue = db.queue(jobs.queue);
+    if (jobs.ids.empty() && !jobs.is_confirmed) {
+        const std::string ending = args.includes_descendants ? ", with all descendants?" : "?";
+        jobs.counted_ids = co_await confirm_selection(queue, jobs, "Cancel", ending);
+    }
     std::size_t count = 0;
+    if (args.includes_descendants) {
+        count = co_await cancel_trees(db, jobs);
+        co_return ctx.out.print_count(count, "cancelled");
+    }
+    const std::string note = co_await note_on_children(db, jobs);
     if (jobs.ids.empty()) {
-        if (!jobs.is_confirmed) {
-            jobs.counted_ids = co_await confirm_selection(queue, jobs, "Cancel", "?");
-        }
         count = co_await queue.cancel_many(jobs.filter());
     }
     for (const std::int64_t id : jobs.ids) {
         const bool existed = co_await text::after_items(count, queue.cancel(id));
         count += existed ? 1 : 0;
     }
-    co_return ctx.out.print_count(count, "cancelled");
+    const exit_code code = ctx.out.print_count(count, "cancelled");
+    if (!note.empty()) {
+        print_error(note);
+    }
+    co_return code;
 }
 
 /// The result holds views into `args`.
@@ -238,7 +312,35 @@ job_change change_of(const change_arguments& args)
     change.payload = args.payload;
     change.priority = args.priority;
     change.due = args.due.time();
+    change.starts_over = args.starts_over;
     return change;
+}
+
+/// Changes one job at a time, in order to count the steps that are lost.
+asio::awaitable<exit_code> start_over(session ctx, change_arguments args)
+{
+    const skein::database db = ctx.open(intent::change);
+    const skein::queue queue = db.queue(args.jobs.queue);
+    if (args.jobs.ids.empty() && !args.jobs.is_confirmed) {
+        args.jobs.counted_ids = co_await confirm_selection(queue, args.jobs, "Start",
+                                                           " over, and repeat all finished steps?");
+    }
+    const std::vector<std::int64_t> ids = co_await selected_ids(queue, args.jobs);
+    const job_change changes = change_of(args);
+    std::size_t count = 0;
+    std::size_t steps = 0;
+    for (const std::int64_t id : ids) {
+        const workflow_info workflow = co_await text::after_items(count, db.find_workflow(id));
+        const bool was_unclaimed = co_await text::after_items(count, queue.change(id, changes));
+        count += was_unclaimed ? 1 : 0;
+        steps += was_unclaimed ? workflow.steps.size() : 0;
+    }
+    if (ctx.out.is_json()) {
+        ctx.out.print(json_object().add("changed", count).add("discarded_steps", steps));
+    } else {
+        ctx.out.print(grouped(count) + " changed, " + counted(steps, "step") + " discarded");
+    }
+    co_return count == 0 ? exit_code::nothing : exit_code::done;
 }
 
 asio::awaitable<exit_code> change(session ctx, change_arguments args)
@@ -246,6 +348,10 @@ asio::awaitable<exit_code> change(session ctx, change_arguments args)
     args.jobs.require_one_selection();
     if (args.jobs.is_dry_run) {
         const exit_code code = co_await preview(ctx, args.jobs, "changed, unless running");
+        co_return code;
+    }
+    if (args.starts_over) {
+        const exit_code code = co_await start_over(ctx, args);
         co_return code;
     }
     const skein::database db = ctx.open(intent::change);
@@ -299,16 +405,31 @@ and dead jobs, the newest first. Case matters. A QUEUE alone, or with one of the
 other conditions, lists its live jobs, or those of --state.)text");
 }
 
+void add_cancel(const command_group& program)
+{
+    const auto args = std::make_shared<cancel_arguments>();
+    CLI::App& command =
+        program.add("cancel", "Cancel pending, scheduled or processing jobs", args, cancel);
+    command.group("Jobs");
+    add_selection(command, args->jobs);
+    command
+        .add_flag("--with-descendants", args->includes_descendants,
+                  "Also cancel their children in all queues, and so on, even if ID has ended")
+        ->excludes("--dry-run");
+}
+
 void add_change(const command_group& program)
 {
     const auto args = std::make_shared<change_arguments>();
     CLI::App& command = program.add("change", "Change pending or scheduled jobs", args, change);
     command.group("Jobs");
     add_selection(command, args->jobs);
-    command.add_option("--set-payload", args->payload, "The new payload");
+    command.add_option("--set-payload", args->payload, "The new payload; stored steps are kept");
     command.add_option("--set-priority", args->priority, "The new priority");
     add_duration(command, "--delay", args->due.delay, "How long until they are due");
     add_time(command, "--at", args->due.moment, "When they are due");
+    command.add_flag("--start-over", args->starts_over,
+                     "Discard their steps and checkpoints, so that finished work runs again");
 }
 
 struct queue_state_options {
@@ -352,13 +473,7 @@ asio::awaitable<exit_code> resume_queue(session ctx, queue_state_options options
 void add_jobs(const command_group& program)
 {
     add_find(program);
-
-    const auto cancelled = std::make_shared<job_selection>();
-    CLI::App& cancelling =
-        program.add("cancel", "Cancel pending, scheduled or processing jobs", cancelled, cancel);
-    cancelling.group("Jobs");
-    add_selection(cancelling, *cancelled);
-
+    add_cancel(program);
     add_change(program);
 
     const auto stopped = std::make_shared<job_selection>();

@@ -7,6 +7,7 @@
 #include "text/format.hpp"
 #include "text/metrics.hpp"
 #include "text/workers.hpp"
+#include "text/workflows.hpp"
 
 #include <skein/database.hpp>
 
@@ -42,8 +43,10 @@ void print_finding(const output& out, const finding& problem)
     }
     constexpr std::array colours{colour::dim, colour::yellow, colour::red};
     const colour tint = colours.at(static_cast<std::size_t>(problem.level));
+    const char* const ending =
+        problem.kind == finding_kind::waiting_jobs ? ". `skein why ID` prints the commands." : ".";
     out.print(out.paint(tint, name + ':') + ' ' + without_controls(problem.what) +
-              ".\n    To do: " + without_controls(problem.advice) + '.');
+              ".\n    To do: " + without_controls(problem.advice) + ending);
 }
 
 /// Repairs what can be repaired without a decision: groups that another program has left without
@@ -207,21 +210,27 @@ struct why_arguments {
     std::int64_t id = 0;
 };
 
-/// Quotes a name for a shell, if it needs that.
-std::string shell_word(const std::string& name)
+/// Returns the commands for a job that sleeps, or waits for a signal or for other jobs.
+std::string remedy_for_wait(const job_reason& reason, const job_info& job, const step_info* wait)
 {
-    if (!name.empty() && !name.starts_with('~') && text::percent_encoded(name) == name) {
-        return name;
+    std::string remedy;
+    if (reason.kind == reason_kind::awaits_jobs) {
+        if (reason.blocking_jobs.empty()) {
+            return {};
+        }
+        remedy = "skein why " + std::to_string(reason.blocking_jobs.front());
     }
-    std::string word = "'";
-    for (const char character : name) {
-        word += character == '\'' ? std::string("'\\''") : std::string(1, character);
+    if (wait == nullptr) {
+        return remedy;
     }
-    return word + '\'';
+    if (wait->kind == step_kind::signal) {
+        remedy = "skein signal " + shell_word(wait->name) + " VALUE";
+    }
+    return remedy + (remedy.empty() ? "" : ", or ") + "skein end-wait " + std::to_string(job.id);
 }
 
 /// Returns the command that follows the advice of a reason; empty if there is none.
-std::string remedy_for(const job_reason& reason, const job_info& job)
+std::string remedy_for(const job_reason& reason, const job_info& job, const workflow_info& workflow)
 {
     const std::string queue = shell_word(job.queue);
     const std::string target = queue + ' ' + std::to_string(job.id);
@@ -229,32 +238,33 @@ std::string remedy_for(const job_reason& reason, const job_info& job)
     case reason_kind::not_due:
         return "skein change " + target + " --delay 0";
     case reason_kind::sleeping:
-        return "skein cancel " + target;
     case reason_kind::awaits_signal:
-        return "skein signal NAME [VALUE]";
     case reason_kind::awaits_jobs:
-        return reason.blocking_jobs.empty()
-                   ? ""
-                   : "skein why " + std::to_string(reason.blocking_jobs.front());
+        return remedy_for_wait(reason, job, text::find_current_wait(workflow));
     case reason_kind::paused:
         return "skein resume " + queue;
     case reason_kind::queue_at_limit:
         return "skein configure " + queue + " --concurrency NUMBER";
     case reason_kind::dead:
+        if (const step_info* const wait = text::find_unreceived_signal(workflow)) {
+            return "skein signal " + shell_word(wait->name) +
+                   " VALUE --replace; skein dead redrive " + target;
+        }
         return "skein dead redrive " + target;
     default:
         return {};
     }
 }
 
-void print_reasons(const output& out, std::int64_t id, const job_explanation& explanation)
+void print_reasons(const output& out, std::int64_t id, const job_explanation& explanation,
+                   const workflow_info& workflow)
 {
     const std::optional<job_info>& job = explanation.job;
     const std::string place = job ? " of '" + without_controls(job->queue) + '\'' : "";
     out.print(out.paint(colour::bold, "job " + std::to_string(id) + place + ':'));
     for (const job_reason& reason : explanation.reasons) {
         out.print("  " + without_controls(reason.what) + '.');
-        const std::string remedy = job ? remedy_for(reason, *job) : "";
+        const std::string remedy = job ? remedy_for(reason, *job, workflow) : "";
         if (!reason.advice.empty()) {
             out.print("    To do: " +
                       without_controls(reason.advice + (remedy.empty() ? "." : ": " + remedy)));
@@ -283,7 +293,8 @@ asio::awaitable<exit_code> explain(session ctx, why_arguments args)
     if (ctx.out.is_json()) {
         ctx.out.print(explanation_object(args.id, explanation));
     } else {
-        print_reasons(ctx.out, args.id, explanation);
+        const workflow_info workflow = co_await db.find_workflow(args.id);
+        print_reasons(ctx.out, args.id, explanation, workflow);
     }
     const bool has_existed =
         explanation.job || explanation.reasons.front().kind != reason_kind::unknown;

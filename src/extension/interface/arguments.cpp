@@ -53,9 +53,9 @@ core::exact_length positive_length_of(const function_call& call, std::size_t ind
     return core::length_of_seconds(seconds);
 }
 
-std::int64_t time_to_live_of(const json_options& options, const char* name)
+std::int64_t time_to_live_of(const json_options& options, const char* name,
+                             std::chrono::seconds default_length)
 {
-    constexpr std::chrono::seconds default_length = std::chrono::days{7};
     return options.value(name) == "forever"
                ? 0
                : rounded_up(options.positive_seconds(name)).value_or(default_length.count());

@@ -8,6 +8,7 @@
 #include "extension/call.hpp"
 #include "extension/options.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -36,8 +37,12 @@ inline constexpr std::string_view default_prefix = "harel";
 [[nodiscard]] core::exact_length positive_length_of(const function_call& call, std::size_t index,
                                                     std::string_view argument);
 
+inline constexpr std::chrono::days default_result_ttl{7};
+
 /// Reads for how many seconds a result or a signal is kept; 0 means forever.
-[[nodiscard]] std::int64_t time_to_live_of(const json_options& options, const char* name);
+[[nodiscard]] std::int64_t
+time_to_live_of(const json_options& options, const char* name,
+                std::chrono::seconds default_length = default_result_ttl);
 
 [[nodiscard]] inline std::optional<std::int64_t>
 rounded_up(const std::optional<core::exact_length>& length) noexcept

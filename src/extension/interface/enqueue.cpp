@@ -176,7 +176,7 @@ void send_signal(function_call& call)
     const core::new_signal signal{
         .name = std::string(checked_name("name", call.text(0))),
         .value = std::string(call.count() > 1 ? checked_json("value", call.text(1)) : "null"),
-        .ttl = time_to_live_of(options, "ttl_s")};
+        .ttl = time_to_live_of(options, "ttl_s", std::chrono::seconds{core::default_signal_ttl})};
     if (signal.name.empty()) {
         throw core::invalid_argument("name: empty; 1 to 1000 bytes are accepted");
     }

@@ -108,6 +108,9 @@ void server_transaction::send_begin()
 {
     call begin_call = is_read() ? sql::transaction::begin_read.unprepared()
                                 : sql::transaction::begin.unprepared();
+    if (!request_->has_user_sql) {
+        begin_call = sql::transaction::begin_read_committed.unprepared();
+    }
     begin_call.precedes_settings = true; // the user may still choose an isolation level
     send(std::move(begin_call), search_path::of_user);
     if (is_read()) {

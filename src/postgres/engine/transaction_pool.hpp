@@ -33,6 +33,8 @@ public:
     void call(server_transaction& tx);
 
     const runtime::callback_mode mode;
+    /// Without statements of the user, the session's isolation level does not apply.
+    bool has_user_sql = true;
 
     // Once it has ended.
     std::vector<std::shared_ptr<op>> ops;           ///< the operations that have run in it

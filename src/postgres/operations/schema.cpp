@@ -15,6 +15,7 @@
 #include "postgres/sql/functions/logs/events.hpp"
 #include "postgres/sql/functions/logs/notifications.hpp"
 #include "postgres/sql/functions/queues/admission.hpp"
+#include "postgres/sql/functions/queues/begun_jobs.hpp"
 #include "postgres/sql/functions/queues/capacity.hpp"
 #include "postgres/sql/functions/queues/claim.hpp"
 #include "postgres/sql/functions/queues/control.hpp"
@@ -122,6 +123,7 @@ const shared_module& queue_schema()
                     sql::tables::settings::statements, sql::tables::workflows::statements},
          // A function in the language SQL must come after those that it calls.
          .functions = {functions::admission::statements,
+                       functions::begun_jobs::statements,
                        functions::capacity::statements,
                        functions::claim::statements,
                        functions::control::statements,

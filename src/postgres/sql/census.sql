@@ -43,8 +43,9 @@ WITH RECURSIVE levels (level) AS (
     FROM levels WHERE level IS NOT NULL
 )
 SELECT min((SELECT j.run_at FROM {{pending_jobs}} AND j.priority = level
-    ORDER BY coalesce(j.released_at, j.run_at) LIMIT 1))
-FROM (SELECT level FROM levels LIMIT :priorities) AS lowest
+    AND _skein_ready_time(j) >= start ORDER BY _skein_ready_time(j) LIMIT 1))
+FROM (SELECT level FROM levels LIMIT :priorities) AS lowest,
+    (VALUES (_skein_min_bigint()), (0)) AS with_and_without_begun_jobs (start)
 
 -- name: count_jobs(names: text[], parts: text[], now: int, exact_now: int, limit: int,
 --     priorities: int) -> many (count: int, earliest: int?, due_at: int?)

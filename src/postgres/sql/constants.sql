@@ -110,6 +110,10 @@ LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 1000';
 CREATE OR REPLACE FUNCTION _skein_default_max_attempts() RETURNS INTEGER
 LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 3';
 
+-- The value of `core::default_signal_ttl`: 400 days, in seconds.
+CREATE OR REPLACE FUNCTION _skein_default_signal_ttl() RETURNS INTEGER
+LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 34560000';
+
 -- The number of removed jobs whose end `skein_job_ends` remembers.
 CREATE OR REPLACE FUNCTION _skein_kept_ends() RETURNS INTEGER
 LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 10000';

@@ -3,6 +3,9 @@
 -- name: begin()
 BEGIN;
 
+-- name: begin_read_committed()
+BEGIN ISOLATION LEVEL READ COMMITTED;
+
 -- name: begin_read()
 BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY;
 

@@ -5,10 +5,11 @@
 #include "runtime/time.hpp"
 #include "sqlite/operations/generic_ops.hpp"
 #include "sqlite/operations/queue/events.hpp"
+#include "sqlite/sql/workflow/dependencies.hpp"
 #include "sqlite/sql/workflow/inspect.hpp"
 #include "sqlite/sql/workflow/signals.hpp"
 #include "sqlite/sql/workflow/steps.hpp"
-#include "sqlite/store/queue/results.hpp"
+#include "sqlite/store/queue/finish.hpp"
 #include "sqlite/store/workflow/signals.hpp"
 #include "sqlite/store/workflow/steps.hpp"
 
@@ -42,6 +43,7 @@ std::vector<step_info> read_steps(session& db, std::int64_t job_id)
                          .ended_at = time_of_step(row.ended_at),
                          .deadline = time_of_step(row.deadline),
                          .value = std::move(row.value),
+                         .error = std::move(row.error),
                          .is_awaited = row.is_awaited});
     }
     return steps;
@@ -83,24 +85,55 @@ std::vector<queue_waits> read_waits(session& db, core::exact_time now)
     return waits;
 }
 
-backend::awaited_jobs with_results(session& db, std::vector<store::dependency> jobs,
-                                   std::int64_t now)
+std::optional<backend::stored_workflow> load_workflow(session& db, const core::job_fence& fence)
 {
-    backend::awaited_jobs awaited{.unknown_id = store::first_unknown_id(jobs)};
-    if (awaited.unknown_id ||
-        std::ranges::any_of(jobs, [](const store::dependency& job) { return !job.outcome; })) {
-        return awaited;
+    if (!store::job_leased_until(db, fence)) {
+        return std::nullopt;
     }
-    awaited.ends.emplace();
-    for (store::dependency& job : jobs) {
-        job_end& end = awaited.ends->emplace_back();
-        end.outcome = job.outcome.value_or(job_outcome::gone);
-        if (end.outcome == job_outcome::finished) {
-            end.result = store::find_job_result(db, job.id, now);
+    const auto job = workflow_sql::steps::find_job(db, {.job_id = fence.id}).value();
+    return backend::stored_workflow{read_steps(db, fence.id), job.priority, job.checkpoint_step};
+}
+
+std::vector<backend::descendant> read_descendants(session& db, const std::vector<std::int64_t>& ids)
+{
+    std::vector<backend::descendant> jobs;
+    for (const std::int64_t id : ids) {
+        for (auto& row : workflow_sql::inspect::list_descendants(db, {.id = id})) {
+            jobs.push_back({row.id, std::move(row.queue)});
         }
-        end.last_error = std::move(job.error);
-        if (job.died_at) {
-            end.died_at = runtime::from_seconds(*job.died_at);
+    }
+    std::ranges::sort(jobs, {}, &backend::descendant::id);
+    jobs.erase(std::ranges::unique(jobs, {}, &backend::descendant::id).begin(), jobs.end());
+    return jobs;
+}
+
+std::optional<job_end> end_of_dependency(session& db, std::int64_t dependent_id,
+                                         store::dependency job)
+{
+    if (!job.outcome) {
+        return std::nullopt;
+    }
+    job_end end;
+    end.outcome = *job.outcome;
+    if (end.outcome == job_outcome::finished) {
+        end.result = workflow_sql::dependencies::find_result(
+            db, {.job_id = dependent_id, .dependency_id = job.id});
+    }
+    end.last_error = std::move(job.error);
+    if (job.died_at) {
+        end.died_at = runtime::from_seconds(*job.died_at);
+    }
+    return end;
+}
+
+backend::awaited_jobs with_results(session& db, std::int64_t job_id, store::wait_for_jobs wait)
+{
+    backend::awaited_jobs awaited{.unknown_id = store::first_unknown_id(wait.jobs),
+                                  .time_left = wait.status.time_left};
+    if (wait.status.has_ended) {
+        awaited.ends.emplace();
+        for (store::dependency& job : wait.jobs) {
+            awaited.ends->push_back(end_of_dependency(db, job_id, std::move(job)));
         }
     }
     return awaited;
@@ -124,15 +157,17 @@ class file_workflows final : public backend::workflows {
 public:
     explicit file_workflows(std::shared_ptr<runtime::engine> engine) : engine_(std::move(engine)) {}
 
-    runtime::request<void> transaction(std::function<void(skein::transaction&)> work) const override
+    runtime::request<void> transaction(std::function<void(skein::transaction&)> work,
+                                       bool /*has_user_sql*/) const override
     {
         return std::make_shared<transaction_op>(std::move(work));
     }
 
-    runtime::request<std::vector<step_info>> steps(std::int64_t job_id) const override
+    runtime::request<std::optional<backend::stored_workflow>>
+    load(std::shared_ptr<backend::job_lease> lease) const override
     {
-        return make_read_op(engine_, [job_id](session& db, std::int64_t /*now*/) {
-            return read_steps(db, job_id);
+        return make_read_op(engine_, [fence = lease->fence](session& db, std::int64_t /*now*/) {
+            return load_workflow(db, fence);
         });
     }
 
@@ -156,17 +191,47 @@ public:
         return make_step_op(std::move(lease), std::move(poll));
     }
 
+    runtime::request<bool> reopen_wait(std::shared_ptr<backend::job_lease> lease,
+                                       std::int64_t step_number) const override
+    {
+        const auto reopen = [step_number](session& db, const core::job_fence& fence,
+                                          core::exact_time /*now*/) {
+            return store::reopen_wait(db, fence, step_number);
+        };
+        return make_step_op(std::move(lease), reopen);
+    }
+
     runtime::request<std::optional<backend::awaited_jobs>>
-    await_jobs(std::shared_ptr<backend::job_lease> lease, core::step_key key,
+    await_jobs(std::shared_ptr<backend::job_lease> lease, core::timed_wait wait,
                std::vector<std::int64_t> ids) const override
     {
-        auto look = [key = std::move(key), ids = std::move(ids)](
+        auto look = [wait = std::move(wait), ids = std::move(ids)](
                         session& db, const core::job_fence& fence, core::exact_time now) {
-            auto jobs = store::await_jobs(db, fence, key, ids, now);
-            return jobs ? std::optional(with_results(db, *std::move(jobs), now.second))
+            auto jobs = store::await_jobs(db, fence, wait, ids, now);
+            return jobs ? std::optional(with_results(db, fence.id, *std::move(jobs)))
                         : std::nullopt;
         };
         return make_step_op(std::move(lease), std::move(look));
+    }
+
+    runtime::request<bool> end_wait(std::int64_t job_id) const override
+    {
+        return make_write_op([job_id](engine::batch& batch) {
+            const bool has_ended =
+                store::end_wait(batch.tables(), job_id, runtime::to_exact_time(batch.now()));
+            if (has_ended) {
+                batch.notify_all_waiters();
+            }
+            return has_ended;
+        });
+    }
+
+    runtime::request<std::vector<backend::descendant>>
+    descendants_of(std::vector<std::int64_t> ids) const override
+    {
+        return make_scan_op(engine_, [ids = std::move(ids)](session& db, std::int64_t /*now*/) {
+            return read_descendants(db, ids);
+        });
     }
 
     runtime::request<bool> signal(core::new_signal signal) const override

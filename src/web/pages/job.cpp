@@ -1,4 +1,5 @@
 #include "text/format.hpp"
+#include "text/workflows.hpp"
 #include "web/html/values.hpp"
 #include "web/pages/job_actions.hpp"
 #include "web/pages/selection.hpp"
@@ -42,7 +43,8 @@ markup fact(std::string_view name, const markup& value)
     return value.empty() ? value : html("<div><dt>{}</dt><dd>{}</dd></div>", name, value);
 }
 
-markup facts(const job_info& job, const workflow_info& workflow)
+markup facts(const job_info& job, const workflow_info& workflow,
+             const std::optional<job_info>& parent)
 {
     markup items = fact("Kind", html("{}", job.kind));
     items += fact("Attempts", html("{} of {}", job.attempts, job.max_attempts));
@@ -63,8 +65,10 @@ markup facts(const job_info& job, const workflow_info& workflow)
         items += fact("Transport", link(url("groups", {{"transport", prefix}}), prefix));
         items += fact("Group", html("{}", job.origin->group));
     }
-    items +=
-        fact("Parent", workflow.parent ? html("job {}", job_link(*workflow.parent)) : markup());
+    if (workflow.parent) {
+        items += fact("Parent", html("job {}{}", job_link(*workflow.parent),
+                                     text::has_ended(parent) ? " (has ended)" : ""));
+    }
     items += fact("Dependents", dependent_links(workflow));
     return html(R"(<dl class="facts">{}</dl>)", items);
 }
@@ -144,7 +148,7 @@ std::string digest_of(std::string_view payload)
     return std::to_string(std::hash<std::string>()(with_line_feeds(payload)));
 }
 
-markup change_form(const page_context& ctx, const job_info& job)
+markup change_form(const page_context& ctx, const job_info& job, const workflow_info& workflow)
 {
     const bool is_unclaimed = job.state == job_state::pending || job.state == job_state::scheduled;
     if (!ctx.may_change() || !is_unclaimed) {
@@ -157,17 +161,25 @@ markup change_form(const page_context& ctx, const job_info& job)
                                 R"(<input type="hidden" name="shown_payload" value="{}">)",
                                 job.payload, digest_of(job.payload))
                          : markup();
+    const markup remark = workflow.steps.empty()
+                              ? markup()
+                              : html(R"(<p class="remark">The job keeps its steps and its wait. )"
+                                     "To repeat its steps, use <code>skein change</code> with "
+                                     "<code>--start-over</code>. To end its wait, use <code>skein "
+                                     "end-wait</code>.</p>");
     return html(
         R"(<details><summary>Change</summary><form method="post" action="{}" class="change">)"
         R"(<label>Priority <input name="priority" value="{}" size="5" inputmode="numeric"></label>)"
         R"(<input type="hidden" name="shown_priority" value="{}">)"
         R"(<label>Due in seconds <input name="delay" size="8" placeholder="unchanged")"
-        R"( inputmode="numeric"></label>{}<p>{}</p></form></details>)",
-        ctx.address(), job.priority, job.priority, payload, button("do", "change", "Change"));
+        R"( inputmode="numeric"></label>{}<p>{}</p></form>{}</details>)",
+        ctx.address(), job.priority, job.priority, payload, button("do", "change", "Change"),
+        remark);
 }
 
 markup description(const page_context& ctx, const job_info& job, const workflow_info& workflow,
-                   const markup& reasons, const markup& result)
+                   const std::optional<job_info>& parent, const markup& reasons,
+                   const markup& result)
 {
     const markup error =
         job.last_error ? html(R"(<p class="last error">{}</p>)", *job.last_error) : markup();
@@ -179,8 +191,9 @@ markup description(const page_context& ctx, const job_info& job, const workflow_
     return html("<div class=\"head\"><h1>Job {} {}</h1>{}</div>\n<p>in the queue {}</p>\n"
                 "{}{}{}{}\n{}{}{}{}{}",
                 job.id, state_badge(job), job_buttons(ctx, job), queue_link(job.queue), reasons,
-                error, progress_of(job), facts(job, workflow), workflow_sections(ctx, workflow),
-                payload, result, errors_of(job), ctx.sees_payloads() ? headers_of(job) : markup());
+                error, progress_of(job), facts(job, workflow, parent),
+                workflow_sections(ctx, workflow), payload, result, errors_of(job),
+                ctx.sees_payloads() ? headers_of(job) : markup());
 }
 
 asio::awaitable<reply> change_details(context_ptr ctx, job_info job)
@@ -247,10 +260,15 @@ asio::awaitable<reply> show_job(context_ptr ctx)
     }
     const job_info& job = *explanation.job;
     const workflow_info workflow = co_await ctx->monitor->db.find_workflow(job.id);
-    co_return in_frame(*ctx, title,
-                       html(R"(<div id="job" data-live>{}</div>{})",
-                            description(*ctx, job, workflow, reason_list(explanation), result),
-                            change_form(*ctx, job)));
+    std::optional<job_info> parent;
+    if (workflow.parent) {
+        parent = co_await ctx->monitor->db.find_job(*workflow.parent);
+    }
+    co_return in_frame(
+        *ctx, title,
+        html(R"(<div id="job" data-live>{}</div>{})",
+             description(*ctx, job, workflow, parent, reason_list(explanation), result),
+             change_form(*ctx, job, workflow)));
 }
 
 asio::awaitable<reply> show_payload(context_ptr ctx)
@@ -287,9 +305,16 @@ asio::awaitable<reply> change_job(context_ptr ctx)
         co_return message_page(*ctx, 400, "Unknown action", "This page has no such button.");
     }
     if (command->is_destructive && !ctx->request.body.find("sure")) {
+        const workflow_info workflow = co_await ctx->monitor->db.find_workflow(job->id);
+        const markup children =
+            text::may_have_live_children(workflow)
+                ? html(" Its children continue. To cancel them too, use <code>skein cancel</code> "
+                       "with <code>--with-descendants</code>.")
+                : markup();
         co_return confirmation(
             *ctx, std::string(command->text) + " job " + std::to_string(id_in(*ctx)) + '?',
-            html("<p>It is in the queue {}.</p>", queue_link(job->queue)), command->text, true);
+            html("<p>It is in the queue {}.{}</p>", queue_link(job->queue), children),
+            command->text, true);
     }
     const skein::queue queue = ctx->monitor->db.queue(job->queue);
     const job_action act = action_of(*command, queue, ctx->request.body);

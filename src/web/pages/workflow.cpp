@@ -1,5 +1,6 @@
 #include "web/pages/workflow.hpp"
 
+#include "text/excerpt.hpp"
 #include "text/workflows.hpp"
 #include "web/html/values.hpp"
 
@@ -79,12 +80,16 @@ markup step_row(const page_context& ctx, const step_info& step, const time_scale
 {
     const std::optional<duration> length = text::length_of(step, now);
     const std::string_view value = text::value_of(step);
+    constexpr std::size_t longest_error = 300;
+    const markup status = step.error ? html(R"(<span class="error">failed: {}</span>)",
+                                            text::error_excerpt(*step.error, longest_error))
+                                     : html("{}", text::status_of(step, now));
     return html(R"(<tr><td class="n wide">{}</td><th scope="row">{}<span class="later">{}</span>)"
                 R"(</th><td class="wide">{}</td><td class="n">{}</td><td class="track">{}</td>)"
                 R"(<td class="rest">{}{}</td></tr>)",
                 step.number, preview(step.name), to_string(step.kind), time_element(step.began_at),
-                length ? text::rough_length(*length) : "", step_bar(step, scale, now),
-                text::status_of(step, now), value.empty() ? markup() : payload_line(ctx, value));
+                length ? text::rough_length(*length) : "", step_bar(step, scale, now), status,
+                value.empty() ? markup() : payload_line(ctx, value));
 }
 
 markup timeline_of(const page_context& ctx, std::span<const step_info> steps)

@@ -66,6 +66,8 @@ public:
 
     void restore(std::string_view release) override { sql(read_dump(release, "sqlite.sql")); }
 
+    void change(const std::string& statements) override { sql(statements); }
+
     /// Leaves out the versions that 0.2 and 0.3 record for parts of the main schema. An upgrade
     /// keeps those rows, and a new file does not get them.
     [[nodiscard]] std::vector<std::string> schema() const override
@@ -146,6 +148,8 @@ public:
         sql(replaced_in(replaced_in(read_dump(release, "postgres.sql"), "skein_stored", name_),
                         name_ + "_", "skein_stored_"));
     }
+
+    void change(const std::string& statements) override { sql(statements); }
 
     [[nodiscard]] std::vector<std::string> schema() const override
     {

@@ -22,6 +22,9 @@ public:
     /// Runs the dump that the release has left for this engine, see README.md.
     virtual void restore(std::string_view release) = 0;
 
+    /// Runs statements, to add what a dump lacks.
+    virtual void change(const std::string& statements) = 0;
+
     /// One line for each object of the schema and for each recorded version, sorted. Comments and
     /// the layout of definitions are left out.
     [[nodiscard]] virtual std::vector<std::string> schema() const = 0;

@@ -37,6 +37,47 @@ TEST_P(StoredWorkflowsAndSettings, SuspendedJobsContinueAfterTheirStoredSteps)
     }
 }
 
+TEST_P(StoredWorkflowsAndSettings, SuspendedJobsHaveBegunAndKnowTheirChildren)
+{
+    const queue orders = database_.queue("orders");
+    db_.run(orders.replace_settings({.rate = paced(1, 24h)}));
+    db_.run(orders.enqueue("1"));
+    db_.run(orders.enqueue("2"));
+    db_.advance(1h);
+    EXPECT_THAT(serve("orders"), ElementsAre(R"("sleep")", "1"));
+
+    const std::int64_t child = db_.run(database_.queue("parts").list()).at(0).id;
+    const std::int64_t parent = db_.run(database_.find_workflow(child)).parent.value();
+    EXPECT_TRUE(db_.run(orders.cancel(parent)));
+    EXPECT_EQ(db_.run(database_.cancel_with_descendants(parent)), 1U);
+}
+
+TEST(StoredParent, KeepsTheResultOfItsChildAndLosesItsExpiryAndItsFailures)
+{
+    const bool is_file = support::tested_engine() == engine_kind::sqlite;
+    const std::string results = is_file ? "_honker_results" : "skein_job_results";
+    const std::string jobs = is_file ? "_honker_live" : "skein_jobs";
+    const std::string steps = is_file ? "_skein_steps" : "skein_steps";
+    const std::unique_ptr<stored_database> stored = make_empty_database();
+    stored->restore("0.4.0");
+    remove_long_name(*stored);
+    stored->change("INSERT INTO " + results + " VALUES (42, '5', 1800000000, 1800000060)");
+    stored->change("UPDATE " + jobs + " SET attempts = 3, expires_at = 1800000060 WHERE id = 41");
+    stored->change("UPDATE " + steps + " SET suspended_attempt = 3 WHERE kind = 'jobs'");
+
+    support::manual_database db(
+        stored->storage(), support::manual_database::quick(),
+        std::make_shared<testing::manual_clock>(support::at(1'800'000'000)));
+    job child = db.run(db.database().queue("parts").claim());
+    db.advance(2min);
+    db.run(db.database().results().prune());
+    EXPECT_TRUE(db.run(child.ack()));
+    job parent = db.run(db.database().queue("orders").try_claim()).value();
+    EXPECT_EQ(parent.attempt(), 1);
+    const std::vector<std::int64_t> children{42, 43};
+    EXPECT_EQ(db.run(parent.wait_all(children)).at(0).result, "5");
+}
+
 TEST_P(StoredWorkflowsAndSettings, RatesAndCapacitiesStillApply)
 {
     EXPECT_EQ(db_.run(database_.queue("configured").settings()).key_concurrency, 2);

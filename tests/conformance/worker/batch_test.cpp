@@ -222,6 +222,23 @@ TEST_F(BatchWorker, SuspendsOnlyTheJobThatWaits)
     EXPECT_THAT(db_.warnings(), IsEmpty());
 }
 
+TEST_F(BatchWorker, SuspensionThatEscapesCostsTheOtherJobsNoClaim)
+{
+    add_jobs(4, {.max_attempts = 2});
+    int effects = 0;
+    handler_ = [&](batch<int>& jobs) -> asio::awaitable<void> {
+        record(jobs);
+        for (batch_item<int>& item : jobs) {
+            EXPECT_EQ(item.job().fence().claim_number(), 1);
+            co_await item.job().step("effect", [&] { ++effects; });
+        }
+        co_await jobs[0].job().sleep("nap", 1h);
+    };
+    EXPECT_EQ(drain_batches().snoozed, 4U);
+    EXPECT_THAT(batches_, ElementsAre("1 2 3 4", "2 3 4", "3", "4"));
+    EXPECT_EQ(effects, 4);
+}
+
 TEST_F(BatchWorker, RefusesInvalidOptions)
 {
     const auto expect_invalid = [&](const char* name, batch_options limits, std::size_t ahead = 0) {

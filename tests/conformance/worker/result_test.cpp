@@ -49,14 +49,33 @@ TEST_F(HandlerResult, StringIsKeptByteForByte)
     EXPECT_THAT(db_.warnings(), IsEmpty());
 }
 
-TEST_F(HandlerResult, StringThatIsNotJsonIsNotKept)
+TEST_F(HandlerResult, AnyStringIsKeptAsJsonAndComesBackUnchanged)
 {
-    for (const char* text : {"done", "", "\"a\xff\""}) {
-        work(std::string(text));
-        expect_not_kept("return any other string as nlohmann::json");
+    using namespace std::string_literals;
+    for (const std::string& text :
+         {"90210"s, ""s, "\"a\xff\""s, "a\0b"s, R"({"skein_text":"a"})"s, "02134"s}) {
+        work(text);
+        EXPECT_EQ(db_.run(db_.database().results().wait(id_)).value<std::string>(), text);
+        EXPECT_TRUE(nlohmann::json::accept(kept()));
     }
-    work(nlohmann::json("done"));
-    EXPECT_EQ(kept(), R"("done")");
+    EXPECT_EQ(kept(), R"({"skein_text":"02134"})");
+}
+
+TEST_F(HandlerResult, AckThatWouldLoseItIsRefusedAndCommitsNothing)
+{
+    const auto handler = [&](job& held) -> asio::awaitable<int> {
+        co_await db_.database().transaction([&](transaction& tx) {
+            queue_.enqueue(tx, "1", {.due = 1h});
+            return held.ack(tx);
+        });
+        co_return 42;
+    };
+    const std::int64_t id = enqueue();
+    auto run = start(handler);
+    EXPECT_THAT(state_of(id),
+                ::testing::HasSubstr("dead: a handler that returns a value cannot call ack"));
+    EXPECT_EQ(live_jobs(), 0U);
+    stop(run);
 }
 
 TEST_F(HandlerResult, ValueIsStoredAsJson)

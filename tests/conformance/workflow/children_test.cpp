@@ -242,7 +242,7 @@ TEST_F(Children, GoOnWithoutAParentThatIsCancelled)
     const std::int64_t parent = enqueue();
     EXPECT_EQ(work(), one_suspended);
     EXPECT_TRUE(db_.run(queue_.cancel(parent)));
-    EXPECT_EQ(workflow_of(ids_[0]).parent, std::nullopt);
+    EXPECT_EQ(workflow_of(ids_[0]).parent, parent);
     EXPECT_THAT(workflow_of(parent).dependencies, IsEmpty());
     finish_other();
     finish_other();
@@ -251,10 +251,12 @@ TEST_F(Children, GoOnWithoutAParentThatIsCancelled)
 
 TEST_F(Children, MayEndWhileTheirParentIsDeadOrPaused)
 {
-    const std::int64_t parent = enqueue("1", {.expires_in = 1min});
-    EXPECT_EQ(work(), one_suspended);
+    const std::int64_t parent = enqueue("1", {.max_attempts = 1});
+    job held = claim({.visibility = 1s});
+    ids_ = db_.run(held.enqueue_children("pages", others_, children_));
+    EXPECT_THROW(db_.run(held.wait_all(ids_)), suspension);
     EXPECT_EQ(work_after(2min), nothing);
-    EXPECT_EQ(state_of(parent), "dead: expired");
+    EXPECT_THAT(state_of(parent), HasSubstr("dead: max attempts exceeded"));
     finish_other();
     EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(parent)));
     EXPECT_EQ(work().finished, 0U);
@@ -265,13 +267,13 @@ TEST_F(Children, MayEndWhileTheirParentIsDeadOrPaused)
     EXPECT_EQ(work(), one_finished);
 }
 
-TEST_F(Children, AreEnqueuedAgainOnlyIfTheParentsPayloadChanges)
+TEST_F(Children, AreEnqueuedAgainOnlyIfTheParentStartsOver)
 {
     const std::int64_t parent = enqueue("1");
     EXPECT_EQ(work(), one_suspended);
-    EXPECT_TRUE(db_.run(queue_.change(parent, {.priority = 1, .due = 0s})));
+    EXPECT_TRUE(db_.run(queue_.change(parent, {.payload = "2", .priority = 1, .due = 0s})));
     EXPECT_EQ(work(), nothing);
-    EXPECT_TRUE(db_.run(queue_.change(parent, {.payload = "2"})));
+    EXPECT_TRUE(db_.run(queue_.change(parent, {.starts_over = true})));
     EXPECT_EQ(work(), one_suspended);
     EXPECT_EQ(db_.run(others_.counts()).pending, 4U);
     EXPECT_EQ(workflow_of(parent).dependency_count, 2U);

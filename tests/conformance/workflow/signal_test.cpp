@@ -167,11 +167,11 @@ TEST_F(Signals, KeepTheirFirstValueUntilTheyExpire)
     EXPECT_THAT(received_, ElementsAre(7, 9));
 }
 
-TEST_F(Signals, AreRemovedByMaintenanceAfterAWeekUnlessTheyAreKeptForever)
+TEST_F(Signals, AreRemovedByMaintenanceAfter400DaysUnlessTheyAreKeptForever)
 {
     EXPECT_TRUE(signal("usual"));
     EXPECT_TRUE(signal("lasting", "1", forever));
-    db_.advance(24h * 7 - 1s);
+    db_.advance(24h * 400 - 1s);
     EXPECT_EQ(db_.run(db_.database().maintain_once()).signals, 0U);
     db_.advance(1s);
     EXPECT_EQ(db_.run(db_.database().maintain_once()).signals, 1U);
@@ -199,14 +199,14 @@ TEST_F(Signals, WaitsWithoutATimeoutAppearInExplanationsAndFindings)
 TEST_F(Signals, DoNotReviveACancelledJobAndReachARedrivenOne)
 {
     const std::int64_t cancelled = enqueue();
-    const std::int64_t expired = enqueue("1", {.expires_in = 1min});
+    const std::int64_t dead = enqueue();
     EXPECT_EQ(work().snoozed, 2U);
     EXPECT_TRUE(db_.run(queue_.cancel(cancelled)));
-    EXPECT_EQ(work_after(2min), nothing);
+    kill_suspended(dead);
     EXPECT_TRUE(signal("approval", "7"));
     EXPECT_EQ(work(), nothing);
     EXPECT_EQ(findings(), "1 dead letter in the queue \"q\"\n");
-    EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(expired)));
+    EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(dead)));
     EXPECT_EQ(work(), one_finished);
     EXPECT_THAT(received_, ElementsAre(7));
 }
@@ -217,6 +217,35 @@ TEST_F(Signals, WrongTypeFailsTheAttemptAndNamesTheSignal)
     enqueue();
     EXPECT_THAT(work().failures.at(0).error,
                 HasSubstr("the value of the signal 'approval' cannot be decoded"));
+}
+
+TEST_F(Signals, SecondWaitForAReceivedSignalMakesADeadLetterThatSaysWhy)
+{
+    workflow_ = [this](job& held) -> asio::awaitable<void> {
+        for (int round = 1; round <= 5; ++round) {
+            co_await held.step("ask", [&] { received_.push_back(round); });
+            co_await held.wait_for("review", 1h);
+        }
+    };
+    const std::int64_t id = enqueue();
+    EXPECT_EQ(work(), one_suspended);
+    EXPECT_EQ(work_after(1h), one_suspended) << "a wait may be repeated after its limit";
+    EXPECT_TRUE(signal("review"));
+    EXPECT_EQ(work().dead, 1U);
+    EXPECT_THAT(state_of(id), HasSubstr("'review', which it has already received"));
+    EXPECT_THAT(received_, ElementsAre(1, 2, 3));
+}
+
+TEST_F(Signals, JobWithACorrectedPayloadWaitsForTheCorrectedName)
+{
+    workflow_ = [](job& held) -> asio::awaitable<void> {
+        co_await held.wait_for(held.payload(), forever);
+    };
+    const std::int64_t id = enqueue("1");
+    EXPECT_EQ(work(), one_suspended);
+    EXPECT_TRUE(db_.run(queue_.change(id, {.payload = "2"})));
+    EXPECT_TRUE(signal("2"));
+    EXPECT_EQ(work(), one_finished);
 }
 
 TEST_F(Signals, InvalidArgumentsAreRefused)

@@ -1,6 +1,7 @@
 #include "conformance/workflow/workflow_fixture.hpp"
 #include "support/refusal.hpp"
 
+#include <cmath>
 #include <stdexcept>
 
 namespace {
@@ -59,41 +60,15 @@ TEST_F(Steps, RunOnceAndReturnTheirValuesInLaterAttempts)
     EXPECT_THAT(steps_of(id), IsEmpty());
 }
 
-TEST_F(Steps, AreNotStoredIfTheyThrow)
+TEST_F(Steps, AreNotStoredIfTheirFailureEndsTheAttempt)
 {
     enqueue();
     job held = claim();
     const auto fail = []() -> int { throw std::runtime_error("declined"); };
     EXPECT_THROW(db_.run(held.step("charge", fail)), std::runtime_error);
     EXPECT_THAT(steps_of(held.id()), IsEmpty());
-    EXPECT_EQ(count_in(held, "apologize"), 1);
     held = retry_and_claim(std::move(held));
-    EXPECT_EQ(count_in(held, "charge"), 2);
-}
-
-TEST_F(Steps, RepeatingAStepAfterCatchingItsFailureFailsTheAttempt)
-{
-    std::vector<int> paid;
-    workflow_ = [&](job& held) -> asio::awaitable<void> {
-        for (int item = 1; item <= 2; ++item) {
-            try {
-                co_await held.step("pay", [&] {
-                    if (item == 1 && held.attempt() == 1) {
-                        throw std::runtime_error("declined");
-                    }
-                    paid.push_back(item);
-                });
-            } catch (const std::exception&) { // NOLINT(bugprone-empty-catch): skips the item
-            }
-        }
-    };
-    enqueue();
-    const skein::testing::drain_report first = work();
-    EXPECT_EQ(first.retried, 1U);
-    EXPECT_THAT(first.failures.at(0).error,
-                HasSubstr("calls 'pay' again after that step has failed"));
-    EXPECT_EQ(work_after(1s), one_finished);
-    EXPECT_THAT(paid, ElementsAre(1, 2));
+    EXPECT_EQ(count_in(held, "charge"), 1);
 }
 
 TEST_F(Steps, TwoHandlesOfOneClaimDoNotOverwriteEachOthersSteps)
@@ -170,14 +145,19 @@ TEST_F(Steps, StaleHolderStoresNothing)
     job late = claim({.visibility = 1s});
     db_.advance(3s);
     EXPECT_EQ(count_in(late, "first"), 1) << "nobody else has claimed it";
+    std::vector<job> twins; // an error ends the claim of its handle, so each call needs its own
+    for (int count = 0; count != 3; ++count) {
+        twins.push_back(db_.run(queue_.attach(late.fence())).value());
+        EXPECT_EQ(count_in(twins.back(), "first"), 1);
+    }
     job holder = claim();
     const auto book = [&](transaction& tx) { others_.enqueue(tx, "1"); };
     const job_ids other{enqueue_other({.due = 1h})};
     expect_refused(errc::lease_lost, "'second'", [&] { return count_in(late, "second"); });
-    expect_refused(errc::lease_lost, "'book'", [&] { db_.run(late.step("book", book)); });
-    expect_refused(errc::lease_lost, "'nap'", [&] { db_.run(late.sleep("nap", 1s)); });
+    expect_refused(errc::lease_lost, "'book'", [&] { db_.run(twins[0].step("book", book)); });
+    expect_refused(errc::lease_lost, "'nap'", [&] { db_.run(twins[1].sleep("nap", 1s)); });
     expect_refused(errc::lease_lost, "no longer holds the job",
-                   [&] { db_.run(late.wait_all(other)); });
+                   [&] { db_.run(twins[2].wait_all(other)); });
     EXPECT_EQ(db_.run(others_.counts()).pending, 0U);
     EXPECT_THAT(steps_of(holder.id()), ElementsAre("function first"));
     EXPECT_EQ(count_in(holder, "first"), 1);
@@ -245,15 +225,15 @@ TEST_F(Steps, AreRemovedWithACancelledJobAndWithOneThatIsKeptAsFinished)
     EXPECT_THAT(steps_of(kept), IsEmpty());
 }
 
-TEST_F(Steps, AreRemovedByAJobChangeOnlyIfThePayloadDiffers)
+TEST_F(Steps, AreRemovedByAJobChangeOnlyIfItStartsOver)
 {
     const std::int64_t id = enqueue("1");
     job held = claim();
     count_in(held, "charge");
     EXPECT_TRUE(db_.run(held.release()));
-    EXPECT_TRUE(db_.run(queue_.change(id, {.payload = "1", .priority = 3})));
+    EXPECT_TRUE(db_.run(queue_.change(id, {.payload = "2", .priority = 3})));
     EXPECT_THAT(steps_of(id), ElementsAre("function charge"));
-    EXPECT_TRUE(db_.run(queue_.change(id, {.payload = "2"})));
+    EXPECT_TRUE(db_.run(queue_.change(id, {.starts_over = true})));
     EXPECT_THAT(steps_of(id), IsEmpty());
 }
 
@@ -288,7 +268,7 @@ TEST_F(Steps, AreFoundAgainWhenAMiddlewareRepeatsTheHandler)
     EXPECT_EQ(runs_, 2);
 }
 
-TEST_F(Steps, KeepAValueThatComesAfterACancellation)
+TEST_F(Steps, DoNotKeepAValueThatComesFromACancellation)
 {
     enqueue();
     job held = claim();
@@ -305,7 +285,7 @@ TEST_F(Steps, KeepAValueThatComesAfterACancellation)
     db_.settle();
     EXPECT_THROW(step.result(), asio_system_error);
     held = retry_and_claim(std::move(held));
-    EXPECT_EQ(count_in(held, "charge"), 1);
+    EXPECT_EQ(count_in(held, "charge"), 2);
 }
 
 TEST_F(Steps, NestedStepMakesADeadLetterThatSaysWhy)
@@ -332,6 +312,56 @@ TEST_F(Steps, StepConcurrentWithAWaitKeepsItsValueThoughTheJobDies)
     db_.settle();
     EXPECT_THAT(state_of(id), HasSubstr("dead: the handler awaits 'limit' while 'charge'"));
     EXPECT_THAT(steps_of(id), ElementsAre("function charge"));
+}
+
+TEST_F(Steps, ValueThatCannotBeEncodedMakesADeadLetterThatNamesItsStep)
+{
+    workflow_ = [&](job& held) -> asio::awaitable<void> {
+        co_await held.step("charge", [&] { return ++runs_ * std::nan(""); });
+    };
+    const std::int64_t id = enqueue();
+    EXPECT_EQ(work().dead, 1U);
+    EXPECT_THAT(state_of(id), HasSubstr("'charge' has run, but its value cannot be stored"));
+}
+
+TEST_F(Steps, NameThatRepeatsAcrossACheckpointIsRefusedBeforeWorkIsSkipped)
+{
+    for (const bool is_resumed : {false, true}) {
+        const std::int64_t id = enqueue();
+        job held = claim();
+        EXPECT_FALSE(held.checkpoint());
+        count_in(held, "send");
+        count_in(held, "receipt 1");
+        EXPECT_TRUE(db_.run(held.save_checkpoint("1")));
+        if (is_resumed) {
+            held = retry_and_claim(std::move(held));
+            EXPECT_TRUE(db_.run(held.save_checkpoint("1"))) << "a round without a step";
+            held = retry_and_claim(std::move(held));
+            EXPECT_EQ(held.checkpoint(), "1");
+        }
+        EXPECT_THROW(count_in(held, "send"), permanent_failure);
+        held = job();
+        db_.settle();
+        EXPECT_THAT(state_of(id), HasSubstr("'send' both before and after a checkpoint"));
+    }
+}
+
+TEST_F(Steps, LoopFromACheckpointWorksIfEachItemHasItsOwnName)
+{
+    workflow_ = [&](job& held) -> asio::awaitable<void> {
+        co_await held.step("log in", [&] { runs_ += 100; });
+        const int first = held.checkpoint<int>().value_or(0);
+        for (int item = first; item != 4; ++item) {
+            const std::string name = "send " + std::to_string(item);
+            co_await held.step(name, [&] { ++runs_; });
+            co_await held.sleep(name, 1s);
+            co_await held.save_checkpoint(item + 1);
+        }
+    };
+    enqueue();
+    while (work_after(1s) == one_suspended) {
+    }
+    EXPECT_EQ(runs_, 104);
 }
 
 TEST_F(Steps, NeedANameOfAcceptedLength)

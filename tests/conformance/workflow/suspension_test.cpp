@@ -79,12 +79,12 @@ TEST_F(Sleeps, KeepTheirEndWhenTheJobIsMadeDueOrTheLengthChanges)
     EXPECT_EQ(work_after(20min), one_finished);
 }
 
-TEST_F(Sleeps, RestartWhenThePayloadChanges)
+TEST_F(Sleeps, RestartWhenTheJobStartsOver)
 {
     const std::int64_t id = enqueue("1");
     EXPECT_EQ(work(), one_suspended);
     db_.advance(40min);
-    EXPECT_TRUE(db_.run(queue_.change(id, {.payload = "2"})));
+    EXPECT_TRUE(db_.run(queue_.change(id, {.starts_over = true})));
     EXPECT_EQ(work(), one_suspended);
     EXPECT_EQ(info_of(id).run_at, db_.now() + 1h);
 }
@@ -101,9 +101,10 @@ TEST_F(Sleeps, SleepBegunWithAClockFarAheadEndsSoonAfterTheCorrection)
     EXPECT_EQ(finished, 1U);
 }
 
-TEST_F(Sleeps, FreeThePlaceInAConcurrencyKeyButKeepAUniqueKey)
+TEST_F(Sleeps, FreeThePlaceInAConcurrencyKeyButKeepAUniqueKeyThatHoldsWhileRunning)
 {
-    const enqueue_options options{.unique = {.key = "order"}, .concurrency = {.key = "tenant"}};
+    const enqueue_options options{.unique = {.key = "order", .holds_while_running = true},
+                                  .concurrency = {.key = "tenant"}};
     const std::int64_t sleeper = enqueue("1", options);
     EXPECT_EQ(work(), one_suspended);
     EXPECT_EQ(enqueue("2", options), sleeper);
@@ -111,12 +112,12 @@ TEST_F(Sleeps, FreeThePlaceInAConcurrencyKeyButKeepAUniqueKey)
     EXPECT_THAT(serve(), ElementsAre("3"));
 }
 
-TEST_F(Sleeps, GoOnThroughTheExpiryAndRedriveOfTheirJob)
+TEST_F(Sleeps, GoOnThroughTheDeathAndRedriveOfTheirJob)
 {
-    const std::int64_t id = enqueue("1", {.expires_in = 10min});
+    const std::int64_t id = enqueue();
     EXPECT_EQ(work(), one_suspended);
     EXPECT_EQ(work_after(20min), nothing);
-    EXPECT_EQ(state_of(id), "dead: expired");
+    kill_suspended(id);
     EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(id)));
     EXPECT_EQ(work(), one_suspended);
     EXPECT_EQ(work_after(40min), one_finished);
@@ -209,6 +210,22 @@ TEST_F(Suspensions, TwoConcurrentWaitsMakeADeadLetterThatSaysWhy)
     for (const std::int64_t id : ids) {
         EXPECT_THAT(state_of(id), HasSubstr("a job has one step or wait at a time"));
     }
+}
+
+TEST_F(Suspensions, WaitThatRacesATimerFreesItsSlotAndMakesADeadLetterThatSaysWhy)
+{
+    const job_ids ids{enqueue_other()};
+    workflow_ = [&](job& held) -> asio::awaitable<void> {
+        using namespace asio::experimental::awaitable_operators;
+        auto wait = support::detail::drop_result(held.wait_all(ids));
+        auto timer = gate_.pass();
+        co_await (std::move(wait) || std::move(timer));
+    };
+    const std::int64_t id = enqueue();
+    auto run = start(workflow_);
+    db_.pass(2s, 500ms);
+    EXPECT_THAT(state_of(id), HasSubstr("pass a time limit to wait_for or wait_all"));
+    stop(run);
 }
 
 TEST_F(Suspensions, ManuallyClaimedJobIsSuspendedWhenItIsDropped)

@@ -54,6 +54,14 @@ protected:
         EXPECT_TRUE(db_.run(other.fail(error)));
     }
 
+    /// Makes a dead letter of a job that sleeps or waits for a signal.
+    void kill_suspended(std::int64_t id)
+    {
+        EXPECT_TRUE(db_.run(queue_.change(id, {.due = duration::zero()})));
+        job held = claim();
+        EXPECT_TRUE(db_.run(held.fail("broken")));
+    }
+
     bool signal(std::string_view name, std::string_view value = "null", time_to_live ttl = {})
     {
         return db_.run(db_.database().signal(name, value, ttl));

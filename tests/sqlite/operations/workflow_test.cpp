@@ -70,7 +70,8 @@ protected:
     std::string stored_rows()
     {
         return value("SELECT (SELECT count(*) FROM _skein_steps) + (SELECT count(*) FROM"
-                     " _skein_dependencies) + (SELECT count(*) FROM _skein_holds)");
+                     " _skein_dependencies) + (SELECT count(*) FROM _skein_holds) + (SELECT "
+                     "count(*) FROM _skein_begun_jobs)");
     }
 
     std::vector<job_end> ends_;
@@ -325,6 +326,34 @@ TEST_F(WorkflowInFile, TheEndOfAChildCostsTheSameHoweverManyThereAre)
     cost_with(10); // prepares the statements
     const long among_few = cost_with(10);
     EXPECT_EQ(cost_with(2000), among_few);
+}
+
+TEST_F(WorkflowInFile, ADropCostsTheSameHoweverManyJobsHaveBegun)
+{
+    sqlite3* const handle = db_.handle();
+    std::int64_t begun_jobs = 0;
+    const auto cost_with = [&](std::int64_t count) {
+        db_.run(queue_.replace_settings(
+            {.max_jobs = count, .when_full = overflow_policy::drop_oldest}));
+        for (; begun_jobs < count; ++begun_jobs) {
+            suspend_for_signal();
+        }
+        return support::steps_of(handle, [&] { enqueue(); });
+    };
+    cost_with(1); // prepares the statements
+    const long among_few = cost_with(3);
+    EXPECT_LE(cost_with(40), among_few + among_few / 10);
+}
+
+TEST_F(WorkflowInFile, KeepsAResultThatAnotherProgramSavesAfterTheAckAndPrunes)
+{
+    const std::int64_t id = enqueue_other();
+    suspend_for({id});
+    finish_other();
+    other_.sql("INSERT INTO _honker_results (job_id, value) VALUES (" + std::to_string(id) +
+               ", '1'); UPDATE _honker_results SET value = '2'; DELETE FROM _honker_results");
+    EXPECT_EQ(work(), one_finished);
+    EXPECT_EQ(ends_.at(0).result, "2");
 }
 
 TEST(WorkflowInOlderFile, IsReadWithoutAnUpgradeAndCanAwaitTheStoredJobs)

@@ -28,7 +28,7 @@ using namespace skein::sqlite::store;
 constexpr const char* real_jobs_view = R"sql(
 CREATE TEMP VIEW real_jobs AS
 SELECT live.id, live.queue, live.priority, limited.key, slot_state IS 2 AS is_blocked,
-    paused.id IS NOT NULL AS is_paused,
+    paused.id IS NOT NULL AS is_paused, live.id IN (SELECT job_id FROM _skein_steps) AS has_begun,
     live.state = 'scheduled' AND live.run_at = 253402300797 AS is_held,
     iif(slot_state = 2 OR turn IS NOT NULL, 'pending',
         coalesce(paused.state, live.state)) AS state,
@@ -50,10 +50,17 @@ UNION ALL SELECT 'has a turn that it does not await, or the reverse: ' || id FRO
 WHERE has_turn <> awaits_turn
 UNION ALL SELECT 'is blocked out of turn, or not in its turn: ' || id FROM (
     SELECT id, state, is_blocked, slot_count, row_number() OVER (PARTITION BY queue, key
-        ORDER BY state = 'pending', priority DESC, run_at, id) AS turn
+        ORDER BY state = 'pending', priority DESC, has_begun DESC, run_at, id) AS turn
     FROM real_jobs LEFT JOIN _skein_job_limits USING (queue, key)
     WHERE key IS NOT NULL AND state <> 'scheduled')
 WHERE is_blocked IS NOT (state = 'pending' AND turn > slot_count) OR slot_count IS NULL
+UNION ALL SELECT 'has begun, but has no true copy: ' || id FROM real_jobs
+WHERE has_begun AND id NOT IN (SELECT id FROM _skein_begun_jobs NATURAL JOIN _honker_live)
+UNION ALL SELECT 'is marked wrongly as begun or not begun: ' || id FROM (
+    SELECT id, 1 AS mark FROM _skein_begun_jobs
+    UNION ALL SELECT id, has_begun FROM _skein_limited_jobs
+    UNION ALL SELECT id, has_begun FROM _skein_earlier_unique_jobs)
+WHERE mark <> (id IN (SELECT id FROM real_jobs WHERE has_begun))
 UNION ALL SELECT 'is still a candidate: ' || id FROM _skein_limited_jobs WHERE slot_state = 3
 UNION ALL SELECT 'a limit outlives its jobs: ' || key FROM _skein_job_limits
 WHERE (queue, key) NOT IN (SELECT queue, key FROM _skein_limited_jobs)
@@ -190,6 +197,9 @@ private:
         }
         const job_fence fence = fences_.rbegin()[pick(10) % std::ssize(fences_)];
         const std::int64_t delay = pick(3) == 0 ? pick(8) : 0;
+        if (pick(3) == 0) {
+            any_of_ours().begin(fence, now_);
+        }
         switch (pick(7)) {
         case 0:
             any_of_ours().release(fence, now_);
@@ -213,7 +223,7 @@ private:
 
     void change()
     {
-        job_change changes;
+        job_change changes{.starts_over = pick(4) == 0};
         if (pick(2) == 0) {
             changes.payload = "2";
         }

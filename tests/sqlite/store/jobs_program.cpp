@@ -6,6 +6,7 @@
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/queue/waiting_lists.hpp"
 #include "sqlite/store/queue_client.hpp"
+#include "sqlite/store/workflow/steps.hpp"
 #include "support/write_transaction.hpp"
 
 #include <algorithm>
@@ -212,6 +213,13 @@ enqueued_job keyed_jobs_program::enqueue(const core::new_job& job, const core::j
 {
     core::require_keys(keys);
     return write([&] { return enqueue_job(db_, job, keys, now); });
+}
+
+bool keyed_jobs_program::begin(const core::job_fence& fence, std::int64_t now)
+{
+    return write([&] {
+        return save_step(db_, fence, {.key = {.number = 1, .name = "first"}, .value = ""}, now);
+    });
 }
 
 bool keyed_jobs_program::change(std::string_view queue, std::int64_t id,

@@ -90,6 +90,7 @@ public:
     enqueued_job enqueue(const core::new_job& job, const core::job_keys& keys, std::int64_t now);
     bool change(std::string_view queue, std::int64_t id, const core::job_change& requested,
                 std::int64_t now);
+    bool begin(const core::job_fence& fence, std::int64_t now); ///< stores a step
     bool release(const core::job_fence& fence, std::int64_t now);
     bool snooze(const core::job_fence& fence, std::int64_t delay, std::int64_t now);
     bool replace_settings(std::string_view queue, const stored_settings& settings,

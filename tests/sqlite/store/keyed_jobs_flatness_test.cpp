@@ -98,6 +98,18 @@ void fill_waiting_lists(keyed_jobs_program& program, int count)
     }
 }
 
+/// The jobs store a step, and are then due again.
+void add_begun(keyed_jobs_program& program, int count, const job_keys& keys = {})
+{
+    for (int index = 0; index < count; ++index) {
+        program.enqueue(of_queue, keys, now);
+        const job_fence fence = program.claim("q", "w", 30, 1, now).at(0);
+        program.begin(fence, now);
+        program.snooze(fence, 5, now);
+    }
+    program.file().sql("UPDATE _honker_live SET state = 'pending', run_at = created_at");
+}
+
 const keyed_crowd keyed_crowds[] = {
     {"PausedElsewhere",
      [](keyed_jobs_program& program, int count) {
@@ -134,6 +146,16 @@ const keyed_crowd keyed_crowds[] = {
                                       {.rate = pace{1, 3'600'000'000, 1}}, now);
          }
          pass_a_job_of_each_key(program, count);
+     }},
+    {"BegunUnderOneUniqueKey",
+     [](keyed_jobs_program& program, int count) {
+         add_begun(program, count, {.unique = unique_key{"own", false}});
+     }},
+    {"BegunUnderRates",
+     [](keyed_jobs_program& program, int count) {
+         add_begun(program, count, full);
+         program.replace_settings("q", {.rate = pace{1, 1, 50'000}}, now);
+         program.replace_settings("q", "full", {.rate = pace{1, 3'600'000'000, 1}}, now);
      }},
     {"InWaitingLists", fill_waiting_lists},
     {"LimitedAndDelayed",

@@ -198,7 +198,8 @@ private:
                                   .run_at = row.run_at,
                                   .had_lapsed = row.had_lapsed,
                                   .metadata = {std::move(row.headers), std::move(row.checkpoint)},
-                                  .history = {row.uncounted, row.lapses}};
+                                  .history = {row.uncounted, row.lapses},
+                                  .has_begun = row.has_begun};
         const std::int64_t length = lease_length_in(queue);
         auto lease = std::make_shared<backend::job_lease>(queue.self(), std::move(claimed), length);
         lease->note_grant(polled_at, duration(length));
@@ -298,7 +299,8 @@ server_queue::attach(core::job_fence fence) const
                                   .claim_expires_at = row->leased_until,
                                   .run_at = row->run_at,
                                   .metadata = {std::move(row->headers), std::move(row->checkpoint)},
-                                  .history = {.uncounted = row->uncounted}};
+                                  .history = {.uncounted = row->uncounted},
+                                  .has_begun = row->has_begun};
         return std::make_shared<backend::job_lease>(owner, std::move(claimed),
                                                     owner->settings().lease_length());
     };

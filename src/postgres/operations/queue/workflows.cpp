@@ -32,7 +32,9 @@ array<std::int64_t> to_id_array(std::span<const std::int64_t> ids)
     return elements;
 }
 
-step_info to_step_info(workflow_sql::workflow_row&& row)
+/// Moves the texts out of the row.
+template <class Row>
+step_info take_step(Row& row)
 {
     step_info step;
     step.number = row.number;
@@ -46,8 +48,33 @@ step_info to_step_info(workflow_sql::workflow_row&& row)
         step.deadline = runtime::from_microseconds(*row.deadline);
     }
     step.value = std::move(row.value);
-    step.is_awaited = row.is_awaited;
+    step.error = std::move(row.error);
     return step;
+}
+
+std::optional<backend::stored_workflow>
+to_stored_workflow(std::vector<workflow_sql::load_row> steps)
+{
+    if (steps.empty()) {
+        return std::nullopt;
+    }
+    backend::stored_workflow workflow{{}, steps.front().priority, steps.front().checkpoint_step};
+    for (workflow_sql::load_row& row : steps) {
+        if (row.has_step) {
+            workflow.steps.push_back(take_step(row));
+        }
+    }
+    return workflow;
+}
+
+std::vector<backend::descendant> to_descendants(std::vector<workflow_sql::descendants_row> jobs)
+{
+    std::vector<backend::descendant> descendants;
+    descendants.reserve(jobs.size());
+    for (workflow_sql::descendants_row& row : jobs) {
+        descendants.push_back({row.id, std::move(row.queue)});
+    }
+    return descendants;
 }
 
 workflow_info to_workflow_info(std::vector<workflow_sql::workflow_row> parts)
@@ -55,7 +82,8 @@ workflow_info to_workflow_info(std::vector<workflow_sql::workflow_row> parts)
     workflow_info info;
     for (workflow_sql::workflow_row& row : parts) {
         if (row.part == "step") {
-            info.steps.push_back(to_step_info(std::move(row)));
+            info.steps.push_back(take_step(row));
+            info.steps.back().is_awaited = row.is_awaited;
         } else if (row.part == "dependency") {
             info.dependencies.push_back(
                 {row.number, row.is_child, row.is_awaited,
@@ -84,13 +112,14 @@ std::optional<backend::awaited_jobs> to_awaited_jobs(std::vector<workflow_sql::a
     if (jobs.empty()) {
         return std::nullopt;
     }
-    if (!jobs.front().outcome) {
-        return backend::awaited_jobs{.unknown_id = jobs.front().unknown_id};
+    if (!jobs.front().is_over) {
+        return backend::awaited_jobs{.unknown_id = jobs.front().unknown_id,
+                                     .time_left = jobs.front().time_left};
     }
-    std::vector<job_end> ends;
+    std::vector<std::optional<job_end>> ends;
     ends.reserve(jobs.size());
     for (workflow_sql::await_jobs_row& row : jobs) {
-        ends.push_back(to_job_end(std::move(row)).value());
+        ends.push_back(to_job_end(std::move(row)));
     }
     return backend::awaited_jobs{.ends = std::move(ends)};
 }
@@ -113,33 +142,47 @@ bool to_flag(std::optional<bool> answer) noexcept
     return answer.value_or(false);
 }
 
-/// A query whose result is false or empty if the lease is lost, which it then reports.
-template <class Result, class Convert>
-auto make_step_query(std::shared_ptr<backend::job_lease> lease, typed_call<Result> request,
-                     Convert convert)
+/// Makes a query report that the lease is lost if its result is false or empty.
+template <class Query>
+Query reporting_loss(std::shared_ptr<backend::job_lease> lease, Query fenced)
 {
-    auto write = make_query(queue_schema(), std::move(request), convert);
-    write->on_report = [lease = std::move(lease)](runtime::event_sink& sink, const auto& result) {
+    fenced->on_report = [lease = std::move(lease)](runtime::event_sink& sink, const auto& result) {
         if (!result) {
             backend::emit_lease_lost(sink, backend::reported_claim(*lease), "step");
         }
     };
-    return write;
+    return fenced;
+}
+
+template <class Result, class Convert>
+auto make_step_query(std::shared_ptr<backend::job_lease> lease, typed_call<Result> request,
+                     Convert convert)
+{
+    return reporting_loss(std::move(lease),
+                          make_query(queue_schema(), std::move(request), convert));
 }
 
 class server_workflows final : public backend::workflows {
 public:
     explicit server_workflows(std::shared_ptr<server_engine> engine) : engine_(std::move(engine)) {}
 
-    runtime::request<void> transaction(std::function<void(skein::transaction&)> work) const override
+    runtime::request<void> transaction(std::function<void(skein::transaction&)> work,
+                                       bool has_user_sql) const override
     {
-        return std::make_shared<user_transaction>(std::move(work), runtime::callback_mode::writing);
+        const auto request =
+            std::make_shared<user_transaction>(std::move(work), runtime::callback_mode::writing);
+        request->has_user_sql = has_user_sql;
+        return request;
     }
 
-    runtime::request<std::vector<step_info>> steps(std::int64_t job_id) const override
+    runtime::request<std::optional<backend::stored_workflow>>
+    load(std::shared_ptr<backend::job_lease> lease) const override
     {
-        return make_read(queue_schema(), workflow_sql::steps({.id = job_id}),
-                         [](auto parts) { return to_workflow_info(std::move(parts)).steps; });
+        auto read = workflow_sql::load({.id = lease->fence.id,
+                                        .worker = lease->fence.worker_id,
+                                        .attempt = lease->fence.attempts});
+        return reporting_loss(std::move(lease),
+                              make_read(queue_schema(), std::move(read), to_stored_workflow));
     }
 
     runtime::request<bool> save_step(std::shared_ptr<backend::job_lease> lease,
@@ -154,7 +197,10 @@ public:
                                              .name = step.key.name,
                                              .value = step.value,
                                              .elapsed = step.elapsed,
-                                             .children = to_id_array(step.children)});
+                                             .children = to_id_array(step.children),
+                                             .created_children = to_id_array(step.created_children),
+                                             .error = optional_view(step.error),
+                                             .is_repeated = step.is_repeated});
         return make_step_query(std::move(lease), std::move(save), to_flag);
     }
 
@@ -173,26 +219,55 @@ public:
     }
 
     runtime::request<std::optional<backend::awaited_jobs>>
-    await_jobs(std::shared_ptr<backend::job_lease> lease, core::step_key key,
+    await_jobs(std::shared_ptr<backend::job_lease> lease, core::timed_wait wait,
                std::vector<std::int64_t> ids) const override
     {
         auto look = workflow_sql::await_jobs({.clock = engine_->clock_argument(),
                                               .id = lease->fence.id,
                                               .worker = lease->fence.worker_id,
                                               .attempt = lease->fence.attempts,
-                                              .number = key.number,
-                                              .name = key.name,
+                                              .number = wait.key.number,
+                                              .name = wait.key.name,
+                                              .limit = wait.limit,
                                               .ids = to_id_array(ids)});
         return make_step_query(std::move(lease), std::move(look), to_awaited_jobs);
     }
 
+    runtime::request<bool> reopen_wait(std::shared_ptr<backend::job_lease> lease,
+                                       std::int64_t step_number) const override
+    {
+        auto reopen = workflow_sql::reopen_wait({.id = lease->fence.id,
+                                                 .worker = lease->fence.worker_id,
+                                                 .attempt = lease->fence.attempts,
+                                                 .number = step_number});
+        return make_step_query(std::move(lease), std::move(reopen), to_flag);
+    }
+
+    runtime::request<bool> end_wait(std::int64_t job_id) const override
+    {
+        return make_query(
+            queue_schema(),
+            workflow_sql::end_wait({.clock = engine_->clock_argument(), .id = job_id}), to_flag);
+    }
+
+    runtime::request<std::vector<backend::descendant>>
+    descendants_of(std::vector<std::int64_t> ids) const override
+    {
+        return make_read(queue_schema(), workflow_sql::descendants({.ids = to_id_array(ids)}),
+                         to_descendants);
+    }
+
     runtime::request<bool> signal(core::new_signal sent) const override
     {
+        const auto call_of = [&](const auto& query) {
+            return query({.clock = engine_->clock_argument(),
+                          .name = sent.name,
+                          .value = sent.value,
+                          .ttl = sent.ttl});
+        };
         return make_query(queue_schema(),
-                          workflow_sql::send_signal({.clock = engine_->clock_argument(),
-                                                     .name = sent.name,
-                                                     .value = sent.value,
-                                                     .ttl = sent.ttl}),
+                          sent.replaces ? call_of(workflow_sql::replace_signal)
+                                        : call_of(workflow_sql::send_signal),
                           to_flag);
     }
 

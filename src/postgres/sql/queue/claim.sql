@@ -4,7 +4,7 @@
 -- row: claim_row(number: int, pause: real?, queue_index: int, id: int, payload: text,
 --     attempts: int, max_attempts: int, leased_until: int, run_at: int, claimed_at: int,
 --     headers: text?, checkpoint: text?, had_lapsed: bool, uncounted: int, lapses: int,
---     dead_payload: text?)
+--     has_begun: bool, dead_payload: text?)
 -- `functions/queues/claim.sql` describes the rows.
 
 -- fragment: dead_payload
@@ -38,9 +38,10 @@ FROM _skein_claim_from_each(:clock, :queues, :counts, :max_suspects, :worker, :l
 
 -- name: attach(queue: text, id: int, worker: text, attempt: int?)
 --     -> one (payload: text, max_attempts: int, leased_until: int, run_at: int, claimed_at: int,
---     headers: text?, checkpoint: text?, uncounted: int)
+--     headers: text?, checkpoint: text?, uncounted: int, has_begun: bool)
 -- Reads a job that was claimed earlier, if its fence still holds.
-SELECT payload, max_attempts, leased_until, run_at, claimed_at, headers, checkpoint, uncounted
+SELECT payload, max_attempts, leased_until, run_at, claimed_at, headers, checkpoint, uncounted,
+    has_begun
 FROM skein_shown_jobs
 WHERE queue = :queue AND id = :id AND worker = :worker AND attempts = :attempt
     AND state IN (_skein_pending(), _skein_processing());

@@ -12,10 +12,10 @@ SELECT {{cancelled_payload}}
 FROM _skein_cancel(:queue, ARRAY[:id::bigint], _skein_instant(:clock)) AS c (id);
 
 -- name: change(queue: text, id: int, clock: real?, payload: text?, priority: int?, run_at: int?,
---     delay: real?) -> one bool
+--     delay: real?, starts_over: bool) -> one bool
 -- Always returns a row, which says whether the job could be changed. `:run_at` is in microseconds.
 SELECT _skein_change(:queue, :id, floor(now)::bigint, :payload, :priority,
-    due.run_at, NULL, due.due_at, due.delayed_at)
+    due.run_at, NULL, due.due_at, due.delayed_at, :starts_over)
 FROM _skein_instant(:clock) AS now, _skein_due_time(now, :delay, :run_at) AS due;
 
 -- name: request_stop(queue: text, id: int, clock: real?) -> exists
@@ -86,7 +86,7 @@ SELECT c.id, {{cancelled_payload}} FROM _skein_cancel(:queue, ARRAY(
 -- name: change_slice(queue: text, state: int?, unique_key: text?, limit_key: text?,
 --     min_priority: int?, created_before: int?, due_before: int?, payload_part: text?, kind: text?,
 --     is_retrying: bool, payloads: text[]?, ids: int[]?, after_id: int, last_id: int, limit: int,
---     clock: real?, payload: text?, priority: int?, run_at: int?, delay: real?)
+--     clock: real?, payload: text?, priority: int?, run_at: int?, delay: real?, starts_over: bool)
 --     -> many (id: int, is_changed: bool)
 -- A worker that ends a job locks its concurrency key, and then the next job of that key. To avoid
 -- a deadlock, this also locks the keys first, and before them takes the lock that a change of their
@@ -108,6 +108,6 @@ WITH keys_lock AS MATERIALIZED (
     ORDER BY j.id LIMIT :limit FOR UPDATE OF j
 )
 SELECT s.id, _skein_change(:queue, s.id, floor(s.now)::bigint, :payload, :priority,
-    due.run_at, NULL, due.due_at, due.delayed_at) AS is_changed
+    due.run_at, NULL, due.due_at, due.delayed_at, :starts_over) AS is_changed
 FROM (SELECT id, now FROM slice, _skein_instant(:clock) AS now ORDER BY limit_key, id) AS s
 CROSS JOIN LATERAL _skein_due_time(s.now, :delay, :run_at) AS due;

@@ -60,14 +60,17 @@ SELECT c.*, {{exact_times}} FROM (
 -- `s` is the row of `subject`.
 
 -- fragment: ready_order
-coalesce(j.released_at, j.run_at), coalesce(j.release_number, j.id)
+_skein_ready_time(j), coalesce(j.release_number, j.id)
+
+-- fragment: place_when_due
+ARRAY[~j.priority, _skein_sort_time(j.has_begun, j.run_at), j.id]
 
 -- fragment: subject
 -- The job that was asked about. `place` sorts in the order of claims.
 SELECT j.queue, j.state, j.limit_key,
     j.queue IN (SELECT queue FROM skein_paused_queues) AS is_paused,
     CASE WHEN j.state = _skein_pending() THEN ARRAY[~j.priority, {{ready_order}}]
-        ELSE ARRAY[~j.priority, j.run_at, j.id] END AS place
+        ELSE {{place_when_due}} END AS place
 FROM skein_jobs j WHERE j.id = :id OFFSET 0
 
 -- fragment: pending_ahead
@@ -79,7 +82,7 @@ SELECT count(*) FILTER (WHERE is_ahead) AS ahead FROM (
 -- fragment: due_ahead
 -- Scheduled jobs are not in the order of claims, so an unchecked one may also be ahead.
 SELECT count(*) FILTER (WHERE is_ahead) AS ahead, count(*) AS checked FROM (
-    SELECT {{has_fallen_due}} AND ARRAY[~j.priority, j.run_at, j.id] < s.place AS is_ahead
+    SELECT {{has_fallen_due}} AND {{place_when_due}} < s.place AS is_ahead
     FROM skein_jobs j
     WHERE NOT s.is_paused AND j.queue = s.queue AND j.state = _skein_scheduled()
         AND j.run_at <= (SELECT _skein_now(:clock) + 1)
@@ -89,7 +92,7 @@ SELECT count(*) FILTER (WHERE is_ahead) AS ahead, count(*) AS checked FROM (
 SELECT h.* FROM unnest(ARRAY[_skein_processing(), _skein_pending()]) AS wanted (state), LATERAL (
     SELECT j.id, j.worker IS NULL AS is_pending FROM skein_jobs j
     WHERE j.queue = s.queue AND j.limit_key = s.limit_key AND j.state = wanted.state
-    ORDER BY j.priority DESC, j.run_at, j.id LIMIT :holders) AS h
+    ORDER BY j.priority DESC, _skein_key_time(j), j.id LIMIT :holders) AS h
 WHERE NOT (s.is_paused AND h.is_pending)
 
 -- fragment: slots_of_key

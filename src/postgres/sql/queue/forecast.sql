@@ -27,9 +27,17 @@ WHERE j.queue = :queue AND j.state < _skein_finished() GROUP BY now
 SELECT min(l.wakes_at) FROM skein_job_limits l
 WHERE l.queue COLLATE "POSIX" = :queue AND l.wakes_at IS NOT NULL AND NOT EXISTS ({{pause}})
 
+-- fragment: first_resumption
+-- The microsecond at which the first job that has begun is claimable.
+SELECT min(CASE j.state WHEN _skein_pending() THEN 0
+    WHEN _skein_scheduled() THEN coalesce(j.due_at, j.run_at * 1e6)
+    WHEN _skein_processing() THEN _skein_lease_end(j.id, j.attempts, j.leased_until) * 1e6 + 1e6
+    END)
+FROM skein_jobs j WHERE j.queue = :queue AND j.has_begun AND j.attempts < j.max_attempts
+
 -- fragment: queue_permit_at
--- The microsecond of the queue's next permit, if it has none now.
-SELECT b.next_permit_at
+-- If the queue has no permit now: the microsecond of its next one, or of a job that needs none.
+SELECT least(b.next_permit_at, ({{first_resumption}}))::bigint
 FROM skein_queue_settings s, _skein_bucket(s.arrival, s.spacing, s.burst, exact.now) AS b
 WHERE s.queue = :queue AND b.permits = 0
 

@@ -92,7 +92,7 @@ WHERE coalesce(page.bytes_before, 0) < _skein_max_page_bytes()
 -- and the id. `s` is the row of `list_scope`.
 
 -- fragment: ready_order
-coalesce(j.released_at, j.run_at), coalesce(j.release_number, j.id)
+_skein_ready_time(j), coalesce(j.release_number, j.id)
 
 -- fragment: claimed_ids
 -- Those of the queue `s.queue`.

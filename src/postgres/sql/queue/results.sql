@@ -3,7 +3,7 @@
 
 -- name: save(clock: real?, id: int, result: text, ttl: int) -> exists
 SELECT _skein_save_results(_skein_now(:clock), ARRAY[:id::bigint], ARRAY[:result::text],
-    ARRAY[:ttl::bigint]), _skein_wake('results');
+    ARRAY[:ttl::bigint]), _skein_pass_on_result(:id, :result), _skein_wake('results');
 
 -- name: get(id: int, clock: real?) -> one text
 -- A result does not expire by a time from before the clock was set.

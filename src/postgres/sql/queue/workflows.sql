@@ -3,21 +3,38 @@
 -- calls.
 
 -- name: save_step(clock: real?, id: int, worker: text, attempt: int?, number: int, kind: text,
---     name: text, value: text, elapsed: int, children: int[]) -> one bool
+--     name: text, value: text, elapsed: int, children: int[], created_children: int[],
+--     error: text?, is_repeated: bool) -> one bool
 SELECT _skein_save_step(:clock, :id, :worker, :attempt, :number, :kind, :name, :value, :elapsed,
-    :children);
+    :children, :created_children, :error, :is_repeated);
 
 -- name: poll_wait(clock: real?, id: int, worker: text, attempt: int?, number: int, kind: text,
 --     name: text, limit: int?) -> one (has_ended: bool, value: text?, time_left: int?)
 SELECT * FROM _skein_poll_wait(:clock, :id, :worker, :attempt, :number, :kind, :name, :limit);
 
 -- name: await_jobs(clock: real?, id: int, worker: text, attempt: int?, number: int, name: text,
---     ids: int[])
---     -> many (unknown_id: int?, outcome: int?, result: text?, last_error: text?, died_at: int?)
-SELECT * FROM _skein_await_jobs(:clock, :id, :worker, :attempt, :number, :name, :ids);
+--     limit: int?, ids: int[])
+--     -> many (is_over: bool, unknown_id: int?, time_left: int?, outcome: int?, result: text?,
+--     last_error: text?, died_at: int?)
+SELECT * FROM _skein_await_jobs(:clock, :id, :worker, :attempt, :number, :name, :limit, :ids);
+
+-- name: reopen_wait(id: int, worker: text, attempt: int?, number: int) -> one bool
+SELECT _skein_reopen_wait(:id, :worker, :attempt, :number);
+
+-- name: end_wait(clock: real?, id: int) -> one bool
+SELECT _skein_end_wait(:clock, :id);
+
+-- name: descendants(ids: int[]) -> many (id: int, queue: text)
+SELECT j.id, j.queue FROM skein_jobs j WHERE j.id = ANY (ARRAY(
+    SELECT c.id FROM skein_children c WHERE c.parent_id = ANY (:ids::bigint[])
+    UNION SELECT c.id FROM skein_children c WHERE c.root_id = ANY (:ids)))
+ORDER BY j.id;
 
 -- name: send_signal(clock: real?, name: text, value: text, ttl: int) -> one bool
 SELECT _skein_send_signal(:clock, :name, :value, :ttl);
+
+-- name: replace_signal(clock: real?, name: text, value: text, ttl: int) -> one bool
+SELECT _skein_replace_signal(:clock, :name, :value, :ttl);
 
 -- name: deliver_signals(clock: real?) -> one bool
 -- Returns whether there is more to do.
@@ -37,18 +54,26 @@ NOT EXISTS (SELECT FROM skein_dependency_ends e
 
 -- row: workflow_row(part: text, number: int, kind: text, name: text, began_at: int, ended_at: int?,
 --     deadline: int?, value: text?, is_awaited: bool, is_child: bool, outcome: int?,
---     dependency_count: int, awaited_count: int)
+--     dependency_count: int, awaited_count: int, error: text?)
 -- `part` says what the row describes. `number` is that of a step, or else the id of the other job.
 
 -- fragment: select_steps
 SELECT 'step' AS part, s.number, s.kind, s.name, s.began_at, s.ended_at, s.deadline, s.value,
     EXISTS (SELECT FROM skein_jobs j WHERE j.id = :id AND {{is_suspended}} OFFSET 0) AS is_awaited,
     false AS is_child, NULL::bigint AS outcome, 0::bigint AS dependency_count,
-    0::bigint AS awaited_count
+    0::bigint AS awaited_count, s.error
 FROM skein_steps s WHERE s.job_id = :id ORDER BY s.number
 
--- name: steps(id: int) -> many workflow_row
-{{select_steps}};
+-- name: load(id: int, worker: text, attempt: int?)
+--     -> many (priority: int, checkpoint_step: int?, has_step: bool, number: int, kind: text,
+--     name: text, began_at: int, ended_at: int?, deadline: int?, value: text?, error: text?)
+-- Returns at least one row if the fence holds.
+SELECT j.priority, j.checkpoint_step, s.number IS NOT NULL AS has_step, s.number, s.kind, s.name,
+    s.began_at, s.ended_at, s.deadline, s.value, s.error
+FROM skein_jobs j LEFT JOIN skein_steps s ON s.job_id = j.id
+WHERE j.id = :id AND (j.worker = :worker AND j.attempts = :attempt
+    AND j.state IN (_skein_pending(), _skein_processing())) IS TRUE
+ORDER BY s.number;
 
 -- name: find(id: int, limit: int) -> many workflow_row
 -- One statement reads all parts, so that they belong to the same moment.
@@ -57,22 +82,22 @@ WITH dependencies AS (
         WHERE e.job_id = d.job_id AND e.dependency_id = d.dependency_id) AS outcome
     FROM skein_dependencies d WHERE d.job_id = :id::bigint
 ), dependents AS (
-    SELECT d.job_id, d.is_child FROM skein_dependencies d WHERE d.dependency_id + 0 = :id::bigint
+    SELECT d.job_id FROM skein_dependencies d WHERE d.dependency_id + 0 = :id::bigint
 ), parent AS (
-    SELECT min(job_id) AS id FROM dependents WHERE is_child
+    SELECT c.parent_id AS id FROM skein_children c WHERE c.id = :id::bigint
 )
 ({{select_steps}})
 UNION ALL
 (SELECT 'dependency', dependency_id, NULL, NULL, NULL, NULL, NULL, NULL, is_awaited
     AND outcome IS NULL,
     is_child, outcome, count(*) OVER (),
-    count(*) FILTER (WHERE is_awaited AND outcome IS NULL) OVER ()
+    count(*) FILTER (WHERE is_awaited AND outcome IS NULL) OVER (), NULL
 FROM dependencies ORDER BY is_awaited AND outcome IS NULL DESC, dependency_id LIMIT :limit)
 UNION ALL
-(SELECT 'parent', id, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL
-FROM parent WHERE id IS NOT NULL)
+(SELECT 'parent', id, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL
+FROM parent)
 UNION ALL
-(SELECT 'dependent', job_id, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL
+(SELECT 'dependent', job_id, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL
 FROM dependents WHERE job_id IS DISTINCT FROM (SELECT id FROM parent) ORDER BY job_id LIMIT :limit);
 
 -- name: waits(limit: int)
@@ -80,7 +105,7 @@ FROM dependents WHERE job_id IS DISTINCT FROM (SELECT id FROM parent) ORDER BY j
 --     awaited_job: int, is_partial: bool)
 -- Returns the job of each queue and kind that has waited longest. A held job whose dependencies
 -- have all ended is left out, since the next claim releases it. It reads at most `:limit` waits for
--- signals, and the queues share as many waits for jobs.
+-- signals and as many for jobs with a deadline, and the queues share as many held jobs.
 WITH RECURSIVE names (name) AS (
     (SELECT queue COLLATE "C" FROM skein_jobs WHERE state = _skein_waiting() ORDER BY 1 LIMIT 1)
     UNION ALL
@@ -95,13 +120,20 @@ WITH RECURSIVE names (name) AS (
         SELECT id, queue, state, attempts, created_at FROM skein_jobs
         WHERE queue COLLATE "C" = name AND state = _skein_waiting() AND hold_reason = 'other_jobs'
         ORDER BY hold_subject, hold_place, id LIMIT size) AS j
+    UNION ALL
+    SELECT j.*, s.is_partial FROM (SELECT *, count(*) OVER () = :limit AS is_partial FROM (
+            SELECT job_id, suspended_attempt FROM skein_steps
+            WHERE (kind = 'jobs' AND ended_at IS NULL AND deadline IS NOT NULL) IS TRUE
+            ORDER BY began_at LIMIT :limit) AS oldest) AS s,
+        LATERAL (SELECT id, queue, state, attempts, created_at FROM skein_jobs j
+            WHERE j.id = s.job_id AND {{is_suspended}} OFFSET 0) AS j
 ), signals AS (
     SELECT job_id, kind, name, began_at, suspended_attempt FROM skein_steps
     WHERE (kind = 'signal' AND ended_at IS NULL) IS TRUE ORDER BY name LIMIT :limit::bigint
 )
 SELECT DISTINCT ON (w.queue COLLATE "C", w.kind = 'jobs')
     w.queue, w.kind, count(*) OVER (PARTITION BY w.queue, w.kind) AS count, w.id, w.since, w.signal,
-    w.awaited_job, w.is_partial
+    w.awaited_job, bool_or(w.is_partial) OVER (PARTITION BY w.queue, w.kind) AS is_partial
 FROM (
     SELECT j.queue, s.kind, j.id, s.began_at AS since, s.name AS signal,
         NULL::bigint AS awaited_job, (SELECT count(*) FROM signals) = :limit AS is_partial

@@ -72,7 +72,7 @@ CREATE TABLE IF NOT EXISTS skein_bounded_jobs (
     id BIGINT PRIMARY KEY,
     queue TEXT NOT NULL,
     is_dead BOOLEAN NOT NULL,
-    rank BIGINT NOT NULL, -- the priority of a job, or when a letter died
+    rank BIGINT, -- the priority of a job, or when a letter died; NULL for a job that has begun
     bytes BIGINT NOT NULL -- 0 for a dead letter
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
 

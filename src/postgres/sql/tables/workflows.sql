@@ -14,6 +14,8 @@ CREATE TABLE IF NOT EXISTS skein_steps (
     deadline BIGINT,
     value TEXT,
     suspended_attempt BIGINT,
+    error TEXT, -- the message of a failure that the handler has caught
+    refused_value TEXT, -- of a signal that the job could not decode
     PRIMARY KEY (job_id, number)
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
 
@@ -23,9 +25,25 @@ CREATE INDEX IF NOT EXISTS skein_steps_awaiting_signal
 ON skein_steps (name, coalesce(deadline, _skein_max_bigint()))
 WHERE (kind = 'signal' AND ended_at IS NULL) IS TRUE;
 
+CREATE INDEX IF NOT EXISTS skein_steps_awaiting_jobs ON skein_steps (began_at)
+WHERE (kind = 'jobs' AND ended_at IS NULL AND deadline IS NOT NULL) IS TRUE;
+
+-- A row lasts as long as its child is live or a dead letter, even if its ancestors have ended.
+CREATE TABLE IF NOT EXISTS skein_children (
+    id BIGINT PRIMARY KEY,
+    parent_id BIGINT NOT NULL,
+    root_id BIGINT NOT NULL
+) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
+
+COMMENT ON TABLE skein_children IS 'Internal: the jobs that other jobs have created.';
+
+CREATE INDEX IF NOT EXISTS skein_children_by_parent ON skein_children (parent_id);
+
+CREATE INDEX IF NOT EXISTS skein_children_by_root ON skein_children (root_id);
+
 -- See functions/queues/dependencies.sql. A job that is held for its dependencies has the state
 -- `_skein_waiting()` and the `hold_reason` 'other_jobs'. It keeps the three columns of its due
--- time.
+-- time. A job whose wait has a deadline is not held, but scheduled for that deadline.
 CREATE TABLE IF NOT EXISTS skein_dependencies (
     job_id BIGINT,
     dependency_id BIGINT,
@@ -53,6 +71,7 @@ CREATE TABLE IF NOT EXISTS skein_dependency_ends (
     last_error TEXT,
     died_at BIGINT, -- in seconds
     is_fatal BOOLEAN NOT NULL, -- whether it is required, and has not finished
+    result TEXT, -- a copy, which outlasts the row in `skein_job_results`
     PRIMARY KEY (job_id, dependency_id)
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
 

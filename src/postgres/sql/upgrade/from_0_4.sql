@@ -18,10 +18,79 @@ BEGIN
         ALTER TABLE skein_queue_settings ADD keep_finished BIGINT;
         -- The inventory of 0.4 checks the schema's version only if it does not find this index.
         ALTER INDEX skein_jobs_held RENAME TO skein_jobs_held_by_id;
+
+        ALTER TABLE skein_jobs ADD has_begun BOOLEAN NOT NULL DEFAULT false,
+            ADD checkpoint_step BIGINT;
+        DROP INDEX skein_jobs_ready, skein_jobs_limited; -- their order has changed
+        ALTER TABLE skein_bounded_jobs ALTER rank DROP NOT NULL;
+        ALTER TABLE skein_steps ADD error TEXT, ADD refused_value TEXT;
+        ALTER TABLE skein_dependency_ends ADD result TEXT;
+        CREATE TABLE skein_children (
+            id BIGINT PRIMARY KEY,
+            parent_id BIGINT NOT NULL,
+            root_id BIGINT NOT NULL
+        ) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
+        -- After an upgrade by a superuser, the owner must still be able to run the next one.
+        EXECUTE format('ALTER TABLE skein_children OWNER TO %s',
+            (SELECT relowner::regrole FROM pg_class WHERE oid = 'skein_jobs'::regclass));
     END IF;
     IF 'schedules' = ANY (outdated) THEN
         ALTER TABLE skein_schedules RENAME most TO slot_count;
     END IF;
+END $$;
+
+-- ---- Workflows that are under way ---------------------------------------------------------------
+
+-- The constants still have their names of 0.4 here.
+DO $$
+DECLARE
+    begun_ids BIGINT[];
+BEGIN
+    IF NOT EXISTS (SELECT FROM skein_parts WHERE name = 'queues' AND version < 100) THEN
+        RETURN;
+    END IF;
+    begun_ids := ARRAY(SELECT DISTINCT job_id FROM skein_steps);
+    -- A suspended job has not failed since its last step. A job in a waiting list needs no permit.
+    UPDATE skein_jobs j SET has_begun = true, expires_at = NULL,
+        state = CASE WHEN j.state = skein_waiting() AND j.hold_reason = 'rate_limit'
+            THEN skein_scheduled() ELSE j.state END
+    WHERE j.id = ANY (begun_ids);
+    UPDATE skein_jobs j SET lapses = 0, uncounted = j.attempts,
+        max_attempts = skein_add(j.max_attempts, j.attempts - j.uncounted)
+    WHERE j.id = ANY (begun_ids) AND j.state < skein_finished() AND j.uncounted < j.attempts
+        AND j.attempts = (SELECT max(s.suspended_attempt) FROM skein_steps s WHERE s.job_id = j.id);
+    UPDATE skein_bounded_jobs b SET rank = NULL WHERE b.id = ANY (begun_ids) AND NOT b.is_dead;
+
+    -- The jobs have moved below the low watermarks of their queues and keys.
+    DELETE FROM skein_watermarks m WHERE m.list = ANY (ARRAY(
+        SELECT DISTINCT 'queue ' || j.queue FROM skein_jobs j WHERE j.id = ANY (begun_ids)));
+    WITH lowered AS (
+        UPDATE skein_job_limits l SET first = DEFAULT WHERE l.ctid = ANY (ARRAY(
+            SELECT (SELECT own.ctid FROM skein_job_limits own
+                WHERE own.queue = j.queue AND own.key = j.limit_key)
+            FROM skein_jobs j WHERE j.id = ANY (begun_ids) AND j.limit_key IS NOT NULL))
+        RETURNING l.queue, l.key
+    )
+    INSERT INTO skein_slot_requests (queue, key, is_for_claims)
+    SELECT queue, key, true FROM lowered;
+
+    UPDATE skein_dependency_ends e
+    SET result = (SELECT r.result FROM skein_job_results r WHERE r.id = e.dependency_id)
+    WHERE e.outcome = skein_outcome_finished();
+
+    -- Of the jobs that share a child through its unique key, the first one counts as its parent.
+    INSERT INTO skein_children (id, parent_id, root_id)
+    WITH RECURSIVE ancestors (id, parent_id, ancestor_id) AS (
+        SELECT d.dependency_id, min(d.job_id), min(d.job_id) FROM skein_dependencies d
+        WHERE d.is_child AND d.job_id < d.dependency_id
+            AND (SELECT j.state FROM skein_jobs j WHERE j.id = d.dependency_id) <> skein_finished()
+        GROUP BY d.dependency_id
+        UNION ALL
+        SELECT a.id, a.parent_id, (SELECT min(d.job_id + 0) FROM skein_dependencies d
+            WHERE d.dependency_id + 0 = a.ancestor_id AND d.is_child AND d.job_id < d.dependency_id)
+        FROM ancestors a WHERE a.ancestor_id IS NOT NULL
+    )
+    SELECT id, parent_id, min(ancestor_id) FROM ancestors GROUP BY id, parent_id;
 END $$;
 
 -- ---- Functions ----------------------------------------------------------------------------------
@@ -32,43 +101,43 @@ DO $$
 DECLARE
     -- These are gone, or have other parameters or results, which CREATE OR REPLACE cannot change.
     dropped CONSTANT TEXT[] := '{
-        abbreviate, ack, cancel, change_request, change_setting, checked_headers, checked_json,
-        claim, claim_batch, configure, configure_key, configure_queue, copy_grants,
-        dead_letter_message, drop_old_marks, enqueue, extend, fail, finish, finish_one,
-        finish_with_lists, harel_finish, harel_publish, harel_publish_at, harel_stored_groups,
-        heartbeat, name_columns, recall_change, release, remember_change, repeat_change, retry,
-        settings, snooze, stored_name, sweep, vacuum_early}';
+        abbreviate, ack, await_jobs, cancel, change, change_request, change_setting,
+        checked_headers, checked_json, claim, claim_batch, claim_from_each, claim_jobs, configure,
+        configure_key, configure_queue, copy_grants, dead_letter_message, drop_old_marks, enqueue,
+        extend, fail, finish, finish_one, finish_with_lists, first_jobs, harel_finish,
+        harel_publish, harel_publish_at, harel_stored_groups, heartbeat, lapsed_jobs, name_columns,
+        queue_allowance, recall_change, release, remember_change, repeat_change, retry, save_step,
+        settings, slots_by_settings, snooze, stored_name, sweep, vacuum_early}';
     -- These get the prefix of internal functions. They keep their owner, their privileges, and the
     -- indexes and triggers that depend on them.
     renamed CONSTANT TEXT[] := '{
         acquire_lock, add, add_dependencies, add_error, add_to_all_queues, add_usage, admit_jobs,
         announce_ends, announce_progress, apply_heartbeats, apply_key_concurrency, array_option,
-        arrival_after, assign_paced_slots, assign_slots, await_jobs, blocked_level, bucket,
-        can_defer, change, checked_name, checked_number, checked_options, checked_payload,
-        checked_prefix, checked_seconds, choice_option, choose_drops, claim_from_each, claim_jobs,
-        claims_lock, class_count, commit_lock, commits_at_once, count_backlog, count_drops,
-        count_earlier_jobs, count_jobs, countable_jobs, cover_new_jobs, cron_fields, cron_first,
-        cron_first_of_day, cron_has, cron_part, dead, dead_letter_all_expired, dead_letter_expired,
-        default_max_attempts, deliver_signals, dependency_error, draw_turns, drop_dead_letters,
-        due_time, earliest_true_time, empty_at, end_of, end_reservation, end_signal_waits,
-        ends_in_rows, enforce_capacity, enqueue_batch, enqueue_checked, enqueue_if_room,
-        enqueue_keyed, enqueue_plain, enqueue_scheduled, enter_consumer, escape_rounds, escaped,
-        exact_now, find_end, find_watermark, finish_message, finished, fire_schedules, first_jobs,
-        first_pending, first_request, first_state, first_true_time, first_unknown_job, flag_option,
-        forget_extensions, forget_keys, forget_keys_in_commit, forget_workflows,
-        full_sweep_interval, give_key, grant_new_objects, grant_slots, grant_stand_in, group_free,
-        group_in_flight, group_parked, guard_parts, harel_choose, harel_choose_by_message,
-        harel_claim, harel_extend, harel_follow_clock, harel_has_message, harel_has_removed,
-        harel_is_suspect, harel_lower_mark, harel_note_time, harel_places, harel_raise_watermark,
-        harel_remove_empty, harel_renew_lapsed, harel_rest_of_level, harel_starts, harel_take_turn,
-        has_more_slot_requests, has_open_writer, has_timed_jobs, held, hold_displaced,
-        hold_for_jobs, hold_new_jobs, hold_overtaken, instant, is_extended, is_held_for_jobs,
-        is_in_period, is_kept, is_leased, is_lock_taken, is_own_role, is_passed_over,
-        is_ready_for_claims, is_still_leased, is_suspect, is_time_to_raise, job_fence, job_options,
-        job_position, job_scans, jobs_of_key, jobs_of_list, jobs_per_watermark_step, kept_ends,
-        kept_errors, key_has_room, key_holder, key_lifetime, key_outlasts_claim, key_places,
-        keys_lock, lapsed_jobs, last_old_drop, last_older_event, lease_end, lease_option,
-        limit_wait, live_dependency, lock_among_expired, lock_candidate, lock_claims,
+        arrival_after, assign_paced_slots, assign_slots, blocked_level, bucket, can_defer,
+        checked_name, checked_number, checked_options, checked_payload, checked_prefix,
+        checked_seconds, choice_option, choose_drops, claims_lock, class_count, commit_lock,
+        commits_at_once, count_backlog, count_drops, count_earlier_jobs, count_jobs, countable_jobs,
+        cover_new_jobs, cron_fields, cron_first, cron_first_of_day, cron_has, cron_part, dead,
+        dead_letter_all_expired, dead_letter_expired, default_max_attempts, deliver_signals,
+        dependency_error, draw_turns, drop_dead_letters, due_time, earliest_true_time, empty_at,
+        end_of, end_reservation, end_signal_waits, ends_in_rows, enforce_capacity, enqueue_batch,
+        enqueue_checked, enqueue_if_room, enqueue_keyed, enqueue_plain, enqueue_scheduled,
+        enter_consumer, escape_rounds, escaped, exact_now, find_end, find_watermark, finish_message,
+        finished, fire_schedules, first_pending, first_request, first_state, first_true_time,
+        first_unknown_job, flag_option, forget_extensions, forget_keys, forget_keys_in_commit,
+        forget_workflows, full_sweep_interval, give_key, grant_new_objects, grant_slots,
+        grant_stand_in, group_free, group_in_flight, group_parked, guard_parts, harel_choose,
+        harel_choose_by_message, harel_claim, harel_extend, harel_follow_clock, harel_has_message,
+        harel_has_removed, harel_is_suspect, harel_lower_mark, harel_note_time, harel_places,
+        harel_raise_watermark, harel_remove_empty, harel_renew_lapsed, harel_rest_of_level,
+        harel_starts, harel_take_turn, has_more_slot_requests, has_open_writer, has_timed_jobs,
+        held, hold_displaced, hold_for_jobs, hold_new_jobs, hold_overtaken, instant, is_extended,
+        is_held_for_jobs, is_in_period, is_kept, is_leased, is_lock_taken, is_own_role,
+        is_passed_over, is_ready_for_claims, is_still_leased, is_suspect, is_time_to_raise,
+        job_fence, job_options, job_position, job_scans, jobs_of_key, jobs_of_list,
+        jobs_per_watermark_step, kept_ends, kept_errors, key_has_room, key_holder, key_lifetime,
+        key_outlasts_claim, key_places, keys_lock, last_old_drop, last_older_event, lease_end,
+        lease_option, limit_wait, live_dependency, lock_among_expired, lock_candidate, lock_claims,
         lock_first_jobs, lock_for_step, lock_free_usage, lock_key_permit, lock_keys, lock_limit,
         lock_new_jobs, lock_unclaimed_job, lock_watermark, locked_pause, lower_job_watermark,
         lower_watermark, mark_escapes, max_bigint, max_clock_skew, max_doublings, max_error_length,
@@ -83,23 +152,23 @@ DECLARE
         period_of, place, place_in_list, poll_interval, poll_wait, prefix_option, prepare_admission,
         prepare_slots, processing, promote_between_sweeps, promote_due, prune_events,
         prune_finished, prune_rate_limits, prune_wakes, publish_again, publish_events,
-        publish_notifications, queue_allowance, raise_job_watermark, raise_key_watermark,
-        raise_sequences, raise_watermark, ranges_to_scan, rate_options, read_cron, read_watermark,
-        ready_position, recipients, record_drops, record_ends, record_extension, record_history,
-        record_passed_jobs, record_wake, redrive, refuse, refuse_moved, refuse_together,
-        release_jobs, remove_dead_letters, remove_expired_signals, renew_lapsed_jobs, renew_locks,
+        publish_notifications, raise_job_watermark, raise_key_watermark, raise_sequences,
+        raise_watermark, ranges_to_scan, rate_options, read_cron, read_watermark, ready_position,
+        recipients, record_drops, record_ends, record_extension, record_history, record_passed_jobs,
+        record_wake, redrive, refuse, refuse_moved, refuse_together, release_jobs,
+        remove_dead_letters, remove_expired_signals, renew_lapsed_jobs, renew_locks,
         reopen_workflow, repair_job_watermarks, replacing_schedule, report_worker,
         reported_counters, reported_kinds, reported_name, requested_ranges, requests_for,
         require_read_committed, require_visible_end, require_with, required, required_name,
         reserve_slots, rest_of_priority, restart_delays, restart_future_leases, restart_lifetimes,
         restart_workflow, resume_jobs, retry_for_suspects, review_jobs, revive, roll_up_history,
-        save_offsets, save_results, save_step, scheduled, schema_channel, seconds_option,
-        send_signal, serve_all_reviews, serve_in_claim, serve_list, serve_lists, serve_reviews,
+        save_offsets, save_results, scheduled, schema_channel, seconds_option, send_signal,
+        serve_all_reviews, serve_in_claim, serve_list, serve_lists, serve_reviews,
         serve_slot_request_in_commit, serve_slot_requests, serve_waits, set_asleep, set_capacity,
         shelve_message, shown_dead, shown_finished, shown_pending, shown_processing,
-        shown_scheduled, shows_lease, signal_for, slice_size, slots_by_settings, speed_up_lists,
-        steps_awaiting, storable_error, store_schedule, stored_headers, submit_slot_requests,
-        suspend, sweep_again_if_expired, sweep_heartbeats, sweep_size, sweep_slice, take_history,
+        shown_scheduled, shows_lease, signal_for, slice_size, speed_up_lists, steps_awaiting,
+        storable_error, store_schedule, stored_headers, submit_slot_requests, suspend,
+        sweep_again_if_expired, sweep_heartbeats, sweep_size, sweep_slice, take_history,
         take_in_window, take_paced, take_permits, take_slot_requests, to_microseconds, to_seconds,
         top_class, try_history_lock, try_write_heartbeat, ttl_option, turn_lag, turn_pending,
         turn_processing, turn_scheduled, unescaped, unfinished_pause, update_watch, usage_of,

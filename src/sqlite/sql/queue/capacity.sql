@@ -33,7 +33,9 @@ SELECT id FROM _honker_live WHERE id > :after ORDER BY id LIMIT 1 OFFSET :offset
 
 -- name: count_jobs(queue: text, after: int, last: int?)
 INSERT INTO _skein_bounded_jobs (queue, priority, id, bytes)
-SELECT queue, priority, id, length(CAST(payload AS BLOB)) FROM _honker_live
+SELECT queue, iif(id IN (SELECT id FROM _skein_begun_jobs), 'begun', priority), id,
+    length(CAST(payload AS BLOB))
+FROM _honker_live
 WHERE id > :after AND id <= coalesce(:last, :MAX_INTEGER) AND queue = :queue
 ON CONFLICT (queue, priority, id) DO NOTHING;
 

@@ -20,14 +20,31 @@
 ({{is_runnable}} AND NOT (:skips_suspects AND attempts + 1 >= max_attempts AND attempts > 0
     AND (state = 'processing' OR EXISTS (SELECT 1 FROM _skein_job_lapses WHERE job_id = id))))
 
--- In claim order. Programs without the state 'scheduled' store future jobs as 'pending', so
--- run_at must be checked here too. A job that is known to have no delay is due even if the clock
--- has been set back; see tables/due_times.sql.
--- fragment: pending_jobs
-_honker_live INDEXED BY _honker_live_ready
-WHERE state = 'pending' AND queue = :queue AND (run_at <= :now OR run_at = created_at OR EXISTS (
+-- Programs without the state 'scheduled' store future jobs as 'pending', so run_at must be checked
+-- here too. A job that is known to have no delay is due even if the clock has been set back; see
+-- tables/due_times.sql.
+-- fragment: is_due
+(run_at <= :now OR run_at = created_at OR EXISTS (
     SELECT 1 FROM _skein_due_times AS due
     WHERE due.id = _honker_live.id AND due.run_at = _honker_live.run_at AND due.due_at IS NULL))
+
+-- In claim order, except that those which have begun go first in their priority.
+-- fragment: pending_jobs
+_honker_live INDEXED BY _honker_live_ready
+WHERE state = 'pending' AND queue = :queue AND {{is_due}}
+
+-- The plus keeps SQLite from walking through all such jobs.
+-- fragment: has_begun
+(+id IN (SELECT id FROM _skein_begun_jobs))
+
+-- The first pending jobs that have begun, and may be taken.
+-- fragment: first_begun_jobs
+(SELECT id, priority, run_at FROM _skein_begun_jobs AS begun INDEXED BY _skein_begun_jobs_ready
+WHERE state = 'pending' AND queue = :queue
+    AND EXISTS (
+        SELECT 1 FROM _honker_live
+        WHERE id = begun.id AND state = 'pending' AND {{is_due}} AND {{may_be_taken}})
+ORDER BY priority DESC, run_at, id LIMIT :limit)
 
 -- fragment: due_scheduled_jobs
 _honker_live INDEXED BY _honker_live_scheduled
@@ -53,6 +70,20 @@ iif(
 -- fragment: lapsed_jobs
 _honker_live INDEXED BY _honker_live_processing_deadline
 WHERE state = 'processing' AND queue = :queue AND claim_expires_at < :now
+
+-- In a paused queue, the search for those that await their turn would walk past the held ones.
+-- fragment: claimable_begun_ids
+SELECT id FROM {{first_begun_jobs}}
+UNION ALL
+SELECT id FROM (
+    SELECT id FROM _skein_limited_jobs AS jobs INDEXED BY _skein_limited_jobs_begun_by_turn
+    WHERE queue = :queue AND turn IS NOT NULL AND has_begun AND EXISTS (
+        SELECT 1 FROM _honker_live
+        WHERE id = jobs.id AND run_at = :AWAITING_TURN AND {{may_be_taken}})
+    ORDER BY priority DESC, turn
+    LIMIT iif(EXISTS (SELECT 1 FROM _skein_paused_queues WHERE queue = :queue), 0, :limit))
+UNION ALL
+SELECT id FROM {{lapsed_jobs}} AND {{has_begun}} AND {{may_be_taken}}
 
 -- The ids of the jobs that expired without being claimed. The recursion steps from one second of
 -- expiry to the next, not from job to job, because many jobs may have expired while leased.
@@ -98,6 +129,9 @@ SELECT 1 WHERE {{has_expired_jobs}}
 
 -- name: has_pending_job(queue: text, now: int, skips_suspects: bool) -> exists
 SELECT 1 FROM {{pending_jobs}} AND {{may_be_taken}} LIMIT 1;
+
+-- name: count_begun(queue: text, now: int, limit: int, skips_suspects: bool) -> one int
+SELECT count(*) FROM ({{claimable_begun_ids}} LIMIT :limit);
 
 -- name: has_expired_job(queue: text, now: int) -> exists
 SELECT 1 WHERE {{has_expired_jobs}};
@@ -161,12 +195,13 @@ UPDATE _honker_live
 SET state = 'pending', worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL
 WHERE id IN (
     SELECT id FROM {{lapsed_jobs}} AND {{is_runnable}}
-        AND (-priority, run_at, id) > (
-            SELECT -blocked.priority, blocked.run_at, blocked.id
+        AND (-priority, -{{has_begun}}, run_at, id) > (
+            SELECT -blocked.priority, -blocked.has_begun, blocked.run_at, blocked.id
             FROM _skein_limited_jobs AS blocked
             WHERE blocked.queue = :queue AND blocked.slot_state = :SLOT_BLOCKED
                 AND blocked.key = (SELECT key FROM _skein_limited_jobs WHERE id = _honker_live.id)
-            ORDER BY blocked.priority DESC, blocked.run_at, blocked.id LIMIT 1))
+            ORDER BY blocked.priority DESC, blocked.has_begun DESC, blocked.run_at, blocked.id
+            LIMIT 1))
 RETURNING id;
 
 -- name: end_lapsed_leases(queue: text, now: int) -> many int
@@ -186,16 +221,16 @@ id, payload, attempts + 1 AS attempt, max_attempts, run_at, state = 'processing'
 
 -- name: select_pending(queue: text, now: int, limit: int, skips_suspects: bool)
 --     -> many (id: int, payload: text, attempt: int, max_attempts: int, run_at: int,
---     had_lapsed: bool, has_metadata: bool)
--- The usual case: no lease has lapsed, so the index has the jobs in claim order.
-SELECT {{claimable_job}}
+--     had_lapsed: bool, has_metadata: bool, has_begun: bool)
+-- The usual case: no job has begun and no lease has lapsed, so the index has the claim order.
+SELECT {{claimable_job}}, 0 AS has_begun
 FROM {{pending_jobs}} AND {{may_be_taken}}
 ORDER BY priority DESC, run_at, id LIMIT :limit;
 
 -- name: select_pending_or_lapsed like select_pending
 -- No index orders lapsed jobs by priority, so they are sorted. Only the selected jobs have their
 -- payloads read.
-SELECT {{claimable_job}} FROM _honker_live
+SELECT {{claimable_job}}, 0 AS has_begun FROM _honker_live
 WHERE id IN (
     SELECT id FROM (
         SELECT * FROM (
@@ -208,26 +243,39 @@ ORDER BY priority DESC, run_at, id LIMIT :limit;
 
 -- name: select_in_turn like select_pending
 -- Also reads the jobs that await their turn; see tables/held_jobs.sql. Each of those sorts directly
--- after the pending job that it went behind.
-SELECT {{claimable_job}}
+-- after the pending job that it went behind. The jobs that have begun are removed from the pending
+-- ones only after the LIMIT, so that the statement does not walk past all of them.
+SELECT {{claimable_job}}, {{has_begun}} AS has_begun
 FROM (
-    SELECT * FROM (
-        SELECT id AS job_id, priority AS job_priority, run_at AS at, id AS at_id, 0 AS turn
-        FROM {{pending_jobs}} AND {{may_be_taken}}
+    SELECT id AS job_id, priority AS job_priority, 1 AS goes_first, run_at AS at, id AS at_id,
+        0 AS turn
+    FROM {{first_begun_jobs}}
+    UNION ALL
+    SELECT id, priority, 0, run_at, id, 0 FROM (
+        SELECT id, priority, run_at FROM {{pending_jobs}} AND {{may_be_taken}}
         ORDER BY priority DESC, run_at, id LIMIT :limit)
+    WHERE NOT {{has_begun}}
     UNION ALL
-    SELECT id, priority, run_at, id, 0 FROM {{lapsed_jobs}} AND {{may_be_taken}}
+    SELECT id, priority, {{has_begun}}, run_at, id, 0 FROM {{lapsed_jobs}} AND {{may_be_taken}}
     UNION ALL
     SELECT * FROM (
-        SELECT id, priority, behind_run_at, behind_id, turn
+        SELECT id, priority, 0, behind_run_at, behind_id, turn
         FROM _skein_limited_jobs AS jobs INDEXED BY _skein_limited_jobs_by_turn
         WHERE queue = :queue AND turn IS NOT NULL AND EXISTS (
             SELECT 1 FROM _honker_live
             WHERE id = jobs.id AND run_at = :AWAITING_TURN AND {{may_be_taken}})
         ORDER BY priority DESC, turn LIMIT :limit)
-    ORDER BY job_priority DESC, at, at_id, turn LIMIT :limit)
+    ORDER BY job_priority DESC, goes_first DESC, at, at_id, turn LIMIT :limit)
 CROSS JOIN _honker_live ON id = job_id
-ORDER BY job_priority DESC, at, at_id, turn;
+ORDER BY job_priority DESC, goes_first DESC, at, at_id, turn;
+
+-- name: select_begun like select_pending
+-- For a queue whose rate allows no further job to begin.
+SELECT {{claimable_job}}, 1 AS has_begun FROM _honker_live
+WHERE id IN ({{claimable_begun_ids}})
+ORDER BY priority DESC, (SELECT turn FROM _skein_limited_jobs WHERE id = _honker_live.id),
+    run_at, id
+LIMIT :limit;
 
 -- name: select_bounded like select_pending
 -- For a queue with more dead jobs than one sweep removes. Reads only the first pending and the
@@ -237,7 +285,7 @@ ORDER BY job_priority DESC, at, at_id, turn;
 WITH last_expired AS (
     SELECT priority, run_at, id FROM _honker_live INDEXED BY _honker_live_expiry
     WHERE queue = :queue AND expires_at <= :now ORDER BY expires_at DESC LIMIT 1)
-SELECT {{claimable_job}} FROM _honker_live
+SELECT {{claimable_job}}, {{has_begun}} AS has_begun FROM _honker_live
 WHERE id IN (
     SELECT id FROM (
         SELECT DISTINCT id, priority, run_at FROM (
@@ -266,9 +314,11 @@ WHERE id IN (
             SELECT * FROM (
                 SELECT id, priority, run_at, state, attempts, max_attempts, expires_at
                 FROM {{lapsed_jobs}} ORDER BY claim_expires_at LIMIT 1000))
-        WHERE {{may_be_taken}})
-    ORDER BY priority DESC, run_at, id LIMIT :limit)
-ORDER BY priority DESC, run_at, id LIMIT :limit;
+        WHERE {{may_be_taken}}
+        UNION
+        SELECT id, priority, run_at FROM {{first_begun_jobs}})
+    ORDER BY priority DESC, {{has_begun}} DESC, run_at, id LIMIT :limit)
+ORDER BY priority DESC, has_begun DESC, run_at, id LIMIT :limit;
 
 -- name: lease(worker: text, lease_end: int, now: int, ids: int[])
 UPDATE _honker_live

@@ -101,9 +101,9 @@ SELECT CASE
                 < slot_count - 1
             OR (SELECT count(*) FROM {{jobs_of_key}} AND slot_state = :SLOT_GRANTED) < slot_count)
         THEN :SLOT_GRANTED
-    WHEN (SELECT priority > :priority OR (priority = :priority AND run_at <= :run_at)
-            FROM {{jobs_of_key}} AND slot_state = :SLOT_GRANTED ORDER BY priority, run_at DESC
-            LIMIT 1)
+    WHEN (SELECT priority > :priority OR (priority = :priority AND (has_begun OR run_at <= :run_at))
+            FROM {{jobs_of_key}} AND slot_state = :SLOT_GRANTED
+            ORDER BY priority, has_begun, run_at DESC LIMIT 1)
         THEN :SLOT_BLOCKED
     ELSE :SLOT_CANDIDATE END
 FROM _skein_job_limits
@@ -115,10 +115,11 @@ VALUES (:id, :queue, :key, :slot_state, :priority, :run_at);
 
 -- name: add_redriven_job(id: int, key: text)
 -- If a pause already holds the job, the state and due time that it had before apply.
-INSERT INTO _skein_limited_jobs (id, queue, key, slot_state, priority, run_at)
+INSERT INTO _skein_limited_jobs (id, queue, key, slot_state, priority, run_at, has_begun)
 SELECT live.id, live.queue, :key,
     iif(coalesce(paused.state, live.state) = 'pending', :SLOT_CANDIDATE, :SLOT_NONE),
-    live.priority, coalesce(paused.run_at, live.run_at)
+    live.priority, coalesce(paused.run_at, live.run_at),
+    EXISTS (SELECT 1 FROM _skein_begun_jobs WHERE id = :id)
 FROM _honker_live AS live LEFT JOIN _skein_paused_jobs AS paused ON paused.id = live.id
 WHERE live.id = :id;
 

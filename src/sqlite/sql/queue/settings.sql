@@ -138,6 +138,31 @@ CROSS JOIN _honker_live AS live ON live.id = jobs.id
 WHERE jobs.queue = :queue AND jobs.key = :key AND jobs.slot_state = :SLOT_GRANTED
     AND live.state = 'processing';
 
+-- fragment: begun_jobs_of_key
+_skein_limited_jobs AS jobs INDEXED BY _skein_limited_jobs_begun
+WHERE queue = :queue AND key = :key AND has_begun
+
+-- fragment: is_unclaimed
+(SELECT state FROM _honker_live WHERE id = jobs.id) <> 'processing'
+
+-- name: count_due_begun(queue: text, key: text, limit: int) -> one int
+SELECT count(*) FROM (
+    SELECT 1 FROM {{begun_jobs_of_key}}
+        AND slot_state BETWEEN :SLOT_GRANTED AND :SLOT_BLOCKED AND {{is_unclaimed}}
+    LIMIT :limit);
+
+-- name: block_without_permit(queue: text, key: text, permits: int)
+UPDATE _skein_limited_jobs SET slot_state = :SLOT_BLOCKED WHERE id IN (
+    SELECT id FROM _skein_limited_jobs AS jobs
+    WHERE queue = :queue AND key = :key AND slot_state = :SLOT_GRANTED
+        AND NOT has_begun AND {{is_unclaimed}}
+    ORDER BY priority DESC, has_begun DESC, run_at, id LIMIT -1 OFFSET :permits);
+
+-- name: grant_to_begun(queue: text, key: text, limit: int)
+UPDATE _skein_limited_jobs SET slot_state = :SLOT_GRANTED WHERE id IN (
+    SELECT id FROM {{begun_jobs_of_key}} AND slot_state = :SLOT_BLOCKED
+    ORDER BY priority DESC, run_at, id LIMIT :limit);
+
 -- name: set_slots(queue: text, key: text, slots: int)
 -- Separate from record_review, because writing this column makes a trigger count the key's jobs.
 UPDATE _skein_job_limits SET slot_count = :slots WHERE queue = :queue AND key = :key;
@@ -148,9 +173,9 @@ SET requested_limit = :requested_limit, review_at = :review_at,
     reviewed_at = iif(:review_at IS NULL, NULL, :time)
 WHERE queue = :queue AND key = :key;
 
--- name: select_keys_of_jobs(ids: int[]) -> many text
+-- name: select_keys_of_jobs(ids: int[]) -> many (key: text, has_begun: bool)
 -- One row for each of the jobs whose key needs reviews.
-SELECT jobs.key FROM _skein_limited_jobs AS jobs
+SELECT jobs.key, jobs.has_begun FROM _skein_limited_jobs AS jobs
 WHERE EXISTS (
         SELECT 1 FROM {{keys_with_settings}}
         WHERE limits.queue = jobs.queue AND limits.key = jobs.key

@@ -6,9 +6,11 @@
 (attempts < max_attempts AND (expires_at IS NULL OR expires_at > :now))
 
 -- A job whose lease has lapsed does not count as unclaimed. Its worker may still finish it, without
--- knowing of the request that found the key taken.
+-- knowing of the request that found the key taken. Nor does one that has begun, for its steps may
+-- have read what that request has changed.
 -- fragment: is_unclaimed
-(state IN ('pending', 'scheduled') AND {{is_runnable}})
+(state IN ('pending', 'scheduled') AND {{is_runnable}}
+    AND NOT EXISTS (SELECT 1 FROM _skein_begun_jobs WHERE id = live.id))
 
 -- fragment: has_live_job
 EXISTS (SELECT 1 FROM _honker_live WHERE id = _skein_unique_jobs.id)
@@ -31,14 +33,16 @@ WHERE queue = :queue AND key = :key
                 OR {{is_runnable}})))));
 
 -- name: find_earlier_holder(queue: text, key: text, now: int) -> one int
-SELECT earlier.id FROM _skein_earlier_unique_jobs AS earlier
+SELECT earlier.id
+FROM _skein_earlier_unique_jobs AS earlier INDEXED BY _skein_earlier_unique_jobs_not_begun
 CROSS JOIN _honker_live AS live ON live.id = earlier.id
-WHERE earlier.queue = :queue AND earlier.key = :key AND live.queue = :queue AND {{is_unclaimed}}
+WHERE earlier.queue = :queue AND earlier.key = :key AND NOT has_begun
+    AND live.queue = :queue AND {{is_unclaimed}}
 ORDER BY earlier.id LIMIT 1;
 
 -- name: remember_earlier_holder(queue: text, key: text)
-INSERT INTO _skein_earlier_unique_jobs (id, queue, key)
-SELECT id, queue, key FROM _skein_unique_jobs
+INSERT INTO _skein_earlier_unique_jobs (id, queue, key, has_begun)
+SELECT id, queue, key, id IN (SELECT id FROM _skein_begun_jobs) FROM _skein_unique_jobs
 WHERE queue = :queue AND key = :key AND {{has_live_job}}
 ON CONFLICT DO NOTHING;
 

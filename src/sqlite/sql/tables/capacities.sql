@@ -33,6 +33,9 @@ CREATE TABLE IF NOT EXISTS _skein_capacities (
 
 -- The live jobs of those queues, in the order in which they are dropped. The shared format allows
 -- no such index. Setting is_dropped removes the job.
+--
+-- The priority of a job that has begun is the text 'begun', which sorts after all numbers. So the
+-- search for jobs to drop ends before it reaches any of those.
 CREATE TABLE IF NOT EXISTS _skein_bounded_jobs (
     queue TEXT NOT NULL,
     priority INTEGER NOT NULL,
@@ -49,7 +52,8 @@ AFTER INSERT ON _honker_live
 WHEN EXISTS (SELECT 1 FROM _skein_capacities WHERE queue = NEW.queue)
 BEGIN
     INSERT INTO _skein_bounded_jobs (queue, priority, id, bytes)
-    VALUES (NEW.queue, NEW.priority, NEW.id, length(CAST(NEW.payload AS BLOB)))
+    VALUES (NEW.queue, iif(NEW.id IN (SELECT id FROM _skein_begun_jobs), 'begun', NEW.priority),
+        NEW.id, length(CAST(NEW.payload AS BLOB)))
     ON CONFLICT (queue, priority, id) DO NOTHING;
 
     UPDATE _skein_capacities SET new_job = NEW.id WHERE queue = NEW.queue;
@@ -60,10 +64,11 @@ AFTER UPDATE OF queue, priority, payload ON _honker_live
 WHEN EXISTS (SELECT 1 FROM _skein_capacities WHERE queue IN (OLD.queue, NEW.queue))
 BEGIN
     DELETE FROM _skein_bounded_jobs
-    WHERE queue = OLD.queue AND priority = OLD.priority AND id = OLD.id;
+    WHERE queue = OLD.queue AND priority IN (OLD.priority, 'begun') AND id = OLD.id;
 
     INSERT INTO _skein_bounded_jobs (queue, priority, id, bytes)
-    SELECT queue, NEW.priority, NEW.id, length(CAST(NEW.payload AS BLOB))
+    SELECT queue, iif(NEW.id IN (SELECT id FROM _skein_begun_jobs), 'begun', NEW.priority),
+        NEW.id, length(CAST(NEW.payload AS BLOB))
     FROM _skein_capacities WHERE queue = NEW.queue;
 
     UPDATE _skein_capacities SET new_job = NEW.id
@@ -80,6 +85,24 @@ BEGIN
 
     UPDATE _skein_capacities SET new_letter = OLD.id
     WHERE queue = OLD.queue AND EXISTS (SELECT 1 FROM _honker_dead WHERE id = OLD.id);
+END;
+
+CREATE TRIGGER IF NOT EXISTS _skein_protect_begun_job
+AFTER INSERT ON _skein_begun_jobs
+BEGIN
+    UPDATE _skein_bounded_jobs SET priority = 'begun'
+    WHERE queue = NEW.queue AND priority = NEW.priority AND id = NEW.id;
+END;
+
+-- The job starts over, or it has ended.
+CREATE TRIGGER IF NOT EXISTS _skein_unprotect_job
+AFTER DELETE ON _skein_begun_jobs
+BEGIN
+    UPDATE _skein_bounded_jobs SET priority = OLD.priority
+    WHERE queue = OLD.queue AND priority = 'begun' AND id = OLD.id
+        AND EXISTS (SELECT 1 FROM _honker_live WHERE id = OLD.id);
+
+    DELETE FROM _skein_bounded_jobs WHERE queue = OLD.queue AND priority = 'begun' AND id = OLD.id;
 END;
 
 CREATE TRIGGER IF NOT EXISTS _skein_raise_usage
@@ -110,7 +133,8 @@ BEGIN
     SELECT RAISE(ABORT, 'queue full: the capacity of the queue has no room for the job')
     FROM _honker_live WHERE id = NEW.new_job
         AND (NEW.when_full <> 'drop_oldest' OR length(CAST(payload AS BLOB)) > NEW.max_bytes
-            OR state = 'processing' OR EXISTS (SELECT 1 FROM _honker_dead WHERE id = NEW.new_job));
+            OR state = 'processing' OR id IN (SELECT id FROM _skein_begun_jobs)
+            OR EXISTS (SELECT 1 FROM _honker_dead WHERE id = NEW.new_job));
 
     UPDATE _skein_bounded_jobs SET is_dropped = 1 WHERE (queue, priority, id) IN (
         SELECT queue, priority, id FROM _skein_bounded_jobs AS job
@@ -194,5 +218,7 @@ UPDATE _skein_capacities SET jobs = 0, bytes = 0, counted_through = NULL,
     dead_letters = (SELECT count(*) FROM _honker_dead WHERE queue = _skein_capacities.queue);
 
 INSERT INTO _skein_bounded_jobs (queue, priority, id, bytes)
-SELECT queue, priority, id, length(CAST(payload AS BLOB)) FROM _honker_live
+SELECT queue, iif(id IN (SELECT id FROM _skein_begun_jobs), 'begun', priority), id,
+    length(CAST(payload AS BLOB))
+FROM _honker_live
 WHERE EXISTS (SELECT 1 FROM _skein_capacities) AND queue IN (SELECT queue FROM _skein_capacities);

@@ -22,7 +22,8 @@
 -- is_required those of them that must finish.
 --
 -- outcome is NULL while the dependency is live, and then 'finished', 'dead', 'cancelled', 'dropped'
--- or 'gone'. error and died_at (epoch seconds) are those of its dead letter.
+-- or 'gone'. error and died_at (epoch seconds) are those of its dead letter. result is a copy of
+-- its result, which may expire or be pruned before the job needs it.
 CREATE TABLE IF NOT EXISTS _skein_dependencies (
     job_id INTEGER NOT NULL,
     dependency_id INTEGER NOT NULL,
@@ -33,6 +34,7 @@ CREATE TABLE IF NOT EXISTS _skein_dependencies (
     outcome TEXT,
     died_at INTEGER,
     error TEXT,
+    result TEXT,
     PRIMARY KEY (job_id, dependency_id)
 ) WITHOUT ROWID;
 
@@ -86,6 +88,19 @@ BEGIN
     WHERE dependency_id = NEW.id;
 END;
 
+-- A result may be saved before the end of its job, or after it.
+CREATE TRIGGER IF NOT EXISTS _skein_record_result
+AFTER INSERT ON _honker_results
+BEGIN
+    UPDATE _skein_dependencies SET result = NEW.value WHERE dependency_id = NEW.job_id;
+END;
+
+CREATE TRIGGER IF NOT EXISTS _skein_record_changed_result
+AFTER UPDATE OF value ON _honker_results
+BEGIN
+    UPDATE _skein_dependencies SET result = NEW.value WHERE dependency_id = NEW.job_id;
+END;
+
 -- ---- Acting on them ----------------------------------------------------------------------------
 
 CREATE TRIGGER IF NOT EXISTS _skein_release_dependent
@@ -103,6 +118,31 @@ BEGIN
         WHERE hold.id = NEW.job_id)
     WHERE id = NEW.job_id AND EXISTS (
         SELECT 1 FROM _skein_holds WHERE id = NEW.job_id AND reason = 'jobs' AND NOT is_released);
+END;
+
+-- A job whose wait has a deadline is not held, but scheduled for that time. It becomes due as of
+-- the beginning of the wait, whatever the clock says; see due_times.sql.
+CREATE TRIGGER IF NOT EXISTS _skein_wake_dependent
+AFTER UPDATE OF outcome ON _skein_dependencies
+WHEN NEW.is_awaited AND NEW.outcome IS NOT NULL
+    AND NOT EXISTS (
+        SELECT 1 FROM _skein_dependencies INDEXED BY _skein_dependencies_awaited
+        WHERE job_id = NEW.job_id AND is_awaited AND outcome IS NULL)
+    AND EXISTS (
+        SELECT 1 FROM _skein_steps CROSS JOIN _honker_live ON id = job_id
+        WHERE job_id = NEW.job_id AND kind = 'jobs' AND ended_at IS NULL AND deadline IS NOT NULL
+            AND attempts = suspended_attempt AND state = 'scheduled')
+BEGIN
+    DELETE FROM _skein_due_times WHERE id = NEW.job_id;
+
+    INSERT INTO _skein_due_times (id, queue, run_at)
+    SELECT id, queue, began_at / 1000000 FROM _skein_steps CROSS JOIN _honker_live ON id = job_id
+    WHERE job_id = NEW.job_id AND attempts = suspended_attempt AND began_at / 1000000 <> created_at
+    LIMIT 1;
+
+    UPDATE _honker_live SET state = 'pending',
+        run_at = coalesce((SELECT run_at FROM _skein_due_times WHERE id = NEW.job_id), created_at)
+    WHERE id = NEW.job_id;
 END;
 
 -- The first failure counts, but its outcome may still be corrected. A job that has been claimed
@@ -144,9 +184,10 @@ AFTER UPDATE OF id ON _honker_dead
 WHEN NEW.id <> OLD.id
 BEGIN
     INSERT INTO _skein_dependencies (
-        job_id, dependency_id, is_child, is_after, is_required, is_awaited, outcome, died_at, error)
+        job_id, dependency_id, is_child, is_after, is_required, is_awaited, outcome, died_at, error,
+        result)
     SELECT NEW.id, dependency_id, is_child, is_after, is_required, is_awaited, outcome, died_at,
-        error
+        error, result
     FROM _skein_dependencies WHERE job_id = OLD.id;
 
     DELETE FROM _skein_dependencies
@@ -159,6 +200,10 @@ END;
 
 DELETE FROM _skein_dependencies
 WHERE job_id NOT IN (SELECT id FROM _honker_live) AND job_id NOT IN (SELECT id FROM _honker_dead);
+
+UPDATE _skein_dependencies
+SET result = (SELECT value FROM _honker_results AS results WHERE results.job_id = dependency_id)
+WHERE dependency_id IN (SELECT job_id FROM _honker_results);
 
 UPDATE _skein_dependencies SET
     outcome = coalesce(

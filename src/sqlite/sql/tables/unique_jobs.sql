@@ -24,15 +24,19 @@ CREATE INDEX IF NOT EXISTS _skein_unique_jobs_by_end
 ON _skein_unique_jobs (ends_at) WHERE ends_at IS NOT NULL;
 
 -- Live jobs that held a key before a newer job took it. If such a job is retried, it holds the key
--- again whenever no other job does.
+-- again whenever no other job does, unless it has begun.
 CREATE TABLE IF NOT EXISTS _skein_earlier_unique_jobs (
     id INTEGER PRIMARY KEY,
     queue TEXT NOT NULL,
-    key TEXT NOT NULL
+    key TEXT NOT NULL,
+    has_begun INTEGER NOT NULL DEFAULT 0
 );
 
 CREATE INDEX IF NOT EXISTS _skein_earlier_unique_jobs_by_key
 ON _skein_earlier_unique_jobs (queue, key);
+
+CREATE INDEX IF NOT EXISTS _skein_earlier_unique_jobs_not_begun
+ON _skein_earlier_unique_jobs (queue, key) WHERE NOT has_begun;
 
 -- The keys of dead jobs, which a redrive restores.
 CREATE TABLE IF NOT EXISTS _skein_unique_letters (

@@ -14,15 +14,27 @@ job_id = :job_id AND is_awaited AND is_required AND outcome <> 'finished'
 SELECT outcome, died_at, error FROM _skein_dependencies
 WHERE job_id = :job_id AND dependency_id = :dependency_id;
 
+-- name: find_result(job_id: int, dependency_id: int) -> one text
+SELECT result FROM _skein_dependencies WHERE job_id = :job_id AND dependency_id = :dependency_id;
+
 -- name: add(job_id: int, dependency_id: int, is_child: bool, is_after: bool, is_required: bool,
 --     is_awaited: bool, outcome: text?, died_at: int?, error: text?)
 INSERT INTO _skein_dependencies (
-    job_id, dependency_id, is_child, is_after, is_required, is_awaited, outcome, died_at, error)
+    job_id, dependency_id, is_child, is_after, is_required, is_awaited, outcome, died_at, error,
+    result)
 VALUES (
     :job_id, :dependency_id, :is_child, :is_after, :is_required, :is_awaited, :outcome, :died_at,
-    :error)
+    :error, (SELECT value FROM _honker_results WHERE job_id = :dependency_id))
 ON CONFLICT (job_id, dependency_id) DO UPDATE
 SET is_child = is_child OR :is_child, is_awaited = is_awaited OR :is_awaited;
+
+-- name: add_child(id: int, parent_id: int)
+-- A full queue may have dropped the child already.
+INSERT INTO _skein_children (id, parent_id, root_id)
+SELECT :id, :parent_id,
+    coalesce((SELECT root_id FROM _skein_children WHERE id = :parent_id), :parent_id)
+WHERE EXISTS (SELECT 1 FROM _honker_live WHERE id = :id)
+ON CONFLICT (id) DO NOTHING;
 
 -- name: await_none(job_id: int)
 UPDATE _skein_dependencies INDEXED BY _skein_dependencies_awaited
@@ -43,6 +55,10 @@ SELECT 1 FROM _skein_dependencies WHERE dependency_id = :id LIMIT 1;
 
 -- name: has_open(job_id: int) -> exists
 SELECT 1 FROM {{open_dependencies}} LIMIT 1;
+
+-- name: last_deadline(job_id: int) -> one int
+SELECT deadline FROM _skein_steps WHERE job_id = :job_id AND kind = 'jobs'
+ORDER BY number DESC LIMIT 1;
 
 -- name: has_failure(job_id: int) -> exists
 SELECT 1 FROM _skein_dependencies WHERE {{has_failed}} LIMIT 1;

@@ -14,7 +14,17 @@ SELECT count(*) AS count, count(*) FILTER (WHERE {{is_open}}) AS open
 FROM _skein_dependencies WHERE job_id = :job_id;
 
 -- name: find_parent(id: int) -> one int
-SELECT min(job_id) FROM _skein_dependencies WHERE dependency_id = :id AND is_child;
+SELECT parent_id FROM _skein_children WHERE id = :id;
+
+-- name: list_descendants(id: int) -> many (id: int, queue: text)
+SELECT child.id, coalesce(live.queue, dead.queue) AS queue
+FROM (
+    SELECT id FROM _skein_children WHERE parent_id = :id
+    UNION ALL
+    SELECT id FROM _skein_children WHERE root_id = :id AND root_id <> parent_id) AS child
+LEFT JOIN _honker_live AS live ON live.id = child.id
+LEFT JOIN _honker_dead AS dead ON dead.id = child.id
+WHERE coalesce(live.id, dead.id) IS NOT NULL;
 
 -- name: list_dependents(id: int, parent: int?, limit: int) -> many int
 SELECT job_id FROM _skein_dependencies WHERE dependency_id = :id AND job_id IS NOT :parent
@@ -23,7 +33,8 @@ ORDER BY job_id LIMIT :limit;
 -- name: count_waits(time: int, limit: int)
 --     -> many (queue: text, kind: text, count: int, oldest_job: int, since: int, signal: text,
 --     awaited_job: int, is_partial: bool)
--- Reads at most `:limit` waits for signals. The queues share as many waits for jobs.
+-- Reads at most `:limit` waits for signals, and as many waits for jobs that have a deadline. The
+-- queues share as many of the other waits for jobs.
 WITH RECURSIVE names (name) AS MATERIALIZED (
     SELECT min(queue) FROM _skein_holds WHERE NOT is_released
     UNION
@@ -35,13 +46,18 @@ WITH RECURSIVE names (name) AS MATERIALIZED (
     SELECT job_id, name, began_at, deadline, suspended_attempt
     FROM _skein_steps INDEXED BY _skein_steps_by_signal
     WHERE kind = 'signal' AND ended_at IS NULL LIMIT :limit
+), timed_waits AS MATERIALIZED (
+    SELECT job_id, began_at, deadline, suspended_attempt
+    FROM _skein_steps INDEXED BY _skein_steps_timed_waits
+    WHERE kind = 'jobs' AND ended_at IS NULL AND deadline IS NOT NULL LIMIT :limit
 )
 SELECT queue, kind, count, id AS oldest_job, since, signal,
     iif(kind = 'jobs',
         (SELECT min(dependency_id) FROM _skein_dependencies WHERE job_id = id AND {{is_open}}),
         0) AS awaited_job,
-    iif(kind = 'jobs', count = (SELECT size FROM share), (SELECT count(*) FROM signals) = :limit)
-        AS is_partial
+    iif(kind = 'jobs',
+        count >= (SELECT size FROM share) OR (SELECT count(*) FROM timed_waits) = :limit,
+        (SELECT count(*) FROM signals) = :limit) AS is_partial
 FROM (
     SELECT *, count(*) OVER (PARTITION BY queue, kind) AS count,
         row_number() OVER (PARTITION BY queue, kind ORDER BY since, id) AS position
@@ -49,6 +65,12 @@ FROM (
         SELECT queue, 'signal' AS kind, id, began_at AS since, name AS signal
         FROM signals CROSS JOIN _honker_live ON id = job_id AND attempts = suspended_attempt
         WHERE deadline IS NULL OR deadline > :time
+        UNION ALL
+        SELECT queue, 'jobs', id, began_at, ''
+        FROM timed_waits CROSS JOIN _honker_live ON id = job_id AND attempts = suspended_attempt
+        WHERE deadline > :time AND EXISTS (
+            SELECT 1 FROM _skein_dependencies INDEXED BY _skein_dependencies_awaited
+            WHERE job_id = id AND {{is_open}})
         UNION ALL
         SELECT queue, 'jobs', id, place, '' FROM names CROSS JOIN _skein_holds ON id IN (
             SELECT id FROM _skein_holds WHERE queue = name AND reason = 'jobs' AND NOT is_released

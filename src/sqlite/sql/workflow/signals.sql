@@ -7,12 +7,13 @@ iif(:now >= :EARLIEST_TRUE_TIME, :EARLIEST_TRUE_TIME, :MIN_INTEGER)
 -- fragment: is_kept
 (expires_at IS NULL OR expires_at > :now OR expires_at < {{first_true_time}})
 
--- name: add(name: text, value: text, time: int, expires_at: int?, now: int)
+-- name: add(name: text, value: text, time: int, expires_at: int?, now: int, replaces: bool)
 INSERT INTO _skein_signals (name, sent_at, expires_at, value)
 VALUES (:name, :time, :expires_at, :value)
 ON CONFLICT (name) DO UPDATE
-SET sent_at = excluded.sent_at, expires_at = excluded.expires_at, value = excluded.value
-WHERE NOT {{is_kept}};
+SET sent_at = iif({{is_kept}}, sent_at, excluded.sent_at),
+    expires_at = excluded.expires_at, value = excluded.value
+WHERE :replaces OR NOT {{is_kept}};
 
 -- name: find(name: text, now: int) -> one (sent_at: int, value: text)
 SELECT sent_at, value FROM _skein_signals WHERE name = :name AND {{is_kept}};
@@ -22,7 +23,8 @@ SELECT sent_at, value FROM _skein_signals WHERE name = :name AND {{is_kept}};
 UPDATE _skein_steps INDEXED BY _skein_steps_by_signal
 SET ended_at = :time, value = CAST(:value AS BLOB)
 WHERE kind = 'signal' AND ended_at IS NULL AND name = :name
-    AND (deadline IS NULL OR deadline >= :time OR began_at / 1000000 < {{first_true_time}})
+    AND (deadline IS NULL OR began_at / 1000000 < {{first_true_time}}
+        OR deadline >= (SELECT min(sent_at, :time) FROM _skein_signals WHERE name = :name))
 RETURNING job_id, suspended_attempt AS attempt;
 
 -- name: is_still_suspended(job_id: int, attempt: int?) -> exists

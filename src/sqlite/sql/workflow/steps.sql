@@ -5,12 +5,12 @@
 EXISTS (SELECT 1 FROM _honker_live WHERE id = job_id AND attempts = suspended_attempt)
 
 -- row: step_row(number: int, kind: text, name: text, began_at: int, ended_at: int?, deadline: int?,
---     is_awaited: bool, value: text?)
+--     is_awaited: bool, value: text?, error: text?)
 
 -- fragment: step_columns
 number, kind, name, began_at, ended_at, deadline,
     ended_at IS NULL AND {{is_suspended}} AS is_awaited,
-    value
+    value, error
 
 -- name: list(job_id: int) -> many step_row
 SELECT {{step_columns}} FROM _skein_steps WHERE job_id = :job_id ORDER BY number;
@@ -18,11 +18,21 @@ SELECT {{step_columns}} FROM _skein_steps WHERE job_id = :job_id ORDER BY number
 -- name: find(job_id: int, number: int) -> one step_row
 SELECT {{step_columns}} FROM _skein_steps WHERE job_id = :job_id AND number = :number;
 
+-- name: has_step(job_id: int, number: int) -> exists
+SELECT 1 FROM _skein_steps WHERE job_id = :job_id AND number = :number;
+
+-- name: has_any(job_id: int) -> exists
+SELECT 1 FROM _skein_steps WHERE job_id = :job_id LIMIT 1;
+
+-- name: find_job(job_id: int) -> one (priority: int, checkpoint_step: int?)
+SELECT priority, checkpoint_step FROM _honker_live LEFT JOIN _skein_job_notes USING (id)
+WHERE id = :job_id;
+
 -- name: save(job_id: int, number: int, kind: text, name: text, began_at: int, ended_at: int?,
---     value: text?)
+--     value: text?, error: text?)
 -- Changes no row if another handle of the claim has used the number for another step.
-INSERT INTO _skein_steps (job_id, number, kind, name, began_at, ended_at, value)
-VALUES (:job_id, :number, :kind, :name, :began_at, :ended_at, CAST(:value AS BLOB))
+INSERT INTO _skein_steps (job_id, number, kind, name, began_at, ended_at, value, error)
+VALUES (:job_id, :number, :kind, :name, :began_at, :ended_at, CAST(:value AS BLOB), :error)
 ON CONFLICT (job_id, number) DO UPDATE SET ended_at = excluded.ended_at, value = excluded.value
 WHERE kind = :kind AND name = :name AND kind NOT IN ('function', 'children');
 
@@ -34,6 +44,16 @@ ON CONFLICT (job_id, number) DO UPDATE
 SET began_at = :time, deadline = :time + (deadline - began_at)
 WHERE ended_at IS NULL AND began_at > :time + :MAX_CLOCK_SKEW * 1000000;
 
+-- name: reopen_wait(job_id: int, number: int)
+UPDATE _skein_steps SET ended_at = NULL, value = NULL
+WHERE job_id = :job_id AND number = :number AND kind = 'signal';
+
+-- name: end_wait(job_id: int, time: int)
+-- A redriven job may be held in its wait for jobs without having been suspended again.
+UPDATE _skein_steps SET deadline = min(coalesce(deadline, :time), :time)
+WHERE job_id = :job_id AND ended_at IS NULL AND ({{is_suspended}} OR (kind = 'jobs' AND EXISTS (
+    SELECT 1 FROM _skein_holds WHERE id = :job_id AND reason = 'jobs' AND NOT is_released)));
+
 -- name: mark_suspended(job_id: int, number: int, attempt: int?)
 UPDATE _skein_steps SET suspended_attempt = :attempt WHERE job_id = :job_id AND number = :number;
 
@@ -43,3 +63,6 @@ SELECT max({{is_suspended}}) FROM _skein_steps WHERE job_id = :job_id;
 
 -- name: remove(job_id: int)
 DELETE FROM _skein_steps WHERE job_id = :job_id;
+
+-- name: forget_beginning(job_id: int)
+DELETE FROM _skein_begun_jobs WHERE id = :job_id;

@@ -94,38 +94,53 @@ struct selection {
     std::vector<std::int64_t> ids_with_metadata;
 };
 
-selection select_jobs(session& db, claim_query& select, const job_claim& claim, std::int64_t limit,
-                      std::int64_t now)
+core::claimed_job claimed_job_of(session& db, claim_sql::select_pending_row& row,
+                                 const job_claim& claim, std::int64_t now)
 {
-    selection selected;
+    core::claimed_job job;
+    job.fence.id = row.id;
+    job.fence.worker_id = claim.worker_id;
+    job.fence.attempts = row.attempt;
+    job.payload = std::move(row.payload);
+    job.max_attempts = row.max_attempts;
+    job.claimed_at = now;
+    job.claim_expires_at = core::saturating_add(now, claim.visibility);
+    job.run_at = row.run_at;
+    if (job.run_at == awaiting_turn) {
+        job.run_at = sql::queue::held_jobs::find_due_time(db, {.id = row.id}).value_or(now);
+    }
+    job.had_lapsed = row.had_lapsed;
+    job.history = find_attempt_history(db, row.id, row.attempt - 1);
+    job.history.lapses += row.had_lapsed ? 1 : 0;
+    job.has_begun = row.has_begun;
+    return job;
+}
+
+/// Adds jobs until the selection has `limit`. Returns false if it has stopped at a job for which
+/// none of the `permits` is left.
+bool extend_selection(session& db, selection& selected, claim_query& select, const job_claim& claim,
+                      std::int64_t limit, std::int64_t permits, std::int64_t now)
+{
     job_claim_result& result = selected.result;
-    result.prefetched_bytes = claim.prefetched_bytes;
-    const std::int64_t lease_end = core::saturating_add(now, claim.visibility);
+    const std::vector<std::int64_t> earlier_ids = ids_in_order(result.jobs);
     auto rows = select.open(db, {.queue = claim.queue,
                                  .now = now,
                                  .limit = limit,
                                  .skips_suspects = claim.suspects == core::suspect_rule::skip});
     while (auto row = rows.next()) {
+        if (std::ranges::binary_search(earlier_ids, row->id)) {
+            continue;
+        }
+        if (!row->has_begun && --permits < 0) {
+            return false;
+        }
         if (claim.is_prefetch &&
             !core::can_be_prefetched(row->attempt, row->max_attempts, row->had_lapsed)) {
             result.has_stopped = true;
             break;
         }
-        core::claimed_job& job = result.jobs.emplace_back();
-        job.fence.id = row->id;
-        job.fence.worker_id = claim.worker_id;
-        job.fence.attempts = row->attempt;
-        job.payload = std::move(row->payload);
-        job.max_attempts = row->max_attempts;
-        job.claimed_at = now;
-        job.claim_expires_at = lease_end;
-        job.run_at = row->run_at;
-        if (job.run_at == awaiting_turn) {
-            job.run_at = sql::queue::held_jobs::find_due_time(db, {.id = row->id}).value_or(now);
-        }
-        job.had_lapsed = row->had_lapsed;
-        job.history = find_attempt_history(db, row->id, row->attempt - 1);
-        job.history.lapses += row->had_lapsed ? 1 : 0;
+        const core::claimed_job& job =
+            result.jobs.emplace_back(claimed_job_of(db, *row, claim, now));
         if (row->has_metadata) {
             selected.ids_with_metadata.push_back(row->id);
         }
@@ -137,6 +152,30 @@ selection select_jobs(session& db, claim_query& select, const job_claim& claim, 
             result.has_stopped = true;
             break;
         }
+        if (std::ssize(result.jobs) == limit) {
+            break;
+        }
+    }
+    return true;
+}
+
+selection select_jobs(session& db, claim_query& select, const job_claim& claim, std::int64_t limit,
+                      std::int64_t now, std::int64_t permits = claim_allowance().permits)
+{
+    selection selected;
+    selected.result.prefetched_bytes = claim.prefetched_bytes;
+    // The statement sorts all that it returns, so it must not get a limit that the rate rules out.
+    std::int64_t max_jobs = limit;
+    if (permits < limit) {
+        const bool skips_suspects = claim.suspects == core::suspect_rule::skip;
+        const auto begun_jobs = claim_sql::count_begun(db, {.queue = claim.queue,
+                                                            .now = now,
+                                                            .limit = limit - permits,
+                                                            .skips_suspects = skips_suspects});
+        max_jobs = permits + begun_jobs.value_or(0);
+    }
+    if (!extend_selection(db, selected, select, claim, max_jobs, permits, now)) {
+        extend_selection(db, selected, claim_sql::select_begun, claim, max_jobs, 0, now);
     }
     return selected;
 }
@@ -165,7 +204,7 @@ void continue_pause(session& db, std::string_view queue)
     move_paused_jobs(db, queue, max_held_per_claim);
 }
 
-/// The claim of a queue that may have stored settings, or jobs that await their turn.
+/// The claim of a queue that may have stored settings, or jobs that have begun or await their turn.
 job_claim_result claim_within_settings(session& db, claim_query& select, const job_claim& claim,
                                        std::int64_t limit, core::exact_time now)
 {
@@ -185,14 +224,16 @@ job_claim_result claim_within_settings(session& db, claim_query& select, const j
         limit < 0 ? allowance.max_jobs : std::min(limit, allowance.max_jobs);
     selection selected;
     do {
-        selected = select_jobs(db, select, claim, max_jobs, now.second);
+        selected = select_jobs(db, select, claim, max_jobs, now.second, allowance.permits);
     } while (!admit_jobs(db, claim.queue, ids_in_order(selected.result.jobs), now));
 
     job_claim_result result = lease_selection(db, std::move(selected), claim, now.second);
-    const bool has_released =
-        !result.jobs.empty() && charge_jobs(db, claim.queue, ids_in_order(result.jobs), now);
+    const std::int64_t permits =
+        std::ranges::count(result.jobs, false, &core::claimed_job::has_begun);
+    const bool has_released = !result.jobs.empty() &&
+                              charge_jobs(db, claim.queue, ids_in_order(result.jobs), permits, now);
     result.is_finished = !has_released && !(allowance.next_review && *allowance.next_review <= now);
-    result.is_limited = allowance.max_jobs == 0;
+    result.is_limited = !allowance.lets_jobs_begin();
     return result;
 }
 

@@ -5,6 +5,7 @@
 #include "sqlite/sql/queue/control.hpp"
 #include "sqlite/sql/queue/metadata.hpp"
 #include "sqlite/sql/workflow/dependencies.hpp"
+#include "sqlite/sql/workflow/steps.hpp"
 #include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/queue/capacity.hpp"
 #include "sqlite/store/queue/due_times.hpp"
@@ -46,15 +47,40 @@ bool apply_job_change(session& db, std::string_view queue, std::int64_t id,
     if (had_worker) {
         count_job_lapse(db, id);
     }
-    const bool has_ended_wait = is_new_payload && remove_steps(db, id);
-    if (change.run_at || change.delay || has_ended_wait) {
+    const bool starts_over = change.starts_over || (is_new_payload && !has_job_begun(db, id));
+    const bool has_ended_wait = starts_over && remove_steps(db, id);
+    // The handler may wait for another signal with the new payload.
+    const bool must_look_again =
+        is_new_payload &&
+        sql::workflow::steps::is_job_suspended(db, {.job_id = id}).value_or(false);
+    if (change.run_at || change.delay || has_ended_wait || must_look_again) {
         reschedule_job(db, id, core::due_of(change.run_at, change.delay, now));
     }
-    if (is_new_payload) {
+    if (starts_over) {
         sql::queue::metadata::clear_progress(db, {.id = id});
         renew_job_attempts(db, id, std::nullopt);
     }
     return true;
+}
+
+/// Stops counting all claims of a job but the last `kept_claims`. `attempts` is part of the fence
+/// and never decreases, so this raises `max_attempts` instead.
+void forget_attempts(session& db, std::int64_t id, std::int64_t kept_claims,
+                     std::optional<std::int64_t> allowed)
+{
+    const auto [claims, max_claims] =
+        control_sql::find_attempts(db, {.id = id}).value_or(control_sql::find_attempts_row());
+    const std::int64_t uncounted = claims - kept_claims;
+    const std::int64_t new_max_claims = core::saturating_add(
+        uncounted,
+        allowed ? *allowed : find_attempt_history(db, id, uncounted).max_attempts_of(max_claims));
+    if (new_max_claims != max_claims) {
+        control_sql::set_max_attempts(db, {.id = id, .max_attempts = new_max_claims});
+    }
+    if (uncounted != 0) {
+        sql::queue::attempts::set_uncounted(db, {.id = id, .attempts = uncounted});
+        sql::queue::attempts::forget_lapses(db, {.id = id});
+    }
 }
 
 } // namespace
@@ -77,21 +103,14 @@ bool change_job(session& db, std::string_view queue, std::int64_t id,
     return change.payload ? deferring_capacity(db, queue, apply) : apply();
 }
 
-// `attempts` is part of the fence and never decreases, so this raises `max_attempts` instead.
 void renew_job_attempts(session& db, std::int64_t id, std::optional<std::int64_t> allowed)
 {
-    const auto [attempts, max_attempts] =
-        control_sql::find_attempts(db, {.id = id}).value_or(control_sql::find_attempts_row());
-    const std::int64_t new_max_attempts = core::saturating_add(
-        attempts,
-        allowed ? *allowed : find_attempt_history(db, id, attempts).max_attempts_of(max_attempts));
-    if (new_max_attempts != max_attempts) {
-        control_sql::set_max_attempts(db, {.id = id, .max_attempts = new_max_attempts});
-    }
-    if (attempts != 0) {
-        sql::queue::attempts::set_uncounted(db, {.id = id, .attempts = attempts});
-        sql::queue::attempts::forget_lapses(db, {.id = id});
-    }
+    forget_attempts(db, id, 0, allowed);
+}
+
+void make_claim_first_attempt(session& db, std::int64_t id)
+{
+    forget_attempts(db, id, 1, std::nullopt);
 }
 
 bool request_job_stop(session& db, std::string_view queue, std::int64_t id, std::int64_t now)

@@ -19,8 +19,8 @@ bool cancel_job(session& db, std::int64_t id);
 /// The same, but only if the job is in this queue.
 bool cancel_job(session& db, std::string_view queue, std::int64_t id);
 
-/// Changes a job that can still be claimed, whether due or not, and whether held or not. A new
-/// payload also renews the attempts, and removes the progress, the checkpoint and the steps.
+/// Changes a job that can still be claimed, whether due or not, and whether held or not. If it
+/// starts over, that renews the attempts, and removes the progress, the checkpoint and the steps.
 /// Returns false if the queue has no such job, or if a worker holds it.
 ///
 /// `require_change` must accept `change`. Needs a savepoint.
@@ -30,6 +30,9 @@ bool change_job(session& db, std::string_view queue, std::int64_t id,
 /// Stops counting the past attempts of an unclaimed job. From now on it has `allowed` attempts;
 /// by default, as many as it had when it was enqueued.
 void renew_job_attempts(session& db, std::int64_t id, std::optional<std::int64_t> allowed);
+
+/// The same for a claimed job, whose present claim then counts as its first attempt.
+void make_claim_first_attempt(session& db, std::int64_t id);
 
 /// Asks the worker that holds the job to stop. The next claim of the job does not see the request.
 /// Returns false if no worker holds the job, or if the queue has no such job.

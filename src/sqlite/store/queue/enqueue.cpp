@@ -13,6 +13,7 @@
 #include "sqlite/store/queue/unique_keys.hpp"
 #include "sqlite/store/schema/upgrade.hpp"
 #include "sqlite/store/workflow/dependencies.hpp"
+#include "sqlite/store/workflow/steps.hpp"
 
 #include <algorithm>
 
@@ -102,7 +103,7 @@ std::int64_t insert_job(session& db, const core::new_job& job, const core::job_k
 enqueue_outcome resolve_conflict(session& db, std::int64_t holder, const core::new_job& job,
                                  const core::job_keys& keys, core::exact_time now)
 {
-    if (keys.on_conflict == core::on_conflict::skip) {
+    if (keys.on_conflict == core::on_conflict::skip || has_job_begun(db, holder)) {
         return enqueue_outcome::skipped;
     }
     core::job_change change;

@@ -98,6 +98,19 @@ optional_time next_ready_job_at(session& db, std::string_view queue, core::exact
     return next;
 }
 
+/// When a job that needs no permit is next ready, unless a lease lapses before that.
+optional_time next_begun_job_at(session& db, std::string_view queue, core::exact_time now,
+                                bool skips_suspects = false)
+{
+    if (claim_sql::count_begun(
+            db, {.queue = queue, .now = now.second, .limit = 1, .skips_suspects = skips_suspects}) >
+        0) {
+        return now;
+    }
+    const auto run_at = next_due_sql::first_scheduled_begun(db, {.queue = queue});
+    return run_at ? not_before(now, first_exact_due_time(db, queue, *run_at)) : std::nullopt;
+}
+
 /// The next change of a queue, if the settings allow a claim.
 optional_time next_change_while_open(session& db, std::string_view queue, core::exact_time time,
                                      bool has_skipped_jobs)
@@ -120,7 +133,7 @@ optional_time next_change_while_open(session& db, std::string_view queue, core::
     return earlier(next, next_sweep);
 }
 
-/// The same if they allow none. Jobs that are ready or fall due then change nothing.
+/// The same if they let no job begin, apart from the jobs that have begun.
 optional_time next_change_while_closed(session& db, std::string_view queue, core::exact_time time)
 {
     const std::int64_t now = time.second;
@@ -139,10 +152,12 @@ bool has_claim_work(session& db, std::string_view queue, core::exact_time now)
     if (allowance.next_review && *allowance.next_review <= now) {
         return true;
     }
-    return allowance.max_jobs == 0
-               ? claim_sql::has_dead_job(db, {.queue = queue, .now = now.second})
-               : claim_sql::has_work(
-                     db, {.queue = queue, .now = now.second, .exact_now = now.microseconds()});
+    if (allowance.lets_jobs_begin()) {
+        return claim_sql::has_work(
+            db, {.queue = queue, .now = now.second, .exact_now = now.microseconds()});
+    }
+    return claim_sql::has_dead_job(db, {.queue = queue, .now = now.second}) ||
+           (!allowance.is_full && next_begun_job_at(db, queue, now) == now);
 }
 
 optional_time next_job_claim_at(session& db, std::string_view queue, core::exact_time now)
@@ -152,22 +167,30 @@ optional_time next_job_claim_at(session& db, std::string_view queue, core::exact
     if (allowance.next_review && next_due_sql::has_held_job(db, {.queue = queue})) {
         next = earlier(next, allowance.next_review);
     }
+    if (allowance.next_permit) {
+        next = earlier(not_before(*allowance.next_permit, next), next_begun_job_at(db, queue, now));
+        next = earlier(next,
+                       next_due_sql::next_lapse_of_begun(db, {.queue = queue, .now = now.second}));
+    }
     if (allowance.is_full) {
         const optional_time lapse =
             next_due_sql::next_lapse(db, {.queue = queue, .now = now.second});
         next = lapse ? not_before(*lapse, next) : std::nullopt;
     }
-    return not_before(allowance.next_permit.value_or(now), next);
+    return not_before(now, next);
 }
 
 queue_forecast forecast_queue(session& db, std::string_view queue, core::exact_time now,
                               bool has_skipped_jobs)
 {
     const claim_allowance allowance = allowance_of(db, queue, now);
-    const optional_time next =
-        allowance.max_jobs == 0
-            ? earlier(next_change_while_closed(db, queue, now), allowance.next_permit)
-            : next_change_while_open(db, queue, now, has_skipped_jobs);
+    optional_time next =
+        allowance.lets_jobs_begin()
+            ? next_change_while_open(db, queue, now, has_skipped_jobs)
+            : earlier(next_change_while_closed(db, queue, now), allowance.next_permit);
+    if (allowance.next_permit && !allowance.is_full) {
+        next = earlier(next, next_begun_job_at(db, queue, now, has_skipped_jobs));
+    }
     return {not_before(now, earlier(next, allowance.next_review)), allowance.is_full};
 }
 

@@ -4,6 +4,7 @@
 #include "sqlite/sql/queue/settings.hpp"
 #include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
+#include "sqlite/store/workflow/steps.hpp"
 
 #include <utility>
 
@@ -54,7 +55,8 @@ inspect_sql::count_ahead_row count_jobs_ahead(session& db, const live_job& job, 
                                          .id = id,
                                          .turn = turn ? turn->turn : 0,
                                          .now = now,
-                                         .limit = core::max_jobs_ahead})
+                                         .limit = core::max_jobs_ahead,
+                                         .goes_first = !turn && has_job_begun(db, job.id)})
         .value();
 }
 

@@ -51,12 +51,16 @@ std::optional<std::int64_t> part_of(const std::optional<core::pace>& rate,
     return rate ? std::optional((*rate).*part) : std::nullopt;
 }
 
+std::int64_t limit_of_key(const settings_sql::find_key_state_row& state)
+{
+    return state.concurrency.value_or(state.requested_limit.value_or(state.slots));
+}
+
 std::int64_t slots_for(session& db, std::string_view queue, std::string_view key,
                        const settings_sql::find_key_state_row& state,
-                       const std::optional<core::token_bucket>& bucket)
+                       const std::optional<core::token_bucket>& bucket, std::int64_t begun_jobs)
 {
-    const std::int64_t limit =
-        state.concurrency.value_or(state.requested_limit.value_or(state.slots));
+    const std::int64_t limit = limit_of_key(state);
     const bool is_steep_rise = state.has_blocked_jobs && limit - state.slots > review_slice;
     if (!bucket && !is_steep_rise) {
         return limit;
@@ -64,27 +68,55 @@ std::int64_t slots_for(session& db, std::string_view queue, std::string_view key
     const std::int64_t running =
         settings_sql::count_running(db, {.queue = queue, .key = key}).value_or(0);
     const std::int64_t allowed =
-        bucket ? std::min(limit, core::saturating_add(running, bucket->permits())) : limit;
+        bucket ? std::min(limit, core::saturating_add(running + begun_jobs, bucket->permits()))
+               : limit;
     // The claims of the released jobs review the key again, and so release the next slice.
     return is_steep_rise ? std::min(allowed, std::max(state.slots, running + review_slice))
                          : allowed;
 }
 
-/// Takes `taken_permits` from the key's bucket, and sets its slots. Returns by how much their
-/// number has risen.
-std::int64_t review_key(session& db, std::string_view queue, std::string_view key,
-                        core::exact_time now, std::int64_t taken_permits = 0)
+/// The triggers grant slots by priority, so jobs without a permit may have got those that were
+/// added for jobs that have begun. Passes these slots on, and returns whether there were any.
+bool pass_slots_to_begun_jobs(session& db, std::string_view queue, std::string_view key,
+                              std::int64_t permits)
+{
+    const int slots =
+        settings_sql::block_without_permit(db, {.queue = queue, .key = key, .permits = permits});
+    settings_sql::grant_to_begun(db, {.queue = queue, .key = key, .limit = slots});
+    return slots != 0;
+}
+
+/// What a review may have done to the jobs of its key.
+struct key_review {
+    bool has_held = false;
+    bool has_released = false;
+};
+
+/// Takes `taken_permits` from the key's bucket, and sets its slots.
+key_review review_key(session& db, std::string_view queue, std::string_view key,
+                      core::exact_time now, std::int64_t taken_permits = 0)
 {
     const auto state = settings_sql::find_key_state(db, {.queue = queue, .key = key});
     if (!state) {
-        return 0;
+        return {};
     }
     std::optional<core::token_bucket> bucket = bucket_of(*state, now);
     if (bucket && (taken_permits != 0 || is_clamped(*state, bucket))) {
         bucket->take(taken_permits);
         settings_sql::set_key_arrival(db, {.queue = queue, .key = key, .arrival = bucket->arrival});
     }
-    const std::int64_t slots = slots_for(db, queue, key, *state, bucket);
+    std::int64_t begun_jobs = 0;
+    if (bucket) {
+        const std::int64_t limit = std::min(limit_of_key(*state), review_slice);
+        begun_jobs = settings_sql::count_due_begun(db, {.queue = queue, .key = key, .limit = limit})
+                         .value_or(0);
+    }
+    const std::int64_t slots = slots_for(db, queue, key, *state, bucket, begun_jobs);
+    if (slots != state->slots) {
+        settings_sql::set_slots(db, {.queue = queue, .key = key, .slots = slots});
+    }
+    const bool has_passed_slots =
+        bucket && begun_jobs != 0 && pass_slots_to_begun_jobs(db, queue, key, bucket->permits());
 
     std::optional<std::int64_t> requested_limit = state->requested_limit.value_or(state->slots);
     if (!state->concurrency && !bucket && slots == requested_limit) {
@@ -101,10 +133,8 @@ std::int64_t review_key(session& db, std::string_view queue, std::string_view ke
                                          .review_at = review_at,
                                          .time = now.microseconds()});
     }
-    if (slots != state->slots) {
-        settings_sql::set_slots(db, {.queue = queue, .key = key, .slots = slots});
-    }
-    return slots - state->slots;
+    return {.has_held = has_passed_slots || slots < state->slots,
+            .has_released = has_passed_slots || slots > state->slots};
 }
 
 /// Applies the queue's `key_concurrency` to the next slice of its keys.
@@ -125,12 +155,12 @@ void review_keys_from(session& db, std::string_view queue, std::string_view firs
     settings_sql::remove_if_empty(db, {.queue = queue});
 }
 
-/// How many of the jobs each key has, among the keys that need reviews.
+/// How many permits the jobs need of each key, among the keys that need reviews.
 std::map<std::string, std::int64_t> count_by_key(session& db, std::span<const std::int64_t> ids)
 {
     std::map<std::string, std::int64_t> counts;
-    for (std::string& key : settings_sql::select_keys_of_jobs(db, {.ids = ids})) {
-        ++counts[std::move(key)];
+    for (auto& job : settings_sql::select_keys_of_jobs(db, {.ids = ids})) {
+        counts[std::move(job.key)] += job.has_begun ? 0 : 1;
     }
     return counts;
 }
@@ -240,7 +270,7 @@ claim_allowance find_allowance(session& db, std::string_view queue, core::exact_
     }
     const std::optional<core::token_bucket> bucket = bucket_of(*row, now);
     if (bucket) {
-        allowance.max_jobs = std::min(allowance.max_jobs, bucket->permits());
+        allowance.permits = bucket->permits();
     }
     if (bucket && !bucket->has_permit()) {
         allowance.next_permit = core::exact_time::from_microseconds(bucket->free_at());
@@ -274,17 +304,19 @@ bool admit_jobs(session& db, std::string_view queue, std::span<const std::int64_
 {
     bool is_unchanged = true;
     for (const auto& [key, count] : count_by_key(db, ids)) {
-        is_unchanged = review_key(db, queue, key, now) == 0 && is_unchanged;
+        const key_review review = review_key(db, queue, key, now);
+        is_unchanged = is_unchanged && !review.has_held && !review.has_released;
     }
     return is_unchanged;
 }
 
 bool charge_jobs(session& db, std::string_view queue, std::span<const std::int64_t> ids,
-                 core::exact_time now)
+                 std::int64_t permits, core::exact_time now)
 {
     if (const auto row = settings_sql::find_for_queue(db, {.queue = queue})) {
-        if (std::optional<core::token_bucket> bucket = bucket_of(*row, now)) {
-            bucket->take(std::ssize(ids));
+        if (std::optional<core::token_bucket> bucket = bucket_of(*row, now);
+            bucket && permits > 0) {
+            bucket->take(permits);
             settings_sql::set_queue_arrival(db, {.queue = queue, .arrival = bucket->arrival});
         }
         if (row->concurrency) {
@@ -295,7 +327,7 @@ bool charge_jobs(session& db, std::string_view queue, std::span<const std::int64
     }
     bool has_released = false;
     for (const auto& [key, count] : count_by_key(db, ids)) {
-        has_released = review_key(db, queue, key, now, count) > 0 || has_released;
+        has_released = review_key(db, queue, key, now, count).has_released || has_released;
     }
     return has_released;
 }

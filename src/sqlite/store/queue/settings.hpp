@@ -17,8 +17,9 @@
 //
 // A claim applies the queue's limit and rate itself, by asking for fewer jobs. The settings of a
 // key become its number of slots, which the triggers of held jobs enforce for every program. A
-// *review* computes that number: the key's limit, or its running jobs plus its permits if those
-// are fewer. So a key without a permit has no ready job, and only the key has a time.
+// *review* computes that number: the key's limit, or if those are fewer, its running jobs plus its
+// permits plus its due jobs that have begun. So a key without a permit has no ready job that needs
+// one, and only the key has a time.
 
 namespace skein::sqlite::store {
 
@@ -56,8 +57,10 @@ bool set_keep_finished(session& db, std::string_view queue, std::optional<std::i
 
 /// What the settings of a queue mean for a claim at one time.
 struct claim_allowance {
-    /// How many jobs the queue's limit and rate allow.
+    /// How many jobs the queue's limit allows.
     std::int64_t max_jobs = std::numeric_limits<std::int64_t>::max();
+    /// How many of them its rate allows to be jobs that have not begun.
+    std::int64_t permits = std::numeric_limits<std::int64_t>::max();
     /// Whether its limit allows none, so that a job must end or lapse first.
     bool is_full = false;
     /// When its rate allows the next job, if it allows none now.
@@ -65,6 +68,8 @@ struct claim_allowance {
     /// When `apply_settings` or `serve_waiting_lists` next has something to do; it may be in the
     /// past.
     std::optional<core::exact_time> next_review = {};
+
+    [[nodiscard]] bool lets_jobs_begin() const noexcept { return !is_full && permits > 0; }
 };
 
 /// Only reads. The cost grows with the running jobs if the queue has a limit.
@@ -80,8 +85,8 @@ void apply_settings(session& db, std::string_view queue, core::exact_time now);
                               std::span<const std::int64_t> ids, core::exact_time now);
 
 /// Takes the permits for jobs that a claim has leased. Returns whether that has released other
-/// jobs. `ids` must be sorted.
+/// jobs. `ids` must be sorted, and `permits` is the number of those jobs that have not begun.
 bool charge_jobs(session& db, std::string_view queue, std::span<const std::int64_t> ids,
-                 core::exact_time now);
+                 std::int64_t permits, core::exact_time now);
 
 } // namespace skein::sqlite::store

@@ -2,7 +2,9 @@
 
 #include "core/immortal.hpp"
 #include "core/message.hpp"
+#include "sqlite/sql/tables/begun_jobs.hpp"
 #include "sqlite/sql/tables/capacities.hpp"
+#include "sqlite/sql/tables/children.hpp"
 #include "sqlite/sql/tables/dependencies.hpp"
 #include "sqlite/sql/tables/due_times.hpp"
 #include "sqlite/sql/tables/event_headers.hpp"
@@ -56,12 +58,16 @@ constexpr auto concatenated(const std::array<std::string_view, sizes>&... files)
     return statements;
 }
 
-/// These files are one script, because their triggers work only together.
+/// Each of these lists of files is one script, because its triggers work only together.
 constexpr auto held_jobs_statements =
     concatenated(table_sql::held_jobs::statements, table_sql::held_jobs::pauses::statements,
                  table_sql::held_jobs::changes::statements, table_sql::held_jobs::slots::statements,
                  table_sql::held_jobs::turns::statements, table_sql::held_jobs::ends::statements,
                  table_sql::held_jobs::repair::statements);
+constexpr auto steps_statements =
+    concatenated(table_sql::steps::statements, table_sql::begun_jobs::statements);
+constexpr auto dependencies_statements =
+    concatenated(table_sql::dependencies::statements, table_sql::children::statements);
 
 // Several schemas include these scripts, and must agree on their revisions.
 
@@ -167,9 +173,9 @@ script script_of(optional_triggers triggers, std::string_view table_prefix)
     case optional_triggers::due_times:
         return {"due_times", table_sql::due_times::statements, version_row{"due_times"}};
     case optional_triggers::steps:
-        return {"steps", table_sql::steps::statements, version_row{"steps"}};
+        return {"steps", steps_statements, version_row{"steps"}};
     case optional_triggers::dependencies:
-        return {"dependencies", table_sql::dependencies::statements, version_row{"dependencies"}};
+        return {"dependencies", dependencies_statements, version_row{"dependencies"}};
     case optional_triggers::capacities:
         return {"capacities", table_sql::capacities::statements, version_row{"capacities"}};
     case optional_triggers::event_headers:

@@ -17,6 +17,9 @@ std::string stand_in_for_table(const catalog& file, const schema& target, const 
         file.has(target.with_prefix("harel_transport_messages"))) {
         return target.with_prefix(sql::upgrade::groups_of_messages);
     }
+    if (table.name == "_skein_children" && file.has("_skein_dependencies")) {
+        return std::string(sql::upgrade::children_of_dependencies);
+    }
     std::string select = "SELECT NULL AS rowid";
     for (const column_definition& column : table.columns()) {
         select += ", NULL AS " + column.name;

@@ -100,7 +100,8 @@ void add_dependencies(session& db, std::int64_t job_id, std::span<const dependen
 
 bool must_await_dependencies(session& db, std::int64_t job_id)
 {
-    return dependencies_sql::has_open(db, {.job_id = job_id}) ||
+    return (dependencies_sql::has_open(db, {.job_id = job_id}) &&
+            !dependencies_sql::last_deadline(db, {.job_id = job_id})) ||
            dependencies_sql::has_failure(db, {.job_id = job_id});
 }
 

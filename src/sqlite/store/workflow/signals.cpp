@@ -22,7 +22,8 @@ signal_outcome send_signal(session& db, const core::new_signal& signal, core::ex
                               .value = signal.value,
                               .time = time,
                               .expires_at = expires_at,
-                              .now = now.second}) == 0) {
+                              .now = now.second,
+                              .replaces = signal.replaces}) == 0) {
         return {};
     }
     signals_sql::prune(db, {.now = now.second, .limit = 2});

@@ -17,6 +17,9 @@
 
 namespace skein::sqlite::store {
 
+/// Whether a live job or a dead letter has a step. Only reads.
+[[nodiscard]] bool has_job_begun(session& db, std::int64_t job_id);
+
 bool save_step(session& db, const core::job_fence& fence, const core::finished_step& step,
                core::exact_time now);
 
@@ -24,10 +27,21 @@ bool save_step(session& db, const core::job_fence& fence, const core::finished_s
                                                          const core::timed_wait& wait,
                                                          core::exact_time now);
 
+bool reopen_wait(session& db, const core::job_fence& fence, std::int64_t step_number);
+
+struct wait_for_jobs {
+    std::vector<dependency> jobs;
+    core::wait_status status = {};
+};
+
 /// Returns what is known about each of the jobs. It writes nothing if one of them is `unknown`.
-[[nodiscard]] std::optional<std::vector<dependency>>
-await_jobs(session& db, const core::job_fence& fence, const core::step_key& key,
-           std::span<const std::int64_t> ids, core::exact_time now);
+[[nodiscard]] std::optional<wait_for_jobs> await_jobs(session& db, const core::job_fence& fence,
+                                                      const core::timed_wait& wait,
+                                                      std::span<const std::int64_t> ids,
+                                                      core::exact_time now);
+
+/// Returns false unless the job is suspended in a wait.
+bool end_wait(session& db, std::int64_t job_id, core::exact_time now);
 
 /// Gives a job back without counting the attempt, until the wait is over or `delay` has passed.
 bool suspend_job(session& db, const core::job_fence& fence, const core::suspended_wait& wait,

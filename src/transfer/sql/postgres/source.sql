@@ -11,11 +11,11 @@
 -- The value of a signal that has still to reach the step `s`, or NULL. It does not read the clock,
 -- so that a resumed transfer finds the same rows.
 CASE WHEN s.kind = 'signal' AND s.ended_at IS NULL
-    THEN _skein_signal_for(s, _skein_max_bigint()) END
+    THEN nullif(_skein_signal_for(s, _skein_max_bigint()), s.refused_value) END
 
 -- fragment: live_jobs
 -- `is_delayed` says whether the job has a delay, which a wait for other jobs keeps. A job that a
--- signal wakes is due since its wait began.
+-- signal wakes, or whose dependencies have ended before its deadline, is due since its wait began.
 SELECT j.id, j.queue, j.created_at, j.due_at, j.delayed_at, least(j.run_at, woken.since) AS run_at,
     CASE WHEN _skein_is_held_for_jobs(j.state, j.hold_reason)
         THEN j.due_at IS NOT NULL OR j.run_at > j.created_at + 1e11
@@ -25,7 +25,9 @@ SELECT j.id, j.queue, j.created_at, j.due_at, j.delayed_at, least(j.run_at, woke
 FROM skein_jobs j
 LEFT JOIN (
     SELECT s.job_id, s.suspended_attempt, _skein_to_seconds(min(s.began_at)) AS since
-    FROM skein_steps s WHERE {{undelivered_signal}} IS NOT NULL GROUP BY 1, 2) AS woken
+    FROM skein_steps s WHERE {{undelivered_signal}} IS NOT NULL
+        OR s.kind = 'jobs' AND s.deadline IS NOT NULL AND NOT _skein_must_wait(s.job_id)
+    GROUP BY 1, 2) AS woken
     ON woken.job_id = j.id AND woken.suspended_attempt = j.attempts
 WHERE j.state < _skein_finished()
 
@@ -85,8 +87,9 @@ ORDER BY id;
 SELECT id, lapses FROM skein_jobs WHERE state <> _skein_finished() AND lapses > 0 ORDER BY id;
 
 -- text: job_metadata
-SELECT id, headers, nullif(errors, '[]'), progress, progress_text, checkpoint
-FROM skein_shown_jobs
+SELECT id, headers, nullif(errors, '[]'), progress, progress_text, checkpoint,
+    (SELECT j.checkpoint_step FROM skein_jobs j WHERE j.id = shown.id)
+FROM skein_shown_jobs shown
 WHERE state <> _skein_finished()
     AND (headers IS NOT NULL OR errors <> '[]' OR progress IS NOT NULL OR checkpoint IS NOT NULL)
 ORDER BY id;
@@ -169,15 +172,18 @@ SELECT j.id FROM skein_jobs j WHERE {{is_waiting}} ORDER BY j.id;
 -- text: steps
 SELECT job_id, number, kind, name, began_at,
     CASE WHEN signal IS NULL THEN ended_at ELSE greatest(began_at, _skein_exact_now(NULL)) END,
-    deadline, suspended_attempt, coalesce(signal, value)
+    deadline, suspended_attempt, coalesce(signal, value), error
 FROM (SELECT s.*, {{undelivered_signal}} AS signal FROM skein_steps s) AS steps
 ORDER BY job_id, number;
 
 -- text: dependencies
 SELECT job_id, dependency_id, is_child::int, is_after::int, is_required::int, is_awaited::int,
-    {{outcome_name}}, e.died_at, e.last_error
+    {{outcome_name}}, e.died_at, e.last_error, e.result
 FROM skein_dependencies LEFT JOIN skein_dependency_ends e USING (job_id, dependency_id)
 ORDER BY job_id, dependency_id;
+
+-- text: children
+SELECT id, parent_id, root_id FROM skein_children ORDER BY id;
 
 -- text: signals
 SELECT name, sent_at, expires_at, value FROM skein_signals ORDER BY name;
@@ -201,7 +207,7 @@ ORDER BY l.queue, l.key;
 -- back.
 SELECT id, limit_key
 FROM skein_jobs WHERE state < _skein_finished() AND limit_key IS NOT NULL
-ORDER BY worker IS NULL, priority DESC, run_at, id;
+ORDER BY worker IS NULL, priority DESC, has_begun DESC, run_at, id;
 
 -- text: limited_dead_letters
 SELECT j.id, j.limit_key, coalesce(l.slot_count, 1)

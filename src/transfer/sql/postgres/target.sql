@@ -4,14 +4,15 @@
 COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_attempts, created_at,
     expires_at, worker, leased_until, claimed_at, uncounted, lapses, unique_key, is_unique_running,
     limit_key, due_at, delayed_at, headers, errors, checkpoint, progress, progress_text,
-    hold_reason, hold_subject, hold_place, hold_attempt, is_in_workflow) FROM STDIN;
+    hold_reason, hold_subject, hold_place, hold_attempt, is_in_workflow, has_begun, checkpoint_step)
+FROM STDIN;
 
 -- text: dead_letters
 COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, uncounted, lapses,
     max_attempts, created_at,
     unique_key, is_unique_running, limit_key, headers, errors, checkpoint, progress, progress_text,
     ended_at, last_error, origin_transport, origin_group, origin_priority, origin_routing_key,
-    origin_payload, origin_headers, is_in_workflow) FROM STDIN;
+    origin_payload, origin_headers, is_in_workflow, has_begun, checkpoint_step) FROM STDIN;
 
 -- text: finished_jobs
 COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_attempts, created_at,
@@ -59,7 +60,7 @@ COPY skein_paused_queues (queue) FROM STDIN;
 
 -- text: steps
 COPY skein_steps (job_id, number, kind, name, began_at, ended_at, deadline,
-    suspended_attempt, value)
+    suspended_attempt, value, error)
 FROM STDIN;
 
 -- text: dependencies
@@ -67,8 +68,11 @@ COPY skein_dependencies (job_id, dependency_id, queue, is_child, is_awaited, is_
 FROM STDIN;
 
 -- text: dependency_ends
-COPY skein_dependency_ends (job_id, dependency_id, outcome, last_error, died_at, is_fatal)
+COPY skein_dependency_ends (job_id, dependency_id, outcome, last_error, died_at, is_fatal, result)
     FROM STDIN;
+
+-- text: children
+COPY skein_children (id, parent_id, root_id) FROM STDIN;
 
 -- text: review_requests
 COPY skein_review_requests (job_id, queue) FROM STDIN;

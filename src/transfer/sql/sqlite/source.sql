@@ -26,7 +26,8 @@ SELECT id, queue,
     iif(is_doomed, NULL, {{expires_at}}),
     worker_id, {{claim_expires_at}}, {{claimed_at}}, uncounted, lapses, unique_key, while_running,
     limit_key, exact_due_at, delayed_at, headers, {{errors}}, checkpoint, progress, progress_text,
-    hold_reason, hold_subject, hold_place, hold_attempt, {{is_in_workflow}}
+    hold_reason, hold_subject, hold_place, hold_attempt, {{is_in_workflow}}, {{has_begun}},
+    checkpoint_step
 FROM (
     SELECT live.*, limited.slot_state AS slot, limited.key AS limit_key,
         CASE WHEN live.state NOT IN ('pending', 'scheduled', 'processing') THEN :MAX_INTEGER
@@ -45,7 +46,8 @@ FROM (
         coalesce(latest.while_running, 0) AS while_running,
         min(coalesce(uncounted.attempts, 0), max(live.attempts, 0)) AS uncounted,
         coalesce(lapsed.lapses, 0) AS lapses,
-        notes.headers, notes.errors, notes.checkpoint, notes.progress, notes.progress_text
+        notes.headers, notes.errors, notes.checkpoint, notes.progress, notes.progress_text,
+        notes.checkpoint_step
     FROM _honker_live live
     LEFT JOIN _skein_paused_jobs paused ON paused.id = live.id
     LEFT JOIN _skein_holds hold ON hold.id = live.id AND hold.reason = 'rate_limit'
@@ -68,7 +70,7 @@ SELECT job.id, job.queue, {{dead}}, job.payload, job.priority, {{run_at}}, job.a
     job.max_attempts, {{created_at}}, keyed.key, coalesce(keyed.while_running, 0), limited.key,
     notes.headers, {{errors}}, notes.checkpoint, notes.progress, notes.progress_text, {{died_at}},
     job.last_error, message.transport, message.group_id, message.priority, message.routing_key,
-    message.payload, message.headers, {{is_in_workflow}}
+    message.payload, message.headers, {{is_in_workflow}}, {{has_begun}}, notes.checkpoint_step
 FROM _honker_dead job
 LEFT JOIN _skein_uncounted_attempts uncounted ON uncounted.id = job.id
 LEFT JOIN _skein_job_lapses lapsed ON lapsed.job_id = job.id
@@ -151,7 +153,7 @@ FROM _skein_waiting_lists ORDER BY queue, name;
 SELECT queue FROM _skein_paused_queues ORDER BY queue;
 
 -- text: steps
-SELECT job_id, number, kind, name, began_at, ended_at, deadline, suspended_attempt, value
+SELECT job_id, number, kind, name, began_at, ended_at, deadline, suspended_attempt, value, error
 FROM _skein_steps ORDER BY job_id, number;
 
 -- text: dependencies
@@ -169,8 +171,12 @@ SELECT job_id, dependency_id,
     CASE outcome WHEN 'finished' THEN 0 WHEN 'dead' THEN 1 WHEN 'cancelled' THEN 2
         WHEN 'dropped' THEN 5
         ELSE 3 END,
-    error, {{died_at}}, is_required AND outcome <> 'finished'
+    error, {{died_at}}, is_required AND outcome <> 'finished',
+    iif(outcome = 'finished', result, NULL)
 FROM _skein_dependencies WHERE outcome IS NOT NULL ORDER BY job_id, dependency_id;
+
+-- text: children
+SELECT id, parent_id, root_id FROM _skein_children ORDER BY id;
 
 -- text: review_requests
 -- The other held jobs have a live dependency, whose end asks for their review.
@@ -299,9 +305,12 @@ SELECT coalesce(max(seq), 0) FROM sqlite_sequence WHERE name = :table COLLATE NO
 -- fragment: dead
 5
 
+-- fragment: has_begun
+-- Of the row `job`, like the next fragment.
+EXISTS (SELECT 1 FROM _skein_steps WHERE job_id = job.id)
+
 -- fragment: is_in_workflow
--- Of the row `job`.
-(EXISTS (SELECT 1 FROM _skein_steps WHERE job_id = job.id)
+({{has_begun}} OR EXISTS (SELECT 1 FROM _skein_children WHERE id = job.id)
     OR EXISTS (SELECT 1 FROM _skein_dependencies WHERE job_id = job.id)
     OR EXISTS (SELECT 1 FROM _skein_dependencies WHERE dependency_id = job.id))
 

@@ -49,9 +49,10 @@ INSERT INTO _skein_uncounted_attempts (id, attempts) VALUES (:id, :attempts);
 -- text: lapses(id, lapses)
 INSERT INTO _skein_job_lapses (job_id, lapses) VALUES (:id, :lapses);
 
--- text: job_metadata(id, headers, errors, progress, progress_text, checkpoint)
-INSERT INTO _skein_job_notes (id, headers, errors, progress, progress_text, checkpoint)
-VALUES (:id, :headers, :errors, :progress, :progress_text, :checkpoint);
+-- text: job_metadata(id, headers, errors, progress, progress_text, checkpoint, checkpoint_step)
+INSERT INTO _skein_job_notes (id, headers, errors, progress, progress_text, checkpoint,
+    checkpoint_step)
+VALUES (:id, :headers, :errors, :progress, :progress_text, :checkpoint, :checkpoint_step);
 
 -- text: unique_keys(key, queue, id, requested_at, taken_at, while_running, ends_at)
 INSERT INTO _skein_unique_jobs (key, queue, id, requested_at, taken_at, while_running, ends_at)
@@ -79,7 +80,9 @@ VALUES (:queue, :max_jobs, :max_bytes, :when_full, :max_dead_letters, :dropped_j
 
 -- text: count_bounded_jobs
 INSERT OR IGNORE INTO _skein_bounded_jobs (queue, priority, id, bytes)
-SELECT queue, priority, id, length(CAST(payload AS BLOB)) FROM _honker_live
+SELECT queue, iif(id IN (SELECT id FROM _skein_begun_jobs), 'begun', priority), id,
+    length(CAST(payload AS BLOB))
+FROM _honker_live
 WHERE queue IN (SELECT queue FROM _skein_capacities);
 
 -- text: key_settings(key, queue, concurrency, permits, per, burst, arrival)
@@ -101,18 +104,23 @@ VALUES (:id, :queue, :reason, :subject, :place, :run_at, :attempt);
 -- text: waiting_jobs(id)
 UPDATE _honker_live SET state = 'scheduled', run_at = :HELD_UNTIL WHERE id = :id;
 
--- text: steps(job_id, number, kind, name, began_at, ended_at, deadline, suspended_attempt, value)
+-- text: steps(job_id, number, kind, name, began_at, ended_at, deadline, suspended_attempt, value,
+--     error)
 INSERT INTO _skein_steps (job_id, number, kind, name, began_at, ended_at, deadline,
-    suspended_attempt, value)
+    suspended_attempt, value, error)
 VALUES (:job_id, :number, :kind, :name, :began_at, :ended_at, :deadline, :suspended_attempt,
-    CAST(:value AS BLOB));
+    CAST(:value AS BLOB), :error);
 
 -- text: dependencies(job_id, dependency_id, is_child, is_after, is_required, is_awaited, outcome,
---     died_at, error)
+--     died_at, error, result)
 INSERT INTO _skein_dependencies (job_id, dependency_id, is_child, is_after, is_required, is_awaited,
-    outcome, died_at, error)
+    outcome, died_at, error, result)
 VALUES (:job_id, :dependency_id, :is_child, :is_after, :is_required, :is_awaited, :outcome,
-    :died_at, :error);
+    :died_at, :error,
+    coalesce(:result, (SELECT value FROM _honker_results WHERE job_id = :dependency_id)));
+
+-- text: children(id, parent_id, root_id)
+INSERT INTO _skein_children (id, parent_id, root_id) VALUES (:id, :parent_id, :root_id);
 
 -- text: signals(name, sent_at, expires_at, value)
 INSERT INTO _skein_signals (name, sent_at, expires_at, value)
@@ -132,11 +140,11 @@ LEFT JOIN _skein_queue_settings AS common ON common.queue = :queue;
 
 -- text: limited_jobs(id, key)
 -- A trigger gives each candidate a slot, or holds it if its key is full.
-INSERT INTO _skein_limited_jobs (id, queue, key, slot_state, priority, run_at)
+INSERT INTO _skein_limited_jobs (id, queue, key, slot_state, priority, run_at, has_begun)
 SELECT id, queue, :key,
     CASE state WHEN 'processing' THEN :SLOT_GRANTED WHEN 'pending' THEN :SLOT_CANDIDATE
         ELSE :SLOT_NONE END,
-    priority, run_at
+    priority, run_at, EXISTS (SELECT 1 FROM _skein_begun_jobs WHERE id = :id)
 FROM _honker_live WHERE id = :id;
 
 -- text: limited_dead_letters(id, key, most)

@@ -43,6 +43,9 @@ END $$;
 CREATE OR REPLACE FUNCTION _skein_grant_new_objects() RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
     creator CONSTANT OID := quote_ident(current_user)::regrole;
+    -- An upgrade gives its new tables to this role.
+    owner CONSTANT OID := (SELECT relowner FROM pg_class WHERE oid = to_regclass('skein_jobs')
+        AND pg_has_role(relowner, 'USAGE'));
     new_objects CONSTANT OID[] := ARRAY(
         SELECT objid FROM pg_depend
         WHERE refclassid = 'pg_namespace'::regclass
@@ -66,7 +69,7 @@ BEGIN
             SELECT CASE c.relkind WHEN 'S' THEN 'USAGE' ELSE model.privilege END AS privilege,
                 c.oid::regclass::text AS name
             FROM pg_class c
-            WHERE c.oid = ANY (new_objects) AND c.relowner = creator
+            WHERE c.oid = ANY (new_objects) AND c.relowner IN (creator, owner)
                 AND c.relname ~ '^skein_|_transport_(groups|messages)'
                 AND (c.relkind IN ('r', 'v') OR c.relkind = 'S' AND model.privilege = 'INSERT')
             UNION ALL

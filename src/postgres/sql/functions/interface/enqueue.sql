@@ -218,7 +218,8 @@ BEGIN
     END IF;
     RETURN _skein_send_signal(NULL, _skein_required_name('name', name),
         _skein_checked_payload('value', _skein_required('value', value::text)),
-        coalesce(_skein_ttl_option(given, 'ttl_s'), 0));
+        CASE WHEN given ->> 'ttl_s' IS NULL THEN _skein_default_signal_ttl()
+            ELSE coalesce(_skein_ttl_option(given, 'ttl_s'), 0) END);
 END $$;
 
 COMMENT ON FUNCTION skein_signal(TEXT, ANYCOMPATIBLE, ANYCOMPATIBLE, REGCLASS) IS

@@ -52,21 +52,22 @@ BEGIN
 END $$;
 
 -- What the settings of the queue itself allow: how many more jobs may be processing, and how many
--- may be claimed. NULL is no limit. `retry_at` is the microsecond at which there may be more
--- `permits`.
+-- may take a permit. NULL is no limit. `retry_at` is the microsecond at which there may be more
+-- `permits`. A claim without permits may take jobs that have begun, but only if it `is_locked`.
 --
 -- It looks first without the lock, and takes that only if the claim may get a job. Otherwise a
 -- claim that goes on to its next queue would keep the lock, and could wait for one that has the
 -- opposite order.
 CREATE OR REPLACE FUNCTION _skein_queue_allowance(queue_name TEXT, clock DOUBLE PRECISION,
-    checks_keys BOOLEAN, OUT places BIGINT, OUT permits BIGINT, OUT retry_at BIGINT)
+    checks_keys BOOLEAN, OUT places BIGINT, OUT permits BIGINT, OUT retry_at BIGINT,
+    OUT is_locked BOOLEAN)
 LANGUAGE plpgsql AS $$
 DECLARE
     settings skein_queue_settings;
     now BIGINT;
     has_clock_gone_back BOOLEAN;
-    is_locked BOOLEAN := false;
 BEGIN
+    is_locked := false;
     LOOP
         SELECT * INTO settings FROM skein_queue_settings s WHERE s.queue = queue_name;
         now := _skein_exact_now(clock);
@@ -79,7 +80,8 @@ BEGIN
         EXIT WHEN is_locked;
 
         IF settings.concurrency IS NULL AND settings.permits IS NULL AND NOT checks_keys
-            OR least(places, permits) <= 0 AND NOT has_clock_gone_back
+            OR NOT has_clock_gone_back AND (places <= 0
+                OR permits <= 0 AND NOT EXISTS (SELECT FROM _skein_begun_jobs(queue_name, 1)))
         THEN
             RETURN;
         END IF;
@@ -176,6 +178,8 @@ CREATE OR REPLACE FUNCTION _skein_admit_jobs(queue_name TEXT, scanned skein_rang
 LANGUAGE plpgsql AS $$
 DECLARE
     now CONSTANT BIGINT := _skein_to_seconds(began_at);
+    max_candidates CONSTANT BIGINT :=
+        CASE WHEN has_more_dead OR checks_keys THEN max_jobs + _skein_sweep_size() END;
     allowance RECORD;
     unreserved_places BIGINT; -- those that no job with a lapsed lease keeps
     candidates REFCURSOR;
@@ -194,8 +198,7 @@ BEGIN
         unreserved_places := allowance.places - (SELECT count(*)
             FROM _skein_lapsed_jobs(queue_name));
     END IF;
-    OPEN candidates FOR SELECT * FROM _skein_first_jobs(queue_name, scanned,
-        CASE WHEN has_more_dead OR checks_keys THEN max_jobs + _skein_sweep_size() END);
+    OPEN candidates FOR SELECT * FROM _skein_first_jobs(queue_name, scanned, max_candidates);
     WHILE cardinality(ids) < least(max_jobs, allowance.places) LOOP
         IF NOT is_full AND cardinality(started_keys) >= unreserved_places THEN
             is_full := true; -- only a job that occupies a place can still be taken
@@ -207,13 +210,18 @@ BEGIN
         EXIT WHEN NOT FOUND;
         CONTINUE WHEN job.expires_at <= now OR skips_suspects AND job.is_suspect
             OR job.id = ANY (ids);
-        IF cardinality(ids) >= allowance.permits THEN
+        IF allowance.permits <= 0 AND NOT (job.has_begun AND allowance.is_locked) THEN
             retry_at := least(retry_at, allowance.retry_at);
-            EXIT;
+            EXIT WHEN NOT allowance.is_locked;
+            CONTINUE WHEN is_full;
+            CLOSE candidates;
+            OPEN candidates FOR SELECT * FROM _skein_begun_jobs(queue_name, max_candidates);
+            CONTINUE;
         END IF;
         CONTINUE WHEN checks_keys AND NOT job.is_lapsed AND NOT _skein_key_has_room(queue_name,
             job.limit_key, cardinality(array_positions(started_keys, job.limit_key)));
-        permit := _skein_lock_key_permit(queue_name, job.limit_key,
+        permit := _skein_lock_key_permit(queue_name,
+            CASE WHEN NOT job.has_begun THEN job.limit_key END,
             cardinality(array_positions(paced_keys, job.limit_key)), clock);
         retry_at := least(retry_at, permit.retry_at);
         CONTINUE WHEN permit.retry_at IS NOT NULL
@@ -221,6 +229,7 @@ BEGIN
 
         ranges := ranges + skein_ranges(skein_range(job.job_position, job.job_position, '[]'));
         ids := ids || job.id;
+        allowance.permits := allowance.permits - (NOT job.has_begun)::int;
         paced_keys := array_append(paced_keys, CASE WHEN permit.has_rate THEN job.limit_key END);
         IF NOT job.is_lapsed THEN
             started_keys := array_append(started_keys, job.limit_key);

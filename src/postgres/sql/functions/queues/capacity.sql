@@ -105,7 +105,8 @@ END $$;
 CREATE OR REPLACE FUNCTION _skein_countable_jobs() RETURNS SETOF skein_bounded_jobs
 LANGUAGE sql STABLE AS $$
     SELECT j.id, j.queue, j.state = _skein_dead(),
-        CASE WHEN j.state = _skein_dead() THEN coalesce(j.ended_at, 0) ELSE j.priority END,
+        CASE WHEN j.state = _skein_dead() THEN coalesce(j.ended_at, 0)
+            WHEN NOT j.has_begun THEN j.priority END,
         CASE WHEN j.state = _skein_dead() THEN 0 ELSE octet_length(j.payload) END::bigint
     FROM skein_jobs j WHERE (j.state <> _skein_finished()) IS TRUE
 $$;
@@ -139,11 +140,12 @@ DECLARE
     freed_bytes BIGINT := 0;
 BEGIN
     FOR job IN SELECT b.id, b.bytes FROM skein_bounded_jobs b
-        WHERE b.queue = queue_name AND NOT b.is_dead ORDER BY b.rank, b.id + 0
+        WHERE b.queue = queue_name AND NOT b.is_dead AND b.rank IS NOT NULL
+        ORDER BY b.rank, b.id + 0
     LOOP
         PERFORM FROM skein_jobs j
         WHERE j.id = job.id AND (j.state < _skein_finished() AND j.worker IS NULL
-            AND j.state <> _skein_processing()) IS TRUE FOR UPDATE SKIP LOCKED;
+            AND j.state <> _skein_processing() AND NOT j.has_begun) IS TRUE FOR UPDATE SKIP LOCKED;
         CONTINUE WHEN NOT FOUND;
         IF added_jobs <= 1 AND job.id = ANY (new_ids) THEN
             RETURN ARRAY[job.id];

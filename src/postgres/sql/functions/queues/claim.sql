@@ -116,7 +116,8 @@ CREATE OR REPLACE FUNCTION _skein_claim_jobs(clock DOUBLE PRECISION, queues TEXT
     max_suspects BIGINT = NULL)
 RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, queue_index BIGINT, id BIGINT, payload TEXT,
     attempts BIGINT, max_attempts BIGINT, leased_until BIGINT, run_at BIGINT, claimed_at BIGINT,
-    headers TEXT, checkpoint TEXT, had_lapsed BOOLEAN, uncounted BIGINT, lapses BIGINT)
+    headers TEXT, checkpoint TEXT, had_lapsed BOOLEAN, uncounted BIGINT, lapses BIGINT,
+    has_begun BOOLEAN)
 LANGUAGE plpgsql AS $$
 #variable_conflict use_column
 DECLARE
@@ -195,7 +196,7 @@ BEGIN
             SELECT 0::BIGINT, NULL::DOUBLE PRECISION, queue_index, j.id, j.last_error,
                 CASE WHEN j.worker IS NULL THEN 0 ELSE j.attempts - j.uncounted END, NULL::BIGINT,
                 NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL, NULL, NULL::BOOLEAN,
-                j.uncounted, j.lapses
+                j.uncounted, j.lapses, j.has_begun
             FROM skein_jobs j WHERE j.id = ANY (dead_ids) ORDER BY j.id;
             PERFORM _skein_drop_dead_letters(ARRAY[queue_name], cardinality(dead_ids));
         END IF;
@@ -229,16 +230,15 @@ BEGIN
         FOR scan IN SELECT * FROM _skein_job_scans(watermark.ranges) LOOP
             FOR job_row, job_priority, job_second, job_number,
                 id, payload, attempts, max_attempts, run_at, headers,
-                checkpoint, had_lapsed, uncounted, lapses
-            IN SELECT j.ctid, j.priority, coalesce(j.released_at, j.run_at),
-                    coalesce(j.release_number, j.id),
+                checkpoint, had_lapsed, uncounted, lapses, has_begun
+            IN SELECT j.ctid, j.priority, _skein_ready_time(j), coalesce(j.release_number, j.id),
                     j.id, j.payload, j.attempts + 1, j.max_attempts, j.run_at,
                     j.headers, j.checkpoint, j.worker IS NOT NULL, j.uncounted,
-                    j.lapses + (j.worker IS NOT NULL)::int
+                    j.lapses + (j.worker IS NOT NULL)::int, j.has_begun
                 FROM skein_jobs j
                 WHERE j.queue = queue_name AND j.state = _skein_pending()
                     AND j.priority BETWEEN scan.low AND scan.high
-                    AND (coalesce(j.released_at, j.run_at), coalesce(j.release_number, j.id))
+                    AND (_skein_ready_time(j), coalesce(j.release_number, j.id))
                         >= (scan.run_at, scan.id)
                     AND (j.expires_at IS NULL OR j.expires_at > now)
                     AND NOT (skips_suspects
@@ -338,6 +338,6 @@ BEGIN
                     CASE WHEN has_lists THEN _skein_pause_until_release(queues, clock) END) END,
             NULL::BIGINT, NULL::BIGINT,
             NULL, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL, NULL,
-            NULL::BOOLEAN, NULL::BIGINT, NULL::BIGINT;
+            NULL::BOOLEAN, NULL::BIGINT, NULL::BIGINT, NULL::BOOLEAN;
     END IF;
 END $$;

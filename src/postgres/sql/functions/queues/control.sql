@@ -1,15 +1,22 @@
 -- Changes and cancels live jobs.
 
+-- Whether a change makes a job start over. Another payload does that until the job has begun.
+CREATE OR REPLACE FUNCTION _skein_restarts(job skein_jobs, new_payload TEXT, starts_over BOOLEAN)
+RETURNS BOOLEAN LANGUAGE sql IMMUTABLE AS $$
+    SELECT starts_over OR NOT job.has_begun AND (new_payload <> job.payload) IS TRUE
+$$;
+
 -- Changes a job that no worker holds and that can still run. Arguments that are NULL change
 -- nothing, and `delay` takes precedence over `new_run_at`. Returns whether there was such a job.
 -- `new_due_at` and `new_delayed_at` belong to `new_run_at`; see due_times.sql.
 CREATE OR REPLACE FUNCTION _skein_change(queue_name TEXT, job_id BIGINT, now BIGINT,
     new_payload TEXT, new_priority BIGINT, new_run_at BIGINT, delay BIGINT,
-    new_due_at BIGINT = NULL, new_delayed_at BIGINT = NULL)
+    new_due_at BIGINT = NULL, new_delayed_at BIGINT = NULL, starts_over BOOLEAN = false,
+    skips_begun BOOLEAN = false)
 RETURNS BOOLEAN LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
-    due_second CONSTANT BIGINT :=
+    due_second BIGINT :=
         CASE WHEN delay IS NOT NULL THEN _skein_add(now, delay) ELSE new_run_at END;
     key_name TEXT;
     restarts_workflow BOOLEAN;
@@ -23,17 +30,26 @@ BEGIN
     IF FOUND THEN
         PERFORM _skein_apply_heartbeats(ARRAY[job_id], now - 1);
     END IF;
+    IF due_second IS NULL AND new_payload IS NOT NULL AND NOT skips_begun THEN
+        -- The handler of a suspended job may wait for another signal with the new payload.
+        SELECT now INTO due_second FROM skein_jobs j
+        WHERE j.id = _skein_change.job_id AND j.payload <> new_payload AND EXISTS (
+            SELECT FROM skein_steps s
+            WHERE s.job_id = j.id AND s.suspended_attempt = j.attempts OFFSET 0);
+    END IF;
     UPDATE skein_jobs j SET
         payload = coalesce(new_payload, j.payload),
-        -- A new payload is a new start. `attempts` is part of the fence and must not fall, so the
-        -- job gets its attempts back through `max_attempts`.
-        checkpoint = CASE WHEN new_payload <> j.payload THEN NULL ELSE j.checkpoint END,
-        progress = CASE WHEN new_payload <> j.payload THEN NULL ELSE j.progress END,
-        progress_text = CASE WHEN new_payload <> j.payload THEN NULL ELSE j.progress_text END,
-        max_attempts = CASE WHEN new_payload <> j.payload
+        has_begun = j.has_begun AND NOT starts_over,
+        (checkpoint, checkpoint_step, progress, progress_text) = (
+            SELECT j.checkpoint, j.checkpoint_step, j.progress, j.progress_text
+            WHERE NOT _skein_restarts(j, new_payload, starts_over)),
+        -- `attempts` is part of the fence and must not fall, so a job that starts over gets its
+        -- attempts back through `max_attempts`.
+        max_attempts = CASE WHEN _skein_restarts(j, new_payload, starts_over)
             THEN _skein_add(j.max_attempts, j.attempts - j.uncounted) ELSE j.max_attempts END,
-        uncounted = CASE WHEN new_payload <> j.payload THEN j.attempts ELSE j.uncounted END,
-        lapses = CASE WHEN new_payload <> j.payload THEN 0
+        uncounted = CASE WHEN _skein_restarts(j, new_payload, starts_over)
+            THEN j.attempts ELSE j.uncounted END,
+        lapses = CASE WHEN _skein_restarts(j, new_payload, starts_over) THEN 0
             ELSE j.lapses + (j.worker IS NOT NULL)::int END,
         priority = coalesce(new_priority, j.priority),
         run_at = coalesce(due_second, j.run_at),
@@ -52,10 +68,8 @@ BEGIN
         AND (j.state <> _skein_processing()
             OR NOT _skein_is_leased(j.id, j.attempts, j.leased_until, now))
         AND j.attempts < j.max_attempts AND (j.expires_at IS NULL OR j.expires_at > now)
-    -- The subquery still sees the old payload.
-    RETURNING j.limit_key,
-        j.is_in_workflow AND new_payload <> (SELECT o.payload FROM skein_jobs o WHERE o.id = job_id)
-    INTO key_name, restarts_workflow;
+        AND NOT (skips_begun AND j.has_begun)
+    RETURNING j.limit_key, j.is_in_workflow AND starts_over INTO key_name, restarts_workflow;
     IF NOT FOUND THEN
         RETURN false;
     ELSIF restarts_workflow THEN

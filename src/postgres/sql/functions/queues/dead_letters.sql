@@ -57,18 +57,18 @@ BEGIN
 
     INSERT INTO skein_jobs (id, queue, state, payload, priority, run_at, attempts, uncounted,
         max_attempts, created_at, headers, errors, checkpoint, unique_key, is_unique_running,
-        limit_key, is_in_workflow)
+        limit_key, is_in_workflow, has_begun, checkpoint_step)
     VALUES (job.id, job.queue, CASE WHEN job.limit_key IS NULL THEN _skein_pending()
         ELSE _skein_held() END,
         job.payload, job.priority, now, job.attempts, job.attempts,
         _skein_add(job.attempts, greatest(job.max_attempts - job.uncounted, 1)), job.created_at,
         job.headers, job.errors, job.checkpoint, job.unique_key, job.is_unique_running,
-        job.limit_key, job.is_in_workflow);
+        job.limit_key, job.is_in_workflow, job.has_begun, job.checkpoint_step);
     IF job.is_in_workflow THEN
         PERFORM _skein_reopen_workflow(job.id);
     END IF;
     PERFORM _skein_lower_watermark('queue ' || job.queue,
-        _skein_rest_of_priority(job.priority, now, job.id));
+        _skein_rest_of_priority(job.priority, _skein_sort_time(job.has_begun, now), job.id));
     IF job.limit_key IS NOT NULL THEN
         PERFORM _skein_assign_slots(ARRAY[job.queue], ARRAY[job.limit_key], ARRAY[job.id],
             instant => now);

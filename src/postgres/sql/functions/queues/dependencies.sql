@@ -92,8 +92,9 @@ BEGIN
     DELETE FROM skein_dependency_ends e
     WHERE e.job_id = model.job_id AND e.dependency_id = ANY (new_ids);
     INSERT INTO skein_dependency_ends (job_id, dependency_id, outcome, last_error,
-        died_at, is_fatal)
-    SELECT model.job_id, ended.*, model.is_required AND ended.outcome <> _skein_outcome_finished()
+        died_at, is_fatal, result)
+    SELECT model.job_id, ended.*, model.is_required AND ended.outcome <> _skein_outcome_finished(),
+        _skein_result_of(ended.id, ended.outcome, _skein_now(clock))
     FROM (
         SELECT job.* FROM _skein_ends_in_rows(new_ids) AS job WHERE job.outcome IS NOT NULL
         UNION ALL
@@ -102,6 +103,25 @@ BEGIN
         FROM (SELECT unnest(new_ids) EXCEPT SELECT j.id FROM skein_jobs j
             WHERE j.id = ANY (new_ids))
             AS absent (id), _skein_find_end(clock, absent.id) AS job) AS ended;
+END $$;
+
+-- The result of a job if it has finished. Without `now`, it may be one that has expired.
+CREATE OR REPLACE FUNCTION _skein_result_of(ended_id BIGINT, outcome BIGINT, now BIGINT)
+RETURNS TEXT LANGUAGE plpgsql STABLE AS $$
+BEGIN
+    RETURN (SELECT r.result FROM skein_job_results r
+        WHERE r.id = ended_id AND outcome = _skein_outcome_finished()
+            AND (now IS NULL OR _skein_is_kept(r.created_at, r.expires_at, now)) IS TRUE);
+END $$;
+
+-- Gives the dependents of a job a result that was saved after its ack.
+CREATE OR REPLACE FUNCTION _skein_pass_on_result(ended_id BIGINT, new_result TEXT) RETURNS VOID
+LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
+BEGIN
+    UPDATE skein_dependency_ends e SET result = new_result
+    WHERE e.dependency_id = ended_id AND e.outcome = _skein_outcome_finished()
+        AND e.job_id = ANY (ARRAY(
+            SELECT d.job_id FROM skein_dependencies d WHERE d.dependency_id + 0 = ended_id));
 END $$;
 
 -- What the rows of jobs say about their ends. The outcome of a live job is NULL.
@@ -158,8 +178,10 @@ BEGIN
             SELECT * FROM skein_dependencies own WHERE own.dependency_id + 0 = e.id OFFSET 0) AS d
     ), recorded AS (
         INSERT INTO skein_dependency_ends (job_id, dependency_id, outcome, last_error,
-            died_at, is_fatal)
-        SELECT t.job_id, t.id, t.outcome, t.last_error, t.died_at, t.is_fatal FROM told t
+            died_at, is_fatal, result)
+        SELECT t.job_id, t.id, t.outcome, t.last_error, t.died_at, t.is_fatal,
+            _skein_result_of(t.id, t.outcome, NULL)
+        FROM told t
         ON CONFLICT DO NOTHING
     ), requested AS (
         INSERT INTO skein_review_requests (queue, job_id)
@@ -185,6 +207,8 @@ BEGIN
     END IF;
     WITH steps AS (
         DELETE FROM skein_steps s WHERE s.job_id = ANY (gone_ids)
+    ), lineage AS (
+        DELETE FROM skein_children c WHERE c.id = ANY (gone_ids)
     ), ends AS (
         DELETE FROM skein_dependency_ends e WHERE e.job_id = ANY (gone_ids)
     ), removed AS (
@@ -196,7 +220,8 @@ BEGIN
         WHERE e.job_id = d.job_id AND e.dependency_id = d.dependency_id OFFSET 0);
 END $$;
 
--- Called for a job in a workflow that has just been redriven.
+-- Called for a job in a workflow that has just been redriven. If its last wait for jobs has a
+-- deadline, it is not held: its handler suspends it again for the time that is left.
 CREATE OR REPLACE FUNCTION _skein_reopen_workflow(revived_id BIGINT)
 RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
@@ -205,5 +230,7 @@ BEGIN
         SELECT d.job_id FROM skein_dependencies d WHERE d.dependency_id + 0 = revived_id));
     UPDATE skein_steps s SET suspended_attempt = NULL
     WHERE s.job_id = revived_id AND s.suspended_attempt IS NOT NULL;
-    PERFORM _skein_hold_for_jobs(revived_id);
+    PERFORM _skein_hold_for_jobs(revived_id)
+    WHERE (SELECT s.deadline FROM skein_steps s WHERE s.job_id = revived_id AND s.kind = 'jobs'
+        ORDER BY s.number DESC LIMIT 1) IS NULL;
 END $$;

@@ -31,7 +31,7 @@ SELECT id, queue, state, payload, priority, run_at, attempts, max_attempts, crea
     (SELECT l.release_at / 1000000 FROM skein_waiting_lists l
         WHERE s.state = _skein_waiting() AND l.queue = s.queue AND l.name = s.hold_subject)
         AS list_due_at,
-    lapses, origin_transport, origin_group, due_at, hold_reason, hold_subject
+    lapses, origin_transport, origin_group, due_at, hold_reason, hold_subject, has_begun
 FROM (
     SELECT h.*,
         CASE WHEN h.state = _skein_dead() THEN _skein_shown_dead()
@@ -61,7 +61,7 @@ FROM (
                     WHERE j.state = _skein_processing() AND b.id = j.id AND b.attempt = j.attempts
                         AND b.progress IS NOT NULL), j.progress_text) AS progress_text,
                 j.ended_at, j.kept_until, j.last_error, j.lapses, j.origin_transport,
-                j.origin_group, j.due_at, j.hold_reason, j.hold_subject,
+                j.origin_group, j.due_at, j.hold_reason, j.hold_subject, j.has_begun,
                 j.state = _skein_processing()
                     OR j.state = _skein_pending() AND j.worker IS NOT NULL AS is_claimed
             FROM skein_jobs j

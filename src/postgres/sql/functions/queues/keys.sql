@@ -18,8 +18,8 @@ BEGIN
     RETURN new_count;
 END $$;
 
--- Keeps claims away from a job until this transaction ends. Returns false if the job is processing
--- or has ended.
+-- Keeps claims away from a job until this transaction ends. Returns false if the job is processing,
+-- has begun or has ended.
 --
 -- When an enqueue is skipped in favour of an existing job, that job must not start before the
 -- enqueue commits, or it would miss the other changes of that transaction. Claims skip locked rows.
@@ -28,7 +28,7 @@ CREATE OR REPLACE FUNCTION _skein_lock_unclaimed_job(job_id BIGINT) RETURNS BOOL
 LANGUAGE plpgsql AS $$
 BEGIN
     PERFORM FROM skein_jobs j
-    WHERE j.id = job_id
+    WHERE j.id = job_id AND NOT j.has_begun
         AND (j.state IN (_skein_pending(), _skein_scheduled(), _skein_held(),
             _skein_waiting())) IS TRUE
     FOR KEY SHARE;
@@ -44,7 +44,7 @@ $$;
 
 -- Locks a unique key, and returns the id of the job that holds it, or NULL. If that job is not
 -- claimed yet, it stays unclaimed until this transaction ends. A job that a claim has passed over
--- counts as claimed; see passed_jobs.sql.
+-- counts as claimed; see passed_jobs.sql. So does a job that has begun.
 CREATE OR REPLACE FUNCTION _skein_key_holder(queue_name TEXT, key_name TEXT, now BIGINT)
 RETURNS BIGINT LANGUAGE plpgsql AS $$
 DECLARE
@@ -63,12 +63,13 @@ BEGIN
         RETURN key_row.id;
     END IF;
     LOOP -- search again after the lock, since a claim may come between the two
-        SELECT j.id, j.state = _skein_processing() OR _skein_is_passed_over(j.id, now)
+        SELECT j.id,
+            j.state = _skein_processing() OR j.has_begun OR _skein_is_passed_over(j.id, now)
         INTO holder_id, is_processing FROM skein_jobs j
         WHERE j.queue = queue_name AND j.unique_key = key_name AND j.state < _skein_finished()
             AND (j.state <> _skein_processing() AND j.worker IS NULL AND j.attempts < j.max_attempts
                     AND (j.expires_at IS NULL OR j.expires_at > now)
-                    AND NOT _skein_is_passed_over(j.id, now)
+                    AND NOT j.has_begun AND NOT _skein_is_passed_over(j.id, now)
                 OR j.is_unique_running AND (j.state = _skein_processing()
                         AND _skein_is_leased(j.id, j.attempts, j.leased_until, now)
                     OR j.attempts < j.max_attempts

@@ -1,8 +1,8 @@
 -- The low watermarks of queues; `functions/common/low_watermarks.sql` explains how they move.
 --
 -- A position is `(~priority, run_at, id)`, which sorts like the index of pending jobs. A job's turn
--- replaces the last two; see turns.sql. Each range ends with a whole priority. A queue in steady
--- use has these ranges, however many priorities it has had:
+-- replaces the last two; see turns.sql. `run_at` goes through `_skein_sort_time`. Each range ends
+-- with a whole priority. A queue in steady use has these ranges, however many priorities it had:
 --
 -- * the priorities above and below all that were claimed;
 -- * what is enqueued from now on with the priority 0;
@@ -13,11 +13,15 @@ RETURNS BIGINT[] LANGUAGE sql IMMUTABLE AS $$
     SELECT ARRAY[~priority, run_at, id]
 $$;
 
+CREATE OR REPLACE FUNCTION _skein_ready_time(job skein_jobs) RETURNS BIGINT
+LANGUAGE sql IMMUTABLE AS $$
+    SELECT coalesce(job.released_at, _skein_sort_time(job.has_begun, job.run_at))
+$$;
+
 -- The position of a pending job among those of its queue.
 CREATE OR REPLACE FUNCTION _skein_ready_position(job skein_jobs) RETURNS BIGINT[]
 LANGUAGE sql IMMUTABLE AS $$
-    SELECT ARRAY[~job.priority, coalesce(job.released_at, job.run_at),
-        coalesce(job.release_number, job.id)]
+    SELECT ARRAY[~job.priority, _skein_ready_time(job), coalesce(job.release_number, job.id)]
 $$;
 
 -- The range from a position to the end of its priority.
@@ -44,10 +48,10 @@ $$;
 CREATE OR REPLACE FUNCTION _skein_first_pending(queue_name TEXT, high BIGINT, low BIGINT,
     first_run_at BIGINT, first_id BIGINT)
 RETURNS TABLE (priority BIGINT, run_at BIGINT, id BIGINT) LANGUAGE sql STABLE AS $$
-    SELECT j.priority, coalesce(j.released_at, j.run_at), coalesce(j.release_number, j.id)
+    SELECT j.priority, _skein_ready_time(j), coalesce(j.release_number, j.id)
     FROM skein_jobs j
     WHERE j.queue = queue_name AND j.state = _skein_pending() AND j.priority BETWEEN low AND high
-        AND (coalesce(j.released_at, j.run_at), coalesce(j.release_number, j.id))
+        AND (_skein_ready_time(j), coalesce(j.release_number, j.id))
             >= (first_run_at, first_id)
     ORDER BY 1 DESC, 2, 3 LIMIT 1
 $$;
@@ -55,18 +59,18 @@ $$;
 -- The first pending jobs in some ranges, in claim order, including those that have expired.
 CREATE OR REPLACE FUNCTION _skein_first_jobs(queue_name TEXT, ranges skein_ranges, max_jobs BIGINT)
 RETURNS TABLE (job_position BIGINT[], id BIGINT, attempts BIGINT, expires_at BIGINT, limit_key TEXT,
-    is_lapsed BOOLEAN, is_suspect BOOLEAN)
+    is_lapsed BOOLEAN, is_suspect BOOLEAN, has_begun BOOLEAN)
 LANGUAGE sql STABLE AS $$
     SELECT job.* FROM _skein_job_scans(ranges) AS scan CROSS JOIN LATERAL (
         SELECT _skein_ready_position(j), j.id, j.attempts, j.expires_at, j.limit_key,
-            j.worker IS NOT NULL, _skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker)
+            j.worker IS NOT NULL, _skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker),
+            j.has_begun
         FROM skein_jobs j
         WHERE j.queue = queue_name AND j.state = _skein_pending()
             AND j.priority BETWEEN scan.low AND scan.high
-            AND (coalesce(j.released_at, j.run_at), coalesce(j.release_number, j.id))
+            AND (_skein_ready_time(j), coalesce(j.release_number, j.id))
                 >= (scan.run_at, scan.id)
-        ORDER BY j.priority DESC, coalesce(j.released_at, j.run_at),
-            coalesce(j.release_number, j.id)
+        ORDER BY j.priority DESC, _skein_ready_time(j), coalesce(j.release_number, j.id)
         LIMIT max_jobs) AS job
     LIMIT max_jobs
 $$;
@@ -74,12 +78,26 @@ $$;
 -- The pending jobs of a queue whose leases have lapsed, with the columns of `_skein_first_jobs`.
 CREATE OR REPLACE FUNCTION _skein_lapsed_jobs(queue_name TEXT)
 RETURNS TABLE (job_position BIGINT[], id BIGINT, attempts BIGINT, expires_at BIGINT, limit_key TEXT,
-    is_lapsed BOOLEAN, is_suspect BOOLEAN)
+    is_lapsed BOOLEAN, is_suspect BOOLEAN, has_begun BOOLEAN)
 LANGUAGE sql STABLE AS $$
     SELECT _skein_ready_position(j), j.id, j.attempts, j.expires_at, j.limit_key, true,
-        _skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker)
+        _skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker), j.has_begun
     FROM skein_jobs j
     WHERE j.queue = queue_name AND (j.state = _skein_pending() AND j.worker IS NOT NULL) IS TRUE
+$$;
+
+-- The first pending jobs that have begun, in claim order, with the columns of `_skein_first_jobs`.
+CREATE OR REPLACE FUNCTION _skein_begun_jobs(queue_name TEXT, max_jobs BIGINT)
+RETURNS TABLE (job_position BIGINT[], id BIGINT, attempts BIGINT, expires_at BIGINT, limit_key TEXT,
+    is_lapsed BOOLEAN, is_suspect BOOLEAN, has_begun BOOLEAN)
+LANGUAGE sql STABLE AS $$
+    SELECT _skein_ready_position(j), j.id, j.attempts, j.expires_at, j.limit_key,
+        j.worker IS NOT NULL, _skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker),
+        true
+    FROM skein_jobs j
+    WHERE j.queue = queue_name AND (j.has_begun AND j.state = _skein_pending()) IS TRUE
+    ORDER BY j.priority DESC, _skein_ready_time(j), coalesce(j.release_number, j.id)
+    LIMIT max_jobs
 $$;
 
 -- Lowers the watermarks to new jobs that are due now. The arrays have an element for each job. A
@@ -109,7 +127,7 @@ DECLARE
         set_config('search_path', quote_ident(TG_TABLE_SCHEMA) || ', pg_temp', true);
 BEGIN
     PERFORM _skein_lower_watermark('queue ' || NEW.queue,
-        _skein_rest_of_priority(NEW.priority, coalesce(NEW.released_at, NEW.run_at),
+        _skein_rest_of_priority(NEW.priority, _skein_ready_time(NEW),
             coalesce(NEW.release_number, NEW.id)));
     RETURN NULL;
 END $$;
@@ -121,9 +139,10 @@ FOR EACH ROW WHEN (NEW.state = 0 /* pending */ AND NEW.run_at < NEW.created_at)
 EXECUTE FUNCTION _skein_lower_job_watermark();
 
 CREATE OR REPLACE TRIGGER skein_jobs_ready_again
-AFTER UPDATE OF state, priority, run_at ON skein_jobs
+AFTER UPDATE OF state, priority, run_at, has_begun ON skein_jobs
 FOR EACH ROW WHEN (NEW.state = 0 /* pending */
-    AND (OLD.state <> NEW.state OR NEW.priority <> OLD.priority OR NEW.run_at < OLD.run_at))
+    AND (OLD.state <> NEW.state OR NEW.priority <> OLD.priority OR NEW.run_at < OLD.run_at
+        OR NEW.has_begun <> OLD.has_begun))
 EXECUTE FUNCTION _skein_lower_job_watermark();
 
 -- Ranges that cover the pending jobs. They are exact for the first few priorities.

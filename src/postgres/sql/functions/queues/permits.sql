@@ -1,6 +1,6 @@
 -- The stored rates of queues and of concurrency keys. Each is a `core::token_bucket`, and each
--- claimed job takes a permit of both. Unless they are a `clock` or an `instant`, the times here are
--- epoch microseconds.
+-- claimed job takes a permit of both, except those of begun_jobs.sql. Unless they are a `clock` or
+-- an `instant`, the times here are epoch microseconds.
 --
 -- A key with a rate has only as many slots as it has processing jobs and permits at hand. Its other
 -- jobs are held, and only the key has a time: `wakes_at`, at which a claim assigns its slots again.
@@ -130,13 +130,14 @@ DECLARE
     now CONSTANT BIGINT := _skein_exact_now(clock);
     taken_keys CONSTANT TEXT[] := ARRAY(
         SELECT n.key FROM unnest(ids, paced_keys) AS n (id, key)
-        WHERE (SELECT j.state FROM skein_jobs j WHERE j.id = n.id) = _skein_processing());
+        WHERE (SELECT j.state = _skein_processing() AND NOT j.has_begun FROM skein_jobs j
+            WHERE j.id = n.id));
     keys CONSTANT TEXT[] := array_remove(taken_keys, NULL);
     taken RECORD;
 BEGIN
     UPDATE skein_queue_settings s
     SET arrival = _skein_arrival_after(cardinality(taken_keys), s.arrival, s.spacing, s.burst, now)
-    WHERE s.queue = queue_name AND s.permits IS NOT NULL;
+    WHERE s.queue = queue_name AND s.permits IS NOT NULL AND cardinality(taken_keys) > 0;
     IF keys <> '{}' THEN
         FOR taken IN SELECT n.key, count(*) FROM unnest(keys) AS n (key) GROUP BY n.key LOOP
             UPDATE skein_key_settings s

@@ -9,6 +9,18 @@ LANGUAGE sql IMMUTABLE AS $$
     SELECT (state = _skein_waiting() AND hold_reason = 'other_jobs') IS TRUE
 $$;
 
+-- Whether a job is held for other jobs, or scheduled for the deadline of its wait for them.
+CREATE OR REPLACE FUNCTION _skein_awaits_jobs(dependent_id BIGINT, attempts BIGINT, state SMALLINT,
+    hold_reason TEXT)
+RETURNS BOOLEAN LANGUAGE plpgsql STABLE AS $$
+BEGIN
+    IF state <> _skein_scheduled() THEN
+        RETURN _skein_is_held_for_jobs(state, hold_reason);
+    END IF;
+    RETURN EXISTS (SELECT FROM skein_steps s
+        WHERE s.job_id = dependent_id AND s.kind = 'jobs' AND s.suspended_attempt = attempts);
+END $$;
+
 -- The highest of a job's awaited dependencies that is live, or NULL. It looks only up to
 -- `highest_id`, unless that is NULL. Jobs tend to end in the order of their ids, so the first one
 -- usually is live.
@@ -70,11 +82,12 @@ DECLARE
     failure TEXT;
     live_id BIGINT;
     released_ids BIGINT[] := '{}';
+    early_ids BIGINT[] := '{}'; -- of the jobs whose wait is over before its deadline
 BEGIN
     reviewed_ids := '{}';
     dead_ids := '{}';
-    FOR job IN SELECT j.id, j.hold_place FROM skein_jobs j
-        WHERE j.id = ANY (ids) AND _skein_is_held_for_jobs(j.state, j.hold_reason)
+    FOR job IN SELECT j.id, j.state, j.hold_place FROM skein_jobs j
+        WHERE j.id = ANY (ids) AND _skein_awaits_jobs(j.id, j.attempts, j.state, j.hold_reason)
         ORDER BY j.id FOR NO KEY UPDATE SKIP LOCKED
     LOOP
         reviewed_ids := reviewed_ids || job.id;
@@ -91,7 +104,9 @@ BEGIN
         IF live_id IS NULL AND job.hold_place IS NOT NULL THEN
             live_id := _skein_live_dependency(job.id);
         END IF;
-        IF live_id IS NULL THEN
+        IF live_id IS NULL AND job.state = _skein_scheduled() THEN
+            early_ids := early_ids || job.id;
+        ELSIF live_id IS NULL THEN
             released_ids := released_ids || job.id;
         ELSIF live_id IS DISTINCT FROM job.hold_place THEN
             UPDATE skein_jobs j SET hold_place = live_id WHERE j.id = job.id;
@@ -99,6 +114,9 @@ BEGIN
     END LOOP;
     IF released_ids <> '{}' THEN
         PERFORM _skein_resume_jobs(released_ids, _skein_instant(clock), false);
+    END IF;
+    IF early_ids <> '{}' THEN
+        PERFORM _skein_resume_jobs(early_ids, _skein_instant(clock), true);
     END IF;
     IF dead_ids <> '{}' THEN
         PERFORM _skein_pass_on_ends(dead_ids, NULL),
@@ -128,7 +146,7 @@ BEGIN
     FROM (SELECT own.ctid, own.job_id FROM skein_review_requests own WHERE own.queue = queue_name
         LIMIT _skein_slice_size() FOR UPDATE SKIP LOCKED) AS r;
     held_ids := ARRAY(SELECT j.id FROM skein_jobs j
-        WHERE j.id = ANY (ids) AND _skein_is_held_for_jobs(j.state, j.hold_reason));
+        WHERE j.id = ANY (ids) AND _skein_awaits_jobs(j.id, j.attempts, j.state, j.hold_reason));
     review := _skein_review_jobs(queue_name, held_ids, clock);
     PERFORM _skein_forget_workflows(ids);
 

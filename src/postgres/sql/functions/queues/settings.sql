@@ -18,8 +18,9 @@ RETURNS BIGINT LANGUAGE sql STABLE AS $$
 $$;
 
 -- The slots that the settings give to a locked key at present. It also stores when the key wakes.
+-- Returns NULL if `_skein_grant_by_permits` has assigned them.
 CREATE OR REPLACE FUNCTION _skein_slots_by_settings(stored skein_job_limits,
-    instant DOUBLE PRECISION, has_new_settings BOOLEAN)
+    instant DOUBLE PRECISION, request skein_slot_requests)
 RETURNS BIGINT LANGUAGE plpgsql AS $$
 DECLARE
     own skein_key_settings;
@@ -30,9 +31,15 @@ BEGIN
     slots := coalesce(own.concurrency,
         (SELECT s.key_concurrency FROM skein_queue_settings s WHERE s.queue = stored.queue),
         stored.slot_count);
-    IF own.permits IS NOT NULL THEN
+    IF own.permits IS NOT NULL
+        AND EXISTS (SELECT FROM _skein_begun_jobs_of_key(stored.queue, stored.key, 1))
+    THEN
+        stored.slot_count := slots;
+        new_wakes_at := _skein_grant_by_permits(stored, own, request, _skein_exact_now(instant));
+        slots := NULL;
+    ELSIF own.permits IS NOT NULL THEN
         SELECT * INTO slots, new_wakes_at
-        FROM _skein_paced_slots(stored, slots, _skein_exact_now(instant), has_new_settings);
+        FROM _skein_paced_slots(stored, slots, _skein_exact_now(instant), request.has_new_settings);
     END IF;
     IF new_wakes_at IS DISTINCT FROM stored.wakes_at THEN
         UPDATE skein_job_limits l SET wakes_at = new_wakes_at

@@ -57,13 +57,12 @@ BEGIN
             FROM skein_jobs j
             WHERE j.queue = r.queue AND j.state = _skein_pending()
                 AND j.priority BETWEEN scan.low AND scan.high
-                AND (coalesce(j.released_at, j.run_at), coalesce(j.release_number, j.id))
+                AND (_skein_ready_time(j), coalesce(j.release_number, j.id))
                     >= (scan.run_at, scan.id)
                 AND (j.expires_at IS NULL OR j.expires_at > now)
                 AND NOT (r.skips_suspects
                     AND _skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker))
-            ORDER BY j.priority DESC, coalesce(j.released_at, j.run_at),
-                coalesce(j.release_number, j.id)
+            ORDER BY j.priority DESC, _skein_ready_time(j), coalesce(j.release_number, j.id)
             LIMIT counts[r.place] FOR UPDATE SKIP LOCKED) AS job
         LIMIT counts[r.place]) AS first) AS locked;
 END $$;
@@ -81,7 +80,8 @@ CREATE OR REPLACE FUNCTION _skein_claim_from_each(clock DOUBLE PRECISION, queues
     is_prefetch BOOLEAN)
 RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, queue_index BIGINT, id BIGINT, payload TEXT,
     attempts BIGINT, max_attempts BIGINT, leased_until BIGINT, run_at BIGINT, claimed_at BIGINT,
-    headers TEXT, checkpoint TEXT, had_lapsed BOOLEAN, uncounted BIGINT, lapses BIGINT)
+    headers TEXT, checkpoint TEXT, had_lapsed BOOLEAN, uncounted BIGINT, lapses BIGINT,
+    has_begun BOOLEAN)
 LANGUAGE plpgsql AS $$
 #variable_conflict use_column
 DECLARE
@@ -136,7 +136,7 @@ BEGIN
             FROM unnest(chosen_rows) WITH ORDINALITY AS c (tid, n) WHERE j.ctid = c.tid
             RETURNING c.n - offsets[owners[c.n]], NULL::float8, owners[c.n], j.id, j.payload,
                 j.attempts, j.max_attempts, lease_end, j.run_at, now, j.headers, j.checkpoint,
-                false, j.uncounted, j.lapses)
+                false, j.uncounted, j.lapses, j.has_begun)
         SELECT * FROM leased ORDER BY 3, 1;
     END IF;
     FOR n IN 1 .. coalesce(array_length(raises, 1), 0) LOOP
@@ -153,7 +153,7 @@ BEGIN
         RETURN QUERY
         SELECT c.number, c.pause, other, c.id, c.payload, c.attempts, c.max_attempts,
             c.leased_until, c.run_at, c.claimed_at, c.headers, c.checkpoint, c.had_lapsed,
-            c.uncounted, c.lapses
+            c.uncounted, c.lapses, c.has_begun
         FROM _skein_claim_jobs(clock, ARRAY[queues[other]], ARRAY[lease_length],
             array_fill(worker_name, ARRAY[counts[other]::int]), '{}', is_prefetch,
             all_max_suspects[other]) AS c;

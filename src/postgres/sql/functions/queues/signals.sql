@@ -13,6 +13,18 @@ RETURNS SETOF skein_steps LANGUAGE sql STABLE AS $$
         AND s.name = signal_name AND coalesce(s.deadline, _skein_max_bigint()) >= moment
 $$;
 
+-- Leaves a copy of a signal to claims, and wakes those of the jobs that wait for it.
+CREATE OR REPLACE FUNCTION _skein_announce_signal(signal skein_signals) RETURNS VOID
+LANGUAGE plpgsql AS $$
+BEGIN
+    INSERT INTO skein_signal_deliveries (name, value, sent_at, expires_at)
+    VALUES (signal.name, signal.value, signal.sent_at, signal.expires_at)
+    ON CONFLICT (name, sent_at) DO UPDATE SET value = signal.value, expires_at = signal.expires_at;
+    PERFORM _skein_wake_queues('queue ', ARRAY(SELECT j.queue FROM skein_jobs j
+        WHERE j.id = ANY (ARRAY(SELECT s.job_id
+            FROM _skein_steps_awaiting(signal.name, signal.sent_at) AS s))));
+END $$;
+
 -- Stores a signal unless one of its name is kept, and returns whether it did. A `ttl` of 0 keeps it
 -- forever. It also removes up to two expired signals, so that they never pile up.
 CREATE OR REPLACE FUNCTION _skein_send_signal(clock DOUBLE PRECISION, signal_name TEXT,
@@ -37,12 +49,29 @@ BEGIN
     IF NOT FOUND THEN
         RETURN false;
     END IF;
-    INSERT INTO skein_signal_deliveries (name, value, sent_at, expires_at)
-    VALUES (signal_name, new_value, exact_now, expiry) ON CONFLICT DO NOTHING;
+    PERFORM _skein_announce_signal(s) FROM skein_signals s WHERE s.name = signal_name;
     PERFORM _skein_remove_expired_signals(now, 2);
-    PERFORM _skein_wake_queues('queue ', ARRAY(SELECT j.queue FROM skein_jobs j
-        WHERE j.id = ANY (ARRAY(SELECT s.job_id
-            FROM _skein_steps_awaiting(signal_name, exact_now) AS s))));
+    RETURN true;
+END $$;
+
+-- Gives a signal and its undelivered copies another value, or sends it if it is not kept. It keeps
+-- its time of sending, so that it is in time for the same waits. Returns true.
+CREATE OR REPLACE FUNCTION _skein_replace_signal(clock DOUBLE PRECISION, signal_name TEXT,
+    new_value TEXT, ttl BIGINT)
+RETURNS BOOLEAN LANGUAGE plpgsql AS $$
+DECLARE
+    replaced skein_signals;
+BEGIN
+    WHILE NOT _skein_send_signal(clock, signal_name, new_value, ttl) LOOP
+        UPDATE skein_signals s
+        SET value = new_value, expires_at = _skein_add(_skein_now(clock), nullif(ttl, 0))
+        WHERE s.name = signal_name RETURNING * INTO replaced;
+        CONTINUE WHEN NOT FOUND; -- it has just expired
+        PERFORM _skein_announce_signal(replaced);
+        EXIT;
+    END LOOP;
+    UPDATE skein_signal_deliveries d SET value = new_value
+    WHERE d.name = signal_name AND d.value <> new_value;
     RETURN true;
 END $$;
 
@@ -61,7 +90,7 @@ END $$;
 
 -- The value of the first signal that was kept during the wait of a step, or NULL. `now` is in
 -- microseconds. A wait has begun in the future if the clock has been set back, and then counts from
--- now.
+-- now. A value that the job has refused counts only while it is still kept.
 CREATE OR REPLACE FUNCTION _skein_signal_for(step skein_steps, now BIGINT) RETURNS TEXT
 LANGUAGE plpgsql STABLE AS $$
 BEGIN
@@ -73,7 +102,8 @@ BEGIN
             OFFSET 0) AS s
         WHERE least(s.sent_at, now) <= coalesce(step.deadline, _skein_max_bigint())
             AND _skein_is_kept(s.sent_at / 1000000, s.expires_at, _skein_to_seconds(now),
-                _skein_to_seconds(least(step.began_at, now)))
+                CASE WHEN s.value IS DISTINCT FROM step.refused_value
+                    THEN _skein_to_seconds(least(step.began_at, now)) END)
         ORDER BY s.sent_at LIMIT 1);
 END $$;
 
@@ -108,7 +138,10 @@ CREATE OR REPLACE FUNCTION _skein_recipients(delivery skein_signal_deliveries, n
 RETURNS SETOF skein_steps LANGUAGE sql STABLE AS $$
     SELECT * FROM _skein_steps_awaiting(delivery.name, least(delivery.sent_at, now)) AS s
     WHERE _skein_is_kept(delivery.sent_at / 1000000, delivery.expires_at, _skein_to_seconds(now),
-        _skein_to_seconds(least(s.began_at, now)))
+            _skein_to_seconds(least(s.began_at, now)))
+        AND (delivery.value IS DISTINCT FROM s.refused_value
+            -- A new version of the handler waits again, and may understand the same value.
+            OR s.suspended_attempt IS NOT NULL AND _skein_signal_for(s, now) IS NOT NULL)
 $$;
 
 -- Ends one slice of the waits whose signals have come, and removes the copies that have reached

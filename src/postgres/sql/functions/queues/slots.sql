@@ -20,6 +20,13 @@
 -- The row is seldom rewritten, since each lookup would walk over its old versions beside a backup.
 -- Its column `first` is a low watermark: none of the key's due jobs sorts before that position.
 
+-- The time by which a job sorts within its key. A job with a worker does not move forward with its
+-- first step: it would fall below the key's low watermark, and its slot would look free.
+CREATE OR REPLACE FUNCTION _skein_key_time(job skein_jobs) RETURNS BIGINT
+LANGUAGE sql IMMUTABLE AS $$
+    SELECT _skein_sort_time(job.has_begun AND job.worker IS NULL, job.run_at)
+$$;
+
 -- The first jobs of a key in one state. The subquery hides the state from the planner, which could
 -- otherwise choose the index of all pending jobs.
 CREATE OR REPLACE FUNCTION _skein_jobs_of_key(queue_name TEXT, key_name TEXT, first BIGINT[],
@@ -29,16 +36,28 @@ RETURNS TABLE (id BIGINT, worker TEXT, job_position BIGINT[]) LANGUAGE sql STABL
     FROM (VALUES (~first[1], ~first[1], first[2], first[3]), -- as in `_skein_job_scans`
         (~(nullif(first[1], _skein_max_bigint()) + 1), _skein_min_bigint(), _skein_min_bigint(), 0)
     ) AS scan (high, low, run_at, id) CROSS JOIN LATERAL (
-        SELECT j.id, j.priority, j.run_at, j.worker FROM skein_jobs j
+        SELECT j.id, j.priority, _skein_key_time(j) AS run_at, j.worker FROM skein_jobs j
         WHERE j.queue = queue_name AND j.limit_key = key_name AND j.state = (SELECT job_state)
             AND j.priority BETWEEN scan.low AND scan.high
-            AND (j.run_at, j.id) >= (scan.run_at, scan.id)
-        ORDER BY j.priority DESC, j.run_at, j.id LIMIT max_jobs) AS job
+            AND (_skein_key_time(j), j.id) >= (scan.run_at, scan.id)
+        ORDER BY j.priority DESC, _skein_key_time(j), j.id LIMIT max_jobs) AS job
     LIMIT max_jobs
 $$;
 
+-- The first pending and held jobs of a key that have begun, like `_skein_jobs_of_key`.
+CREATE OR REPLACE FUNCTION _skein_begun_jobs_of_key(queue_name TEXT, key_name TEXT, max_jobs BIGINT)
+RETURNS TABLE (id BIGINT, worker TEXT, job_position BIGINT[]) LANGUAGE sql STABLE AS $$
+    SELECT j.id, j.worker, _skein_job_position(j.priority, _skein_key_time(j), j.id)
+    FROM skein_jobs j
+    WHERE j.queue = queue_name AND j.limit_key || '' = key_name
+        AND (j.has_begun AND j.limit_key IS NOT NULL
+            AND j.state IN (_skein_pending(), _skein_held())) IS TRUE
+    ORDER BY j.priority DESC, j.run_at, j.id LIMIT max_jobs
+$$;
+
 -- Locks the row of a key, applies a request to it, and returns it with the key's present number of
--- slots in `slot_count`. The row is NULL if the key's first request is still to be served.
+-- slots in `slot_count`. The row is NULL if the key's first request is still to be served, or if
+-- its slots have been assigned already.
 CREATE OR REPLACE FUNCTION _skein_lock_limit(request skein_slot_requests, instant DOUBLE PRECISION,
     has_settings BOOLEAN)
 RETURNS skein_job_limits LANGUAGE plpgsql AS $$
@@ -66,36 +85,43 @@ BEGIN
         WHERE l.queue = request.queue AND l.key = request.key RETURNING * INTO stored;
     END IF;
     IF has_settings OR stored.wakes_at IS NOT NULL THEN
-        stored.slot_count := _skein_slots_by_settings(stored, instant, request.has_new_settings);
+        stored.slot_count := _skein_slots_by_settings(stored, instant, request);
     END IF;
-    IF is_lowered OR request.has_new_settings THEN
+    IF stored.slot_count IS NULL THEN
+        RETURN NULL;
+    ELSIF is_lowered OR request.has_new_settings THEN
         PERFORM _skein_hold_displaced(stored);
     END IF;
     RETURN stored;
 END $$;
 
--- Holds the pending jobs of a key that are not among its first in claim order, and returns how
--- many. Jobs that have a worker keep their slots. So do locked ones, which may be in the middle of
--- a claim. The lock of a skipped duplicate does not count: it stays on the held job.
-CREATE OR REPLACE FUNCTION _skein_hold_displaced(stored skein_job_limits) RETURNS BIGINT
+-- Holds pending jobs, and returns how many. Jobs that have a worker keep their slots. So do locked
+-- ones, which may be in the middle of a claim. The lock of a skipped duplicate does not count: it
+-- stays on the held job.
+CREATE OR REPLACE FUNCTION _skein_take_slots_back(ids BIGINT[]) RETURNS BIGINT
 LANGUAGE plpgsql AS $$
 DECLARE
-    displaced_ids CONSTANT BIGINT[] := ARRAY(
+    held_count BIGINT;
+BEGIN
+    UPDATE skein_jobs SET state = _skein_held() WHERE id = ANY (ARRAY(
+        SELECT j.id FROM skein_jobs j
+        WHERE j.id = ANY (ids) AND (j.state = _skein_pending() AND j.worker IS NULL) IS TRUE
+        FOR NO KEY UPDATE SKIP LOCKED));
+    GET DIAGNOSTICS held_count = ROW_COUNT;
+    RETURN held_count;
+END $$;
+
+-- Does that with the jobs of a key that are not among its first in claim order.
+CREATE OR REPLACE FUNCTION _skein_hold_displaced(stored skein_job_limits) RETURNS BIGINT
+LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN _skein_take_slots_back(ARRAY(
         SELECT job.id
         FROM (VALUES (_skein_pending(), NULL), (_skein_processing(), NULL),
             (_skein_held(), stored.slot_count))
             AS s (state, max_jobs),
             _skein_jobs_of_key(stored.queue, stored.key, stored.first, s.state, s.max_jobs) AS job
-        ORDER BY job.worker IS NULL, job.job_position OFFSET stored.slot_count);
-    held_count BIGINT;
-BEGIN
-    UPDATE skein_jobs SET state = _skein_held() WHERE id = ANY (ARRAY(
-        SELECT j.id FROM skein_jobs j
-        WHERE j.id = ANY (displaced_ids)
-            AND (j.state = _skein_pending() AND j.worker IS NULL) IS TRUE
-        FOR NO KEY UPDATE SKIP LOCKED));
-    GET DIAGNOSTICS held_count = ROW_COUNT;
-    RETURN held_count;
+        ORDER BY job.worker IS NULL, job.job_position OFFSET stored.slot_count));
 END $$;
 
 CREATE OR REPLACE FUNCTION _skein_end_reservation(queue_name TEXT, key_name TEXT) RETURNS VOID
@@ -161,10 +187,11 @@ DECLARE
     stand_in CONSTANT BIGINT := (
         SELECT j.id FROM skein_jobs j
         WHERE j.queue = queue_name AND j.limit_key = key_name AND j.state = _skein_held()
-            AND _skein_job_position(j.priority, j.run_at, j.id) >= (
+            AND _skein_job_position(j.priority, _skein_key_time(j), j.id) >= (
                 SELECT l.first FROM skein_job_limits l
                 WHERE l.queue = queue_name AND l.key = key_name)
-        ORDER BY j.priority DESC, j.run_at, j.id LIMIT 1 FOR NO KEY UPDATE SKIP LOCKED);
+        ORDER BY j.priority DESC, _skein_key_time(j), j.id LIMIT 1
+        FOR NO KEY UPDATE SKIP LOCKED);
 BEGIN
     IF stand_in IS NOT NULL THEN
         PERFORM _skein_release_jobs(ARRAY[stand_in],
@@ -215,10 +242,7 @@ BEGIN
         RETURN;
     END IF;
 
-    SELECT _skein_release_jobs(ARRAY(SELECT unnest(next.ids)
-        INTERSECT SELECT unnest(arrivals)), NULL)
-        || _skein_release_jobs(ARRAY(SELECT unnest(next.ids) EXCEPT SELECT unnest(arrivals)), now)
-    INTO granted_ids;
+    granted_ids := _skein_release_in_turn(next.ids, arrivals, now);
     IF granted_ids <> '{}' THEN
         PERFORM _skein_wake_queues('queue ', next.queues);
     END IF;
@@ -313,7 +337,7 @@ RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
     PERFORM _skein_submit_slot_requests(ARRAY(
         SELECT ROW(NULL, n.queue, n.key, (max(ARRAY[n.number, n.slots]))[2],
-            min((SELECT _skein_job_position(j.priority, j.run_at, j.id) FROM skein_jobs j
+            min((SELECT _skein_job_position(j.priority, _skein_key_time(j), j.id) FROM skein_jobs j
                 WHERE j.id = n.id)), CASE WHEN count(n.slots) > 0 THEN floor(instant) END,
             NULL, NULL, NULL, array_remove(array_agg(n.id), NULL), false, NULL)::skein_slot_requests
         FROM unnest(queues, keys, ids, limits) WITH ORDINALITY AS n (queue, key, id, slots, number)
@@ -429,11 +453,12 @@ BEGIN
             WHERE lapsed.queue = queue_name AND num_nonnulls(lapsed.limit_key) = 1
                 AND (lapsed.state = _skein_pending() AND lapsed.worker IS NOT NULL) IS TRUE
                 AND (lapsed.id = ANY (ids_over_limit)
-                    OR (-lapsed.priority::numeric, lapsed.run_at, lapsed.id) > (
-                        SELECT -held.priority::numeric, held.run_at, held.id FROM skein_jobs held
+                    OR (~lapsed.priority, _skein_sort_time(lapsed.has_begun, lapsed.run_at),
+                        lapsed.id) > (
+                        SELECT ~held.priority, _skein_key_time(held), held.id FROM skein_jobs held
                         WHERE held.queue = queue_name AND held.limit_key = lapsed.limit_key
                             AND held.state = _skein_held()
-                        ORDER BY held.priority DESC, held.run_at, held.id LIMIT 1))
+                        ORDER BY held.priority DESC, _skein_key_time(held), held.id LIMIT 1))
             FOR UPDATE SKIP LOCKED))
         RETURNING j.id, j.limit_key
     )

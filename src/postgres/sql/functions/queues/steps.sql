@@ -16,10 +16,11 @@ BEGIN
 END $$;
 
 -- Stores a step that has taken `elapsed` microseconds, and its children. Returns whether the fence
--- holds.
+-- holds, and no other handle of the claim has used the number.
 CREATE OR REPLACE FUNCTION _skein_save_step(clock DOUBLE PRECISION, leased_id BIGINT,
     job_worker TEXT, attempt BIGINT, step_number BIGINT, step_kind TEXT, step_name TEXT,
-    new_value TEXT, elapsed BIGINT, children BIGINT[])
+    new_value TEXT, elapsed BIGINT, children BIGINT[], created_children BIGINT[], new_error TEXT,
+    is_repeated BOOLEAN)
 RETURNS BOOLEAN LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off
 SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off AS $$
 DECLARE
@@ -29,18 +30,48 @@ BEGIN
     IF queue_name IS NULL THEN
         RETURN false;
     END IF;
-    INSERT INTO skein_steps AS s (job_id, number, kind, name, began_at, ended_at, value)
-    VALUES (leased_id, step_number, step_kind, step_name, now - elapsed, now, new_value)
-    ON CONFLICT (job_id, number) DO UPDATE SET ended_at = now, value = new_value
-    WHERE s.kind = 'jobs' AND step_kind = 'jobs' AND s.name = step_name;
-    IF NOT FOUND THEN -- another handle of the claim has used the number
-        RETURN false;
-    ELSIF cardinality(children) > 0 THEN
+    INSERT INTO skein_steps (job_id, number, kind, name, began_at, ended_at, value, error)
+    VALUES (leased_id, step_number, step_kind, step_name, now - elapsed, now, new_value, new_error)
+    ON CONFLICT DO NOTHING;
+    IF NOT FOUND THEN
+        UPDATE skein_steps s SET ended_at = now, value = new_value
+        WHERE s.job_id = leased_id AND s.number = step_number AND s.kind = step_kind
+            AND s.name = step_name AND (step_kind = 'jobs' OR is_repeated AND s.value = new_value);
+        RETURN FOUND;
+    END IF;
+    PERFORM _skein_note_new_step(leased_id);
+    IF cardinality(children) > 0 THEN
         PERFORM _skein_watch_jobs(_skein_new_dependencies(leased_id, children));
         PERFORM _skein_add_dependencies(clock,
             ROW(leased_id, NULL, queue_name, true, false, false, false), children);
+        -- A full queue may have dropped a child already.
+        INSERT INTO skein_children (id, parent_id, root_id)
+        SELECT j.id, leased_id,
+            coalesce((SELECT c.root_id FROM skein_children c WHERE c.id = leased_id), leased_id)
+        FROM skein_jobs j WHERE j.id = ANY (created_children);
     END IF;
     RETURN true;
+END $$;
+
+-- Begins a wait of a locked job unless its step exists, and returns that step. A wait that began in
+-- the future begins again. Times are in microseconds.
+CREATE OR REPLACE FUNCTION _skein_begin_wait(leased_id BIGINT, step_number BIGINT, step_kind TEXT,
+    step_name TEXT, max_wait BIGINT, now BIGINT)
+RETURNS skein_steps LANGUAGE plpgsql AS $$
+DECLARE
+    step skein_steps;
+BEGIN
+    SELECT * INTO step FROM skein_steps s WHERE s.job_id = leased_id AND s.number = step_number;
+    IF NOT FOUND THEN
+        INSERT INTO skein_steps (job_id, number, kind, name, began_at, deadline)
+        VALUES (leased_id, step_number, step_kind, step_name, now, now + max_wait)
+        RETURNING * INTO step;
+        PERFORM _skein_note_new_step(leased_id);
+    ELSIF step.ended_at IS NULL AND step.began_at > now + _skein_max_clock_skew() * 1000000 THEN
+        UPDATE skein_steps s SET began_at = now, deadline = now + (s.deadline - s.began_at)
+        WHERE s.job_id = leased_id AND s.number = step_number RETURNING * INTO step;
+    END IF;
+    RETURN step;
 END $$;
 
 -- Begins a sleep or a wait for a signal unless its step exists, and ends it if it is over.
@@ -57,13 +88,7 @@ BEGIN
     IF queue_name IS NULL THEN
         RETURN;
     END IF;
-    INSERT INTO skein_steps AS s (job_id, number, kind, name, began_at, deadline)
-    VALUES (leased_id, step_number, step_kind, step_name, now, now + max_wait)
-    ON CONFLICT (job_id, number)
-        DO UPDATE SET began_at = now, deadline = now + (s.deadline - s.began_at)
-    WHERE s.ended_at IS NULL AND s.began_at > now + _skein_max_clock_skew() * 1000000;
-
-    SELECT * INTO step FROM skein_steps s WHERE s.job_id = leased_id AND s.number = step_number;
+    step := _skein_begin_wait(leased_id, step_number, step_kind, step_name, max_wait, now);
     has_ended := step.ended_at IS NOT NULL;
     value := step.value;
     IF NOT has_ended THEN
@@ -76,23 +101,39 @@ BEGIN
     RETURN NEXT;
 END $$;
 
--- Makes `ids` the awaited dependencies of a job, and begins its step. Returns how each has ended,
--- in their order. While one is live or unknown, it returns a single row without an outcome; if the
--- fence is stale, none.
+-- Takes the value from a wait for a signal. Returns whether the fence holds.
+CREATE OR REPLACE FUNCTION _skein_reopen_wait(leased_id BIGINT, job_worker TEXT, attempt BIGINT,
+    step_number BIGINT)
+RETURNS BOOLEAN LANGUAGE plpgsql AS $$
+BEGIN
+    IF _skein_lock_for_step(leased_id, job_worker, attempt) IS NULL THEN
+        RETURN false;
+    END IF;
+    UPDATE skein_steps s SET ended_at = NULL, value = NULL, refused_value = s.value,
+        suspended_attempt = NULL
+    WHERE s.job_id = leased_id AND s.number = step_number AND s.kind = 'signal'
+        AND s.value IS NOT NULL;
+    RETURN true;
+END $$;
+
+-- Makes `ids` the awaited dependencies of a job, and begins its step. Once the wait is over, it
+-- returns how each has ended, in their order, and no outcome for a live one. Until then, or if one
+-- is unknown, it returns a single row; if the fence is stale, none.
 CREATE OR REPLACE FUNCTION _skein_await_jobs(clock DOUBLE PRECISION, leased_id BIGINT,
-    job_worker TEXT, attempt BIGINT, step_number BIGINT, step_name TEXT, ids BIGINT[])
-RETURNS TABLE (unknown_id BIGINT, outcome BIGINT, result TEXT, last_error TEXT, died_at BIGINT)
+    job_worker TEXT, attempt BIGINT, step_number BIGINT, step_name TEXT, max_wait BIGINT,
+    ids BIGINT[])
+RETURNS TABLE (is_over BOOLEAN, unknown_id BIGINT, time_left BIGINT, outcome BIGINT, result TEXT,
+    last_error TEXT, died_at BIGINT)
 LANGUAGE plpgsql AS $$
 DECLARE
     queue_name CONSTANT TEXT := _skein_lock_for_step(leased_id, job_worker, attempt);
-    exact_now CONSTANT BIGINT := _skein_exact_now(clock);
-    now CONSTANT BIGINT := _skein_to_seconds(exact_now);
-    ends skein_dependency_ends[];
-    has_live_job BOOLEAN;
+    now CONSTANT BIGINT := _skein_exact_now(clock);
+    step skein_steps;
 BEGIN
     IF queue_name IS NULL THEN
         RETURN;
     END IF;
+    is_over := false;
     unknown_id := _skein_first_unknown_job(clock,
         _skein_watch_jobs(_skein_new_dependencies(leased_id, ids)));
     IF unknown_id IS NOT NULL THEN
@@ -107,23 +148,24 @@ BEGIN
     PERFORM _skein_add_dependencies(clock,
         ROW(leased_id, NULL, queue_name, false, true, false, false), ids);
 
-    ends := ARRAY(SELECT e FROM skein_dependency_ends e
-        WHERE e.job_id = leased_id AND e.dependency_id = ANY (ids));
-    has_live_job := cardinality(ends) < cardinality(ids);
-    INSERT INTO skein_steps AS s (job_id, number, kind, name, began_at)
-    VALUES (leased_id, step_number, 'jobs', step_name, exact_now)
-    ON CONFLICT (job_id, number) DO UPDATE SET ended_at = NULL, value = NULL WHERE has_live_job;
-    IF has_live_job THEN
-        RETURN NEXT;
-        RETURN;
-    END IF;
+    step := _skein_begin_wait(leased_id, step_number, 'jobs', step_name, max_wait, now);
+    -- One statement decides and reads, since a redrive may remove an end at any time.
     RETURN QUERY
-    SELECT NULL::BIGINT, e.outcome, (
-            SELECT r.result FROM skein_job_results r
-            WHERE r.id = e.dependency_id AND e.outcome = _skein_outcome_finished()
-                AND _skein_is_kept(r.created_at, r.expires_at, now) IS TRUE),
+    SELECT true, NULL::BIGINT, NULL::BIGINT, e.outcome,
+        coalesce(e.result, _skein_result_of(n.id, e.outcome, _skein_to_seconds(now))),
         e.last_error, e.died_at
-    FROM unnest(ends) AS e ORDER BY e.dependency_id;
+    FROM unnest(ids) AS n (id) LEFT JOIN LATERAL (SELECT * FROM skein_dependency_ends own
+        WHERE own.job_id = leased_id AND own.dependency_id = n.id OFFSET 0) AS e ON true
+    WHERE step.deadline <= now OR (SELECT _skein_live_dependency(leased_id)) IS NULL ORDER BY n.id;
+    IF NOT FOUND THEN
+        UPDATE skein_steps s SET ended_at = NULL, value = NULL
+        WHERE s.job_id = leased_id AND s.number = step_number AND s.ended_at IS NOT NULL;
+        time_left := step.deadline - now;
+        RETURN NEXT;
+    ELSIF step.deadline <= now THEN
+        UPDATE skein_dependencies d SET is_awaited = false
+        WHERE ~d.job_id = ~leased_id AND d.is_awaited;
+    END IF;
 END $$;
 
 -- Suspends a job that `_skein_finish` has just given back: with the action 'hold' in a wait for
@@ -134,17 +176,22 @@ CREATE OR REPLACE FUNCTION _skein_suspend(clock DOUBLE PRECISION, leased_id BIGI
 RETURNS BOOLEAN LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off
 SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off AS $$
 DECLARE
+    now CONSTANT BIGINT := _skein_exact_now(clock);
     step skein_steps;
 BEGIN
     UPDATE skein_steps s SET suspended_attempt = attempt
     WHERE s.job_id = leased_id AND s.number = step_number RETURNING * INTO step;
     IF step.kind = 'jobs' THEN
-        IF NOT _skein_hold_for_jobs(leased_id) THEN
-            PERFORM _skein_resume_jobs(ARRAY[leased_id], _skein_instant(clock), false);
+        IF step.deadline <= now OR NOT _skein_hold_for_jobs(leased_id) THEN
+            PERFORM _skein_resume_jobs(ARRAY[leased_id], _skein_instant(clock), true);
+        ELSIF step.deadline IS NOT NULL THEN
+            UPDATE skein_jobs j SET state = _skein_scheduled(), hold_reason = NULL,
+                run_at = _skein_to_seconds(step.deadline + 999999), due_at = step.deadline,
+                delayed_at = now
+            WHERE j.id = leased_id;
         END IF;
     ELSIF step.kind = 'signal' THEN
-        IF step.ended_at IS NOT NULL OR _skein_signal_for(step, _skein_exact_now(clock)) IS NOT NULL
-        THEN
+        IF step.ended_at IS NOT NULL OR _skein_signal_for(step, now) IS NOT NULL THEN
             PERFORM _skein_end_signal_waits(ARRAY[step], clock);
         END IF;
     END IF;
@@ -163,6 +210,13 @@ DECLARE
 BEGIN
     UPDATE skein_steps s SET suspended_attempt = NULL
     WHERE s.job_id = ANY (ids) AND s.suspended_attempt IS NOT NULL;
+    -- `_skein_restart_delays` does not see a job that was held while the clock was set.
+    IF NOT are_due AND now >= _skein_earliest_true_time() THEN
+        UPDATE skein_jobs j
+        SET delayed_at = exact_now, due_at = exact_now + j.due_at - j.delayed_at,
+            run_at = _skein_to_seconds(exact_now + j.due_at - j.delayed_at + 999999)
+        WHERE j.id = ANY (ids) AND (j.delayed_at < _skein_earliest_true_time() * 1000000) IS TRUE;
+    END IF;
     WITH changed AS (
         UPDATE skein_jobs j SET hold_reason = NULL, hold_place = NULL, hold_subject = NULL,
             (state, run_at, due_at, delayed_at) = (
@@ -184,8 +238,30 @@ BEGIN
     PERFORM _skein_wake_queues('queue ', resumed.queues) WHERE resumed.ids IS NOT NULL;
 END $$;
 
--- Removes the steps of a locked job that has got another payload, and the dependencies that it has
--- not been enqueued with. `has_due_time` says whether the same change has given it one.
+-- Moves the deadline of the wait in which a job is suspended to now. Returns whether there is one.
+CREATE OR REPLACE FUNCTION _skein_end_wait(clock DOUBLE PRECISION, suspended_id BIGINT)
+RETURNS BOOLEAN LANGUAGE plpgsql AS $$
+DECLARE
+    job RECORD;
+BEGIN
+    SELECT j.queue, j.attempts INTO job FROM skein_jobs j
+    WHERE j.id = suspended_id AND (j.state < _skein_finished() AND j.worker IS NULL) IS TRUE
+    FOR NO KEY UPDATE;
+    IF NOT FOUND THEN
+        RETURN false;
+    END IF;
+    PERFORM _skein_wake('queue ' || job.queue); -- claims have skipped its locked row
+    UPDATE skein_steps s SET deadline = least(s.deadline, _skein_exact_now(clock))
+    WHERE s.job_id = suspended_id AND s.suspended_attempt = job.attempts;
+    IF NOT FOUND THEN
+        RETURN false;
+    END IF;
+    PERFORM _skein_resume_jobs(ARRAY[suspended_id], _skein_instant(clock), true);
+    RETURN true;
+END $$;
+
+-- Removes the steps of a locked job that starts over, and the dependencies that it has not been
+-- enqueued with. `has_due_time` says whether the same change has given it one.
 CREATE OR REPLACE FUNCTION _skein_restart_workflow(changed_id BIGINT, now BIGINT,
     has_due_time BOOLEAN)
 RETURNS VOID LANGUAGE plpgsql AS $$

@@ -40,12 +40,20 @@ BEGIN
     END IF;
     UPDATE skein_jobs j SET state = _skein_pending(),
         released_at = greatest(turn_second, (
-            SELECT coalesce(ready.released_at, ready.run_at) FROM skein_jobs ready
+            SELECT _skein_ready_time(ready) FROM skein_jobs ready
             WHERE ready.queue = j.queue AND ready.state = _skein_pending()
                 AND ready.priority = j.priority
-                AND coalesce(ready.released_at, ready.run_at) > turn_second
+                AND _skein_ready_time(ready) > turn_second
             ORDER BY 1 DESC LIMIT 1)),
         release_number = numbers[array_position(locked_ids, j.id)]
     WHERE j.id = ANY (locked_ids);
     RETURN locked_ids;
+END $$;
+
+-- The same, with a turn for each job except the `arrivals`, which have not waited.
+CREATE OR REPLACE FUNCTION _skein_release_in_turn(ids BIGINT[], arrivals BIGINT[], now BIGINT)
+RETURNS BIGINT[] LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN _skein_release_jobs(ARRAY(SELECT unnest(ids) INTERSECT SELECT unnest(arrivals)), NULL)
+        || _skein_release_jobs(ARRAY(SELECT unnest(ids) EXCEPT SELECT unnest(arrivals)), now);
 END $$;

@@ -20,7 +20,8 @@ BEGIN
     DELETE FROM _skein_paused_jobs
     WHERE id = NEW.id AND (NEW.state <> 'scheduled' OR NEW.run_at <> 253402300797 /* HELD_UNTIL */);
 
-    -- A due job competes for a slot again, and any other job gives its slot up.
+    -- A due job competes for a slot again, and any other job gives its slot up. Even a pending job
+    -- may have the marker: a statement that promotes several jobs can block one before reaching it.
     UPDATE _skein_limited_jobs SET
         slot_state = CASE
             WHEN NEW.state = 'pending' THEN 3 /* SLOT_CANDIDATE */
@@ -28,8 +29,7 @@ BEGIN
                 THEN 3 /* SLOT_CANDIDATE */
             ELSE 0 /* SLOT_NONE */ END,
         priority = NEW.priority,
-        run_at = iif(NEW.state = 'scheduled' AND NEW.run_at = 253402300797 /* HELD_UNTIL */,
-            run_at, NEW.run_at),
+        run_at = iif(NEW.run_at = 253402300797 /* HELD_UNTIL */, run_at, NEW.run_at),
         turn = iif(NEW.run_at = 253402300797 /* HELD_UNTIL */, turn, NULL)
     WHERE id = NEW.id;
 

@@ -2,7 +2,7 @@
 -- shared index cannot express that, since it orders the jobs of one second by their ids. So unless
 -- the job sorts behind all others anyway, it awaits its turn as a 'scheduled' row whose run_at is
 -- AWAITING_TURN. skein's claims merge such jobs with the pending ones; other programs find them
--- due.
+-- due. A job that has begun never sorts behind the others by itself.
 
 -- Releases a job that is granted a slot.
 CREATE TRIGGER IF NOT EXISTS _skein_admit_job
@@ -24,7 +24,8 @@ BEGIN
         WHERE state = 'pending' AND queue = NEW.queue AND priority = NEW.priority
         ORDER BY run_at DESC, id DESC LIMIT 1)
     WHERE id = NEW.id AND OLD.slot_state = 2 /* SLOT_BLOCKED */
-        AND (coalesce(behind_run_at, run_at), coalesce(behind_id, id)) < (
+        AND (coalesce(behind_run_at, iif(has_begun, -62135596801 /* AWAITING_TURN */, run_at)),
+            coalesce(behind_id, id)) < (
             SELECT run_at, id FROM _honker_live
             WHERE state = 'pending' AND queue = NEW.queue AND priority = NEW.priority
             ORDER BY run_at DESC, id DESC LIMIT 1);
@@ -34,7 +35,7 @@ BEGIN
         SELECT iif(turn IS NULL, 'pending', 'scheduled'),
             iif(turn IS NULL, run_at, -62135596801 /* AWAITING_TURN */)
         FROM _skein_limited_jobs WHERE id = NEW.id)
-    WHERE id = NEW.id AND state = 'scheduled' AND run_at = 253402300797 /* HELD_UNTIL */;
+    WHERE id = NEW.id AND state <> 'processing' AND run_at = 253402300797 /* HELD_UNTIL */;
 
     DELETE FROM _skein_paused_jobs WHERE id = NEW.id;
 END;
@@ -60,7 +61,8 @@ BEGIN
         SELECT run_at, id FROM _skein_paused_jobs WHERE state = 'pending' AND queue = NEW.queue
         ORDER BY run_at DESC, id DESC LIMIT 1)
     WHERE id = NEW.id AND OLD.slot_state = 2 /* SLOT_BLOCKED */
-        AND (coalesce(behind_run_at, run_at), coalesce(behind_id, id)) < (
+        AND (coalesce(behind_run_at, iif(has_begun, -62135596801 /* AWAITING_TURN */, run_at)),
+            coalesce(behind_id, id)) < (
             SELECT run_at, id FROM _skein_paused_jobs WHERE state = 'pending' AND queue = NEW.queue
             ORDER BY run_at DESC, id DESC LIMIT 1);
 
@@ -68,7 +70,7 @@ BEGIN
     SELECT NEW.id, NEW.queue, iif(turn IS NULL, 'pending', 'scheduled'),
         iif(turn IS NULL, NEW.run_at, -62135596801 /* AWAITING_TURN */)
     FROM _skein_limited_jobs AS jobs CROSS JOIN _honker_live AS live ON live.id = jobs.id
-    WHERE jobs.id = NEW.id AND live.state = 'scheduled'
+    WHERE jobs.id = NEW.id AND live.state <> 'processing'
         AND live.run_at = 253402300797 /* HELD_UNTIL */
         AND NOT EXISTS (SELECT 1 FROM _skein_paused_jobs WHERE id = NEW.id);
 END;

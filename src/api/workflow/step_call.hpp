@@ -1,0 +1,79 @@
+#pragma once
+
+#include "api/workflow/failures.hpp"
+#include "backend/queue.hpp"
+#include "backend/step_log.hpp"
+#include "backend/uncounted_wait.hpp"
+#include "backend/workflows.hpp"
+#include "runtime/await.hpp"
+
+#include <exception>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+// What all steps and waits of `job` have in common.
+//
+// A call ends in one of three ways. It returns what is stored. Or it throws the failure of a step's
+// own function, which is stored when the handler makes its next call. Or it ends the claim. So a
+// handler never goes on from an outcome that a later claim would not see again.
+
+namespace skein::api {
+
+using leased_job = std::shared_ptr<backend::job_lease>;
+
+/// Creates the log with the first step, so that other jobs do not pay for it.
+[[nodiscard]] backend::step_log& log_of(backend::job_lease& lease);
+
+/// One call of a step or a wait. It outlives the coroutines that use it.
+class step_call : public backend::step_log::call {
+public:
+    /// Does what is missing of a step, and decodes its stored value.
+    using body = std::function<asio::awaitable<void>(step_call*)>;
+
+    [[nodiscard]] static asio::awaitable<void> run(leased_job lease, step_kind kind,
+                                                   std::string name, body work);
+
+    /// Waiting for the database does not count toward the time limit, or an outage would fail jobs.
+    template <class Result>
+    [[nodiscard]] asio::awaitable<Result> perform(runtime::request<Result> request) const
+    {
+        const backend::uncounted_wait pause(*lease, lease->engine());
+        co_return co_await runtime::await_request(lease->queue->engine(), request);
+    }
+
+    /// Throws `errc::lease_lost` if the engine has found the fence stale.
+    void require_fence(bool is_valid) const;
+
+    /// Starts to store a step at once, as stubbornly as an ack. The result is for `require_fence`.
+    [[nodiscard]] asio::awaitable<bool> write(core::finished_step step) const;
+    /// Like `note_stored`, but also resets the attempts if the step is new, as the engine has.
+    void note_progress(bool has_ended, std::optional<std::string> value = {});
+
+    /// Whether the worker, or the task group of the claim, has been asked to stop.
+    [[nodiscard]] bool is_stopping() const;
+
+    /// Ends the claim in this wait. `time_left` is in microseconds.
+    [[noreturn]] void suspend(std::optional<std::int64_t> time_left) const;
+
+    /// These throw a failure of the step's function, after which the handler may go on.
+    [[noreturn]] void throw_new_failure(core::finished_step step, const std::exception_ptr& failure,
+                                        failure_codecs codecs);
+    [[noreturn]] void throw_stored_failure(failure_codecs codecs);
+
+    const leased_job lease;
+    const std::shared_ptr<const backend::workflows> workflows;
+
+private:
+    step_call(const leased_job& holder, step_kind kind, std::string name);
+
+    asio::awaitable<void> load();
+    asio::awaitable<void> go_on_from_failure();
+    [[noreturn]] void end_claim_after(const std::exception_ptr& failure) const;
+    [[nodiscard]] duration pause_after(const std::exception_ptr& obstacle) const;
+
+    bool has_failed_ = false; ///< whether it throws a failure of the step's function
+};
+
+} // namespace skein::api

@@ -1,0 +1,116 @@
+-- The live jobs that have a step; see backend/workflows.hpp. Claims take them first and without a
+-- permit, and the shared format allows no index that finds them. So triggers copy the columns that
+-- a claim needs, whichever program changes a job.
+--
+-- Concurrency keys, unique keys and capacities have their own indexes, and so their own marks.
+
+CREATE TABLE IF NOT EXISTS _skein_begun_jobs (
+    id INTEGER PRIMARY KEY,
+    queue TEXT NOT NULL,
+    state TEXT NOT NULL,
+    priority INTEGER NOT NULL,
+    run_at INTEGER NOT NULL
+);
+
+CREATE INDEX IF NOT EXISTS _skein_begun_jobs_ready
+ON _skein_begun_jobs (queue, priority DESC, run_at) WHERE state = 'pending';
+
+CREATE INDEX IF NOT EXISTS _skein_begun_jobs_scheduled
+ON _skein_begun_jobs (queue, run_at) WHERE state = 'scheduled';
+
+-- ---- Following the jobs ------------------------------------------------------------------------
+-- These triggers read the job's row instead of NEW, which other triggers may have made obsolete.
+
+CREATE TRIGGER IF NOT EXISTS _skein_begin_job
+AFTER INSERT ON _skein_steps
+WHEN NOT EXISTS (SELECT 1 FROM _skein_begun_jobs WHERE id = NEW.job_id)
+BEGIN
+    INSERT INTO _skein_begun_jobs (id, queue, state, priority, run_at)
+    SELECT id, queue, state, priority, run_at FROM _honker_live WHERE id = NEW.job_id;
+END;
+
+CREATE TRIGGER IF NOT EXISTS _skein_redrive_begun_job
+AFTER INSERT ON _honker_live
+WHEN EXISTS (SELECT 1 FROM _skein_steps WHERE job_id = NEW.id)
+BEGIN
+    INSERT INTO _skein_begun_jobs (id, queue, state, priority, run_at)
+    SELECT id, queue, state, priority, run_at FROM _honker_live WHERE id = NEW.id;
+END;
+
+CREATE TRIGGER IF NOT EXISTS _skein_follow_begun_job
+AFTER UPDATE OF queue, state, priority, run_at ON _honker_live
+WHEN EXISTS (SELECT 1 FROM _skein_begun_jobs WHERE id = NEW.id)
+BEGIN
+    UPDATE _skein_begun_jobs SET (queue, state, priority, run_at) = (
+        SELECT queue, state, priority, run_at FROM _honker_live WHERE id = NEW.id)
+    WHERE id = NEW.id;
+
+    INSERT INTO _skein_queue_features (queue) SELECT NEW.queue WHERE NEW.queue <> OLD.queue
+    ON CONFLICT (queue) DO NOTHING;
+END;
+
+-- ---- Beginning and starting over ---------------------------------------------------------------
+-- Both change the job's place in its concurrency key, so a due job competes for a slot again.
+
+CREATE TRIGGER IF NOT EXISTS _skein_mark_begun_job
+AFTER INSERT ON _skein_begun_jobs
+BEGIN
+    INSERT INTO _skein_queue_features (queue) VALUES (NEW.queue) ON CONFLICT (queue) DO NOTHING;
+
+    UPDATE _honker_live SET expires_at = NULL
+    WHERE id = NEW.id AND expires_at IS NOT NULL AND NOT EXISTS (
+        SELECT 1 FROM _skein_holds WHERE id = NEW.id AND reason = 'failed_dependency');
+
+    UPDATE _skein_earlier_unique_jobs SET has_begun = 1 WHERE id = NEW.id;
+
+    UPDATE _skein_limited_jobs SET has_begun = 1,
+        slot_state = iif(slot_state = 2 /* SLOT_BLOCKED */, 3 /* SLOT_CANDIDATE */, slot_state)
+    WHERE id = NEW.id;
+END;
+
+CREATE TRIGGER IF NOT EXISTS _skein_unmark_begun_job
+AFTER DELETE ON _skein_begun_jobs
+WHEN EXISTS (SELECT 1 FROM _honker_live WHERE id = OLD.id)
+BEGIN
+    UPDATE _skein_earlier_unique_jobs SET has_begun = 0 WHERE id = OLD.id;
+
+    UPDATE _skein_limited_jobs SET has_begun = 0,
+        slot_state = iif(slot_state = 1 /* SLOT_GRANTED */ AND OLD.state <> 'processing',
+            3 /* SLOT_CANDIDATE */, slot_state)
+    WHERE id = OLD.id;
+END;
+
+-- ---- After skein 0.4, or after a table or a trigger was missing --------------------------------
+
+-- A suspended job has made progress since its failures, which 0.4 went on counting.
+UPDATE _honker_live
+SET max_attempts = min(9223372036854775807 /* MAX_INTEGER */, max_attempts + max(0, attempts
+    - coalesce((SELECT attempts FROM _skein_uncounted_attempts WHERE id = _honker_live.id), 0)))
+WHERE (id, attempts) IN (SELECT job_id, suspended_attempt FROM _skein_steps);
+
+INSERT INTO _skein_uncounted_attempts (id, attempts)
+SELECT id, attempts FROM _honker_live
+WHERE (id, attempts) IN (SELECT job_id, suspended_attempt FROM _skein_steps)
+ON CONFLICT (id) DO UPDATE SET attempts = excluded.attempts;
+
+DELETE FROM _skein_job_lapses WHERE job_id IN (
+    SELECT id FROM _honker_live
+    WHERE (id, attempts) IN (SELECT job_id, suspended_attempt FROM _skein_steps));
+
+INSERT INTO _skein_begun_jobs (id, queue, state, priority, run_at)
+SELECT id, queue, state, priority, run_at FROM _honker_live
+WHERE id IN (SELECT job_id FROM _skein_steps) AND id NOT IN (SELECT id FROM _skein_begun_jobs);
+
+DELETE FROM _skein_begun_jobs WHERE id NOT IN (SELECT id FROM _honker_live);
+
+UPDATE _skein_begun_jobs SET (queue, state, priority, run_at) = (
+    SELECT queue, state, priority, run_at FROM _honker_live WHERE id = _skein_begun_jobs.id);
+
+DELETE FROM _skein_begun_jobs WHERE id NOT IN (SELECT job_id FROM _skein_steps);
+
+-- A job that has begun waits for no permit.
+UPDATE _honker_live
+SET state = 'pending', run_at = (SELECT run_at FROM _skein_holds WHERE id = _honker_live.id)
+WHERE id IN (
+    SELECT id FROM _skein_begun_jobs CROSS JOIN _skein_holds USING (id)
+    WHERE reason = 'rate_limit' AND NOT is_released);
