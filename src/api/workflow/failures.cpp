@@ -205,10 +205,15 @@ stored_failure describe_failure(const std::exception_ptr& failure, failure_codec
     stored.is_exact = rebuild_base(stored).type == stored.type;
     for (const detail::failure_codec& codec : codecs) {
         const std::optional<std::string> details = codec.encode(failure);
-        if (details && !stored.is_exact && stored.declared_type != stored.type) {
+        if (!details || stored.is_exact) {
+            continue;
+        }
+        // Unless the type itself is declared, the first base counts, as among `catch` clauses.
+        const std::string type = type_name_of(codec.decode(stored.message, *details));
+        stored.is_exact = type == stored.type;
+        if (stored.is_exact || stored.declared_type.empty()) {
             stored.details = *details;
-            stored.declared_type = type_name_of(codec.decode(stored.message, stored.details));
-            stored.is_exact = stored.declared_type == stored.type;
+            stored.declared_type = type;
         }
     }
     return stored;

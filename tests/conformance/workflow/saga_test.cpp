@@ -111,6 +111,25 @@ TEST_F(Sagas, TheSameClauseCatchesAStoredFailure)
                             HasSubstr("does not derive")));
 }
 
+TEST_F(Sagas, DerivedTypeComesBackAsItsFirstDeclaredBaseWithoutAWarning)
+{
+    struct discontinued : sold_out {
+        using sold_out::sold_out;
+    };
+    ship_ = [this](job& held) {
+        return held.step<sold_out, std::exception>("ship", [this] { ship(); });
+    };
+    for (const std::exception_ptr& failure : {std::make_exception_ptr(discontinued("silk")),
+                                              std::make_exception_ptr(std::bad_cast())}) {
+        failure_ = failure;
+        effects_.clear();
+        enqueue();
+        EXPECT_EQ(work(), one_suspended);
+        EXPECT_THAT(effects_, ElementsAre(clause_for(failure)));
+    }
+    EXPECT_THAT(db_.warnings(), IsEmpty());
+}
+
 TEST_F(Sagas, FailureOfATransactionIsStoredWithoutItsWrites)
 {
     ship_ = [this](job& held) {
