@@ -2,6 +2,8 @@
 
 #include "conformance/workflow/workflow_fixture.hpp"
 
+#include <sqlite3.h>
+
 #include <exception>
 #include <stdexcept>
 #include <system_error>
@@ -224,17 +226,20 @@ TEST_F(Sagas, ChildThatIsRedrivenDuringTheCompensationStaysFailed)
 TEST_F(Sagas, CompensateForAConstraintThatFailsAtTheCommit)
 {
     if (!db_.storage().is_on_server()) {
-        GTEST_SKIP() << "SQLite cannot defer a unique constraint";
+        ASSERT_EQ(sqlite3_exec(db_.handle(), "PRAGMA foreign_keys = ON", nullptr, nullptr, nullptr),
+                  SQLITE_OK);
     }
     ship_ = [](job& held) {
         return held.step("ship", [](transaction& tx) {
-            tx.execute("CREATE TEMP TABLE parcels (id INT UNIQUE DEFERRABLE INITIALLY DEFERRED)");
-            tx.execute("INSERT INTO parcels VALUES (1), (1)");
+            tx.execute("CREATE TEMP TABLE parcels (id INT PRIMARY KEY,"
+                       " box INT REFERENCES parcels DEFERRABLE INITIALLY DEFERRED)");
+            tx.execute("INSERT INTO parcels VALUES (1, 2)");
         });
     };
     enqueue();
     EXPECT_EQ(work(), one_suspended);
-    EXPECT_THAT(effects_, ElementsAre(HasSubstr("23505")));
+    EXPECT_THAT(effects_,
+                ElementsAre(HasSubstr(db_.storage().is_on_server() ? "23503" : "FOREIGN KEY")));
 }
 
 TEST_F(Sagas, LoopTriesFiveTimesAndThenCompensates)
