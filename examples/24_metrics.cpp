@@ -30,7 +30,7 @@ asio::awaitable<void> work(skein::queue emails)
         if (email.at("has_address")) {
             co_await job->ack();
         } else {
-            co_await job->retry({}, "no address");
+            co_await job->retry(std::chrono::seconds{0}, "no address");
         }
     }
 }

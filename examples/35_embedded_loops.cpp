@@ -47,7 +47,7 @@ asio::awaitable<void> deliver_all(skein::queue emails, std::stop_token stop)
             if (stop.stop_requested()) {
                 std::ignore = job.release(); // an interrupted job keeps its attempt
             } else {
-                std::ignore = job.retry(30s, failure.what());
+                std::ignore = job.retry(std::nullopt, failure.what());
             }
             continue;
         }

@@ -109,6 +109,7 @@ endif()
 if(LINUX)
     file(GLOB sources CONFIGURE_DEPENDS package_log/*.cpp)
     skein_example(package_log ${sources})
+    set_target_properties(package_log PROPERTIES UNITY_BUILD_BATCH_SIZE 0) # all in one
     set(sample ${here}/package_log/sample.log)
     skein_test(example.package_log BUILDS package_log COMMAND package_log ${sample})
     skein_test(

@@ -309,11 +309,13 @@ if(TARGET skein::postgres)
     endif()
     skein_register(model NEEDS postgres ONLY *ByAServer)
 endif()
+set(full_effort PROPERTIES ENVIRONMENT SKEIN_EFFORT=4)
 if(TARGET memory_tests)
     skein_register( # each of their attempts creates a schema
         memory NIGHTLY NEEDS postgres
         ONLY *FirstUse*/Server *Lock/Server *WaitingClaim/Server *Listener/Server *Tables/Server
             *Worker/Server *Relay/Server *Scheduler/Server
+        ${full_effort}
     )
 endif()
 if(TARGET postgres_tests)
@@ -333,6 +335,10 @@ if(TARGET faults_tests)
     target_link_options(server_clock PRIVATE -fno-sanitize=all)
     add_dependencies(faults_tests server_clock)
     skein_register(faults NIGHTLY ONLY OddNumbersDeathTest.*) # it finds most under UBSan
+    skein_register( # each starts a server, and CI has the same test with the longest jumps
+        faults NIGHTLY NEEDS postgres
+        ONLY *ServerClockJumpsLoseNothing/Second *ServerClockJumpsLoseNothing/Hour
+    )
 endif()
 if(TARGET postgres_tests AND TARGET skein_command AND NOT sanitized)
     skein_test(
@@ -355,6 +361,24 @@ foreach(suite IN LISTS suites)
         skein_register(${suite} NEEDS ${needs_of_${suite}})
     endif()
 endforeach()
+
+# skein_sweep(<suite> <arguments of skein_register>...)
+#
+# These tests try a sample of their faults or seeds in CI. They run again in full at night.
+macro(skein_sweep suite)
+    if(TARGET ${suite}_tests)
+        skein_register(${suite} NIGHTLY ${ARGN} ${full_effort})
+    endif()
+endmacro()
+skein_sweep(core ONLY */CronOracle.*)
+skein_sweep(extension ONLY CallThatBreaksOff.*)
+skein_sweep(faults ONLY FailingCall.* HostileFile.*Page* HostileFile.MayHaveOddValues*)
+skein_sweep(
+    memory NEEDS postgres ONLY *Opening/Server *Queue/Server *Transaction/Server *Transport/Server
+)
+skein_sweep(model NEEDS postgres ONLY *ByAServer)
+skein_sweep(sqlite_store ONLY */HeldJobsWalk.*)
+
 file(GENERATE OUTPUT registrations-$<CONFIG>.cmake CONTENT "${registrations}")
 if(CMAKE_CONFIGURATION_TYPES)
     set(configuration [[${CTEST_CONFIGURATION_TYPE}]])

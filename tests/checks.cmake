@@ -19,8 +19,12 @@ cmake_path(GET PROJECT_BINARY_DIR FILENAME preset)
 if(preset MATCHES "^(dev|release)$") # only these have a record
     skein_test(
         checks.instructions EXTENDED NEEDS python valgrind BUILDS instructions
-        COMMAND ${PROJECT_SOURCE_DIR}/benchmarks/instructions ${preset}
+        COMMAND ${PROJECT_SOURCE_DIR}/benchmarks/instructions ${preset} enqueue job publish message
         PROPERTIES COST 100 # it starts first, so that it does not end alone
+    )
+    skein_test(
+        checks.instructions.all NIGHTLY NEEDS python valgrind BUILDS instructions
+        COMMAND ${PROJECT_SOURCE_DIR}/benchmarks/instructions ${preset}
     )
 endif()
 

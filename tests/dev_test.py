@@ -74,6 +74,12 @@ class Dev(unittest.TestCase):
         self.assertEqual(self.words_of("service"), {"service", "postgresql", "pgbouncer", "stop"})
         self.assertLessEqual({"postgresql", "pgbouncer", "disable"}, self.words_of("update-rc.d"))
 
+    def test_sanitizing_on_sqlite_needs_only_the_packages_of_the_quick_tests(self):
+        self.dev("test")
+        packages = self.words_of("apt-get install")
+        self.dev("sanitize", "--sqlite", "threads")
+        self.assertEqual(self.words_of("apt-get install"), packages)
+
     def test_leaves_a_server_alone_that_was_there(self):
         self.program("bin/dpkg-query", 'case $3 in "postgresql-["*) echo installed ;; esac')
         self.dev("test", "model")

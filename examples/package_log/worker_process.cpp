@@ -20,7 +20,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr auto timeout = 10s;
+constexpr auto worker_timeout = 10s;
 
 std::string how_it_ended(int status)
 {
@@ -69,7 +69,7 @@ void worker_process::stop()
     const auto begin = std::chrono::steady_clock::now();
     std::optional<int> status;
     while (!(status = status_of(pid_, WNOHANG))) {
-        if (std::chrono::steady_clock::now() - begin > timeout) {
+        if (std::chrono::steady_clock::now() - begin > worker_timeout) {
             throw std::runtime_error(name_ + " does not end when it is asked to");
         }
         std::this_thread::sleep_for(1ms);

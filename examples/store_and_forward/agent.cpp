@@ -1,71 +1,60 @@
 #include "agent.hpp"
 
-#include "pause.hpp"
-
-#include <asio/co_spawn.hpp>
-
-#include <iostream>
-#include <stdexcept>
+#include <chrono>
 #include <utility>
 
 agent::agent(const skein::database& db, broker uplink)
-    : readings_(db.queue("readings")), broker_(std::move(uplink))
+    : db_(db), readings_(db.queue("readings")), broker_(std::move(uplink))
 {
     skein::sync_wait(readings_.replace_settings({
         .max_jobs = 7 * 24 * 6, // a week, at six readings an hour
+        .max_bytes = 2'000'000,
         .when_full = skein::overflow_policy::drop_oldest,
-        .max_dead_letters = 100,
+        .max_dead_letters = 10,
     }));
+
+    const auto send = [this](skein::batch<reading>& batch) { upload(batch); };
+    const auto handler =
+        skein::batched(skein::blocking(network_, send), {.max_size = 100, .max_bytes = 128'000});
+    tasks_.start([this, handler](auto stop) {
+        return skein::run(readings_, handler, {.concurrency = 1}, stop);
+    });
+    tasks_.start([this](auto stop) { return db_.maintain({}, stop); });
+    end_of_tasks_ = std::async(std::launch::async, [this] { skein::sync_wait(tasks_.join()); });
 }
 
-asio::awaitable<void> agent::store(reading sample)
+void agent::store(const reading& sample) const
 {
-    // Jobs with the same due time keep their order, whatever the clock does.
-    constexpr skein::clock::wall_time epoch{};
-    co_await readings_.enqueue(sample, {.due = epoch, .max_attempts = 100});
+    if (end_of_tasks_.wait_for(std::chrono::seconds{0}) == std::future_status::ready) {
+        end_of_tasks_.get(); // throws the error that has ended them
+    }
+    skein::sync_wait(readings_.enqueue(sample));
 }
 
-asio::awaitable<void> agent::forward(std::chrono::milliseconds retry_pause, std::stop_token stop)
+void agent::upload(items batch) const
 {
-    const auto probe = [this]() -> asio::awaitable<bool> { co_return broker_.is_reachable(); };
-    while (!stop.stop_requested()) {
-        const bool is_online = co_await asio::co_spawn(network_, probe(), asio::use_awaitable);
-        if (is_online) {
-            co_await forward_while_online(stop);
+    if (publish(batch)) {
+        for (auto& item : batch) {
+            item.mark_done(); // even if a later part of the batch throws
         }
-        co_await pause_for(retry_pause, stop);
+    } else if (!publish({})) {
+        throw skein::unavailable("the broker takes no messages");
+    } else if (batch.size() > 1) {
+        upload(batch.first(batch.size() / 2));
+        upload(batch.subspan(batch.size() / 2));
+    } else {
+        batch.front().mark_retried("the broker does not take this reading");
     }
 }
 
-asio::awaitable<void> agent::forward_while_online(std::stop_token stop)
-{
-    std::stop_source session;
-    const std::stop_callback pass_on(stop, [&session] { session.request_stop(); });
-
-    const auto send = [this, session](skein::batch<reading>& batch) mutable {
-        try {
-            upload(batch);
-        } catch (const std::runtime_error& failure) {
-            std::clog << "The upload has failed: " << failure.what() << '\n';
-            for (auto& item : batch) {
-                item.mark_released();
-            }
-            session.request_stop();
-        }
-    };
-    const auto handler = skein::batched(skein::blocking(network_, send), {.max_size = 100});
-    co_await skein::run(readings_, handler, {.concurrency = 1, .report_status = false},
-                        session.get_token());
-}
-
-void agent::upload(const skein::batch<reading>& batch) const
+bool agent::publish(items batch) const
 {
     const skein::queue_usage usage = skein::sync_wait(readings_.usage());
-    nlohmann::json message{{"dropped", usage.dropped_jobs}};
+    nlohmann::json message{{"dropped", usage.dropped_jobs}, {"readings", nlohmann::json::array()}};
     for (const auto& item : batch) {
         nlohmann::json entry = item.payload();
         entry["id"] = item.job().id();
         message["readings"].push_back(std::move(entry));
     }
-    broker_.publish("readings", message.dump());
+    return broker_.publish("readings", message.dump());
 }

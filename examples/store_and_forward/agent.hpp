@@ -7,9 +7,9 @@
 
 #include <asio/thread_pool.hpp>
 
-#include <chrono>
 #include <cstdint>
-#include <stop_token>
+#include <future>
+#include <span>
 #include <string>
 
 struct reading {
@@ -18,24 +18,27 @@ struct reading {
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(reading, time, report)
 
-/// Keeps the newest readings on the disk until a broker has them. It must outlive its coroutines.
+/// Keeps the newest readings on the disk, and uploads them in the background while it exists.
 class agent {
 public:
-    /// Blocks until the capacity of the queue is stored.
     agent(const skein::database& db, broker uplink);
+    ~agent() { tasks_.request_stop(); }
 
     /// Once this has returned, the reading survives a power cut.
-    asio::awaitable<void> store(reading sample);
-
-    /// Uploads readings until it is stopped. While the broker is out of reach, it tries to connect
-    /// after each `retry_pause`, and writes nothing to the disk.
-    asio::awaitable<void> forward(std::chrono::milliseconds retry_pause, std::stop_token stop);
+    ///
+    /// Throws `skein::error`, also if such an error has ended the uploads.
+    void store(const reading& sample) const;
 
 private:
-    asio::awaitable<void> forward_while_online(std::stop_token stop);
-    void upload(const skein::batch<reading>& batch) const;
+    using items = std::span<skein::batch_item<reading>>;
 
+    void upload(items batch) const;
+    [[nodiscard]] bool publish(items batch) const;
+
+    skein::database db_;
     skein::queue readings_;
     broker broker_;
     asio::thread_pool network_{1}; ///< for the calls of `broker_`, which block
+    skein::task_group tasks_;
+    std::shared_future<void> end_of_tasks_; ///< its destructor waits for them
 };

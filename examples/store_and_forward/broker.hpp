@@ -8,11 +8,7 @@ struct broker {
     std::string host;
     int port = 1883; ///< with 0, `host` is the path of a Unix socket
 
-    /// Returns whether the broker accepts a connection.
-    [[nodiscard]] bool is_reachable() const;
-
-    /// Publishes with QoS 1, and returns once the broker has acknowledged the message.
-    ///
-    /// Throws: `std::runtime_error`. The message may have arrived all the same.
-    void publish(const std::string& topic, const std::string& message) const;
+    /// Publishes with QoS 1, and returns whether the broker has accepted the message. If its answer
+    /// is lost, the result is false although the message has arrived.
+    [[nodiscard]] bool publish(const std::string& topic, const std::string& message) const;
 };

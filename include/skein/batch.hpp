@@ -56,7 +56,7 @@ public:
     void mark_snoozed(duration delay) { mark(way::snoozed).delay = delay; }
 
     /// Marks the job to be given back in its old place, without counting the attempt; like
-    /// `job::release`. It is due at once, so wait or stop the worker if the problem persists.
+    /// `job::release`. It is due at once; if the destination is offline, throw `unavailable`.
     void mark_released() { mark(way::released); }
 
 private:
@@ -104,7 +104,7 @@ public:
         return items_[index];
     }
 
-    /// Returns random-access iterators over the items.
+    /// Returns contiguous iterators over the items.
     [[nodiscard]] auto begin() noexcept { return items_.begin(); }
     [[nodiscard]] auto end() noexcept { return items_.end(); }
     [[nodiscard]] auto begin() const noexcept { return items_.begin(); }
@@ -158,7 +158,8 @@ private:
 /// are leased and have heartbeats meanwhile, so they count as running, and start even if they
 /// expire or their queue is paused. A stop gives them back without counting the attempt. If a
 /// concurrency limit or the queue's capacity allows fewer jobs than `max_size`, each batch waits
-/// for all of `max_wait`.
+/// for all of `max_wait`. A batch is full at `max_size`, or if its next job would exceed
+/// `max_bytes`.
 ///
 /// **Outcomes.** The way in which the handler ends applies to each job without a mark (see
 /// `batch_item`), as described at `run`. A job whose payload cannot be decoded, or is of another
@@ -179,10 +180,10 @@ private:
 /// simply removed from the batch. The worker notices these events within a second.
 ///
 /// **Order.** A batch keeps its slot until its outcomes are written. So a single worker with
-/// `concurrency = 1` handles jobs strictly in claim order, also if they are released or the worker
-/// is stopped. Later jobs overtake those that fail or are snoozed. After a crash, they also
-/// overtake the interrupted batch until its leases have lapsed; to prevent that, start the next
-/// worker after those leases have lapsed.
+/// `concurrency = 1` handles jobs strictly in claim order, also if they are released, the handler
+/// throws `unavailable`, or the worker is stopped. Later jobs overtake those that fail or are
+/// snoozed. After a crash, they also overtake the interrupted batch until its leases have lapsed;
+/// to prevent that, start the next worker after those leases have lapsed.
 ///
 /// **Rates.** The rates of `queue::replace_settings` count jobs. `throttled` takes one permit for
 /// each call, and cannot have a key. The batch waits for the permit in its slot. That wait does not

@@ -443,7 +443,7 @@ public:
     /// for `skein::run`.
     /// Returns: after a stop, once the slice that is being committed is done.
     /// Throws: `errc::invalid_argument` for invalid options; `errc::closed`, `errc::file_replaced`,
-    /// `errc::forked`, `errc::schema_too_new` and `errc::storage_failure` for a corrupt file, which
+    /// `errc::forked`, `errc::schema_too_new` and `errc::damaged` for a corrupt file, which
     /// are final.
     /// Cost: works in slices of at most 500 rows or pages, or 2,000 keys on PostgreSQL. Each slice
     /// is committed separately, so other operations do not wait long.

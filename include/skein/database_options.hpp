@@ -107,9 +107,8 @@ struct sqlite_options {
     /// another connection keeps a read open. It stays smaller while the disk is nearly full.
     ///
     /// Twice this size, and at least twice the default, is reserved for finishing jobs: when less
-    /// is left, new jobs, messages and events are refused with `errc::disk_full`. Raise the size if
-    /// one job, or the jobs that a worker claims at once, can be larger. Lower it if a quota limits
-    /// the files, since skein sees only the free space of the whole disk.
+    /// is left, new jobs, messages and events are refused with `errc::disk_full`. Lower the size if
+    /// a quota limits the files, since skein sees only the free space of the whole disk.
     std::optional<std::uint64_t> log_size = {};
 };
 
@@ -164,9 +163,10 @@ struct database_options {
     /// `scheduler::run` and `database::maintain`, which retry other failures, throw that error at
     /// once.
     ///
-    /// SQLite cannot lock a file in WAL mode for a user who may not write it, unless another
-    /// program has it open. Such a file is read without locks, and once another program has changed
-    /// it, all operations fail with `errc::file_replaced`: open it again.
+    /// To lock a file in WAL mode that no other program has open, SQLite creates its `-wal` and
+    /// `-shm`. A user who may not write the file, or whose new files its owner could not write,
+    /// reads it without locks instead. Once another program has changed it, all operations fail
+    /// with `errc::file_replaced`: open it again.
     bool read_only = false;
 
     /// Receives log messages; by default, warnings go to standard error. `.log = {}` is silent.

@@ -31,6 +31,7 @@ enum class errc {
     outcome_unknown,   ///< the server was lost, or fell silent, before it confirmed the commit
     lease_lost,        ///< a step or a wait was not stored, because the claim has lost its job
     queue_full,        ///< the capacity of a queue has no room for the jobs; nothing was written
+    damaged,           ///< the stored data is corrupt; restore a backup, or set the file aside
 };
 
 /// Returns the category of `errc`, whose name is "skein", and the code as a `std::error_code`.

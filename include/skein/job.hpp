@@ -38,7 +38,7 @@ class queue;
 /// **A decision is final.** Calling `ack`, `retry`, `fail`, `release` or `snooze` records the
 /// outcome at once, and awaiting the call only reports it. The outcome is committed even if the
 /// call is never awaited, the coroutine is cancelled, the handle is dropped, or the database is
-/// closed. So a `catch` block can settle the job with `std::ignore = job.retry(5s, error);`. A
+/// closed. So a `catch` block can settle the job with `std::ignore = job.retry({}, error);`. A
 /// later decision does not replace it. `database` describes what happens while the database is
 /// locked or out of reach.
 ///
@@ -171,13 +171,14 @@ public:
 
     /// Gives the job back for another attempt or, if this was the last, makes it a dead letter.
     ///
-    /// `delay`: the time until the job is due again. Zero or negative: at once.
+    /// `delay`: the time until the job is due again. Zero or negative: at once. Absent: the pause
+    /// of the default `backoff` without jitter, which is 5 s and doubles with each failure.
     /// `error`: the reason, made valid UTF-8. A dead letter keeps the first 4096 bytes; a job that
     /// waits for another attempt keeps the first 1024; see `job_info::errors`. If empty, a dead
     /// letter says "max attempts exceeded".
     /// Returns: the outcome; the lease is over either way.
     /// Throws, cancellation: the same as for `ack`; dropping the handle then gives the job back.
-    [[nodiscard]] asio::awaitable<retry_outcome> retry(duration delay = {},
+    [[nodiscard]] asio::awaitable<retry_outcome> retry(std::optional<duration> delay = {},
                                                        std::string_view error = {});
 
     /// Makes the job a dead letter, even if attempts are left.
@@ -364,7 +365,7 @@ public:
     /// Returns: what the overload without `tx` returns.
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     [[nodiscard]] bool ack(transaction& tx);
-    [[nodiscard]] retry_outcome retry(transaction& tx, duration delay = {},
+    [[nodiscard]] retry_outcome retry(transaction& tx, std::optional<duration> delay = {},
                                       std::string_view error = {});
     [[nodiscard]] bool fail(transaction& tx, std::string_view error);
     [[nodiscard]] bool extend(transaction& tx, duration visibility);

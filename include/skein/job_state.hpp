@@ -23,6 +23,9 @@ enum class enqueue_outcome {
     created, ///< there is a new job
     changed, ///< another job holds the key, and got the new payload or due time
     skipped, ///< another job holds the key, and nothing has changed
+    /// The job is already gone: its full queue has dropped it in the same commit; see
+    /// `overflow_policy::drop_oldest`.
+    dropped,
 };
 
 /// A job that was enqueued, or the existing job that holds its unique key.
@@ -30,10 +33,10 @@ struct enqueued_job {
     /// The job's id. If the job holds its key for a `period`, it may already be gone.
     std::int64_t id = 0;
 
-    /// Whether the job is new, or another job holds its unique key.
+    /// Whether the job is new, another job holds its unique key, or it was dropped at once.
     enqueue_outcome outcome = enqueue_outcome::created;
 
-    /// Returns whether there is a new job. Otherwise another job holds the key.
+    /// Returns whether the queue has a new job.
     [[nodiscard]] bool is_created() const noexcept { return outcome == enqueue_outcome::created; }
 };
 
@@ -41,16 +44,21 @@ struct enqueued_job {
 enum class overflow_policy {
     /// Back-pressure: an awaited enqueue suspends until there is room; see `queue::enqueue`.
     /// Writers that cannot wait are refused: transactions, outboxes and SQL. A job whose step has
-    /// its transaction refused comes back later, and loses no attempt.
+    /// its transaction refused comes back later, and loses no attempt. A schedule stays due; see
+    /// `scheduler::run`.
     wait,
 
-    /// The enqueue throws `errc::queue_full`, and writes nothing.
+    /// The enqueue throws `errc::queue_full`, and writes nothing. A schedule skips the occurrence.
     refuse,
 
     /// The oldest jobs of the lowest priority are removed until the new job fits, and end as
-    /// `job_outcome::dropped`. A job that is claimed, or has stored a step, is never dropped.
-    /// If only such jobs or those of a higher priority could make enough room, the new
-    /// job itself is dropped. A payload larger than `max_bytes` is refused.
+    /// `job_outcome::dropped`. That includes jobs whose lease has lapsed. A job whose lease holds,
+    /// or that has stored a step, is never dropped. If only such jobs or those of a higher priority
+    /// could make enough room, the new job itself is dropped: `enqueue_outcome::dropped`.
+    ///
+    /// A job that gets a larger payload pushes out other jobs in the same way, but never itself.
+    /// The change is refused if that cannot make enough room, or if the job has stored a step. A
+    /// payload larger than `max_bytes` is always refused.
     drop_oldest,
 };
 

@@ -45,7 +45,9 @@ struct queue_options {
     std::optional<duration> visibility = {};
 
     /// How many attempts a job gets unless `enqueue` or its `job_kind` says otherwise; at least 1.
-    std::int64_t max_attempts = 3;
+    /// With the default `backoff`, ten attempts outlast at least 21 minutes of failures. A job that
+    /// crashes its process does so once for each attempt.
+    std::int64_t max_attempts = 10;
 };
 
 /// Options of a new job.
@@ -196,7 +198,8 @@ public:
     /// `jobs`: a range of values or strings of JSON, or of `new_job` if they need options.
     /// Returns: for each job, in the same order, what `enqueue` returns.
     /// Throws: `errc::queue_full` instead of waiting if the jobs exceed the whole capacity of the
-    /// queue. Under `overflow_policy::drop_oldest`, the later jobs push out the earlier ones.
+    /// queue. Under `overflow_policy::drop_oldest`, the later jobs push out the earlier ones,
+    /// whose outcome is then `enqueue_outcome::dropped`.
     /// Cost: other operations, and other processes that want to write, wait until all of the jobs
     /// are written.
     [[nodiscard]] asio::awaitable<std::vector<enqueued_job>>
@@ -360,7 +363,7 @@ public:
     /// Returns: false when no such job of the queue waits, because a worker holds it or it is dead.
     /// Nothing has changed then.
     /// Throws: `errc::invalid_payload` and `errc::payload_too_large`. A larger payload needs room
-    /// under `queue_settings::max_bytes`: without that room, the call drops jobs or throws
+    /// under `queue_settings::max_bytes`: without that room, the call drops other jobs or throws
     /// `errc::queue_full`, and never waits.
     [[nodiscard]] asio::awaitable<bool> change(std::int64_t id, job_change changes) const;
     [[nodiscard]] bool change(transaction& tx, std::int64_t id, job_change changes) const;

@@ -36,11 +36,15 @@ struct queue_settings {
     /// takes a permit, even if the job is then given back, until the job has stored a step. Time
     /// that is lost by taking a permit late is not made up, so allow a burst if the rate is above
     /// about ten a second: `paced(100, 1s, 10)`.
+    ///
+    /// It paces claims, not calls. Claimed jobs that have waited for a thread of `blocking`, or for
+    /// a busy executor, can start together. To pace the calls, use `throttled`.
     std::optional<paced> rate = {};
 
     /// How many live jobs the queue holds; at least 1. Pending, delayed, held, suspended and
     /// running jobs all count, so a retry always has room. An expired job counts until a claim or a
     /// sweep makes it a dead letter. Dead letters and finished jobs do not count.
+    /// All concurrency keys share the capacity, so the held jobs of one key can fill it.
     std::optional<std::int64_t> max_jobs = {};
 
     /// The maximum total size of the live jobs' stored payloads, in bytes; at least 1. Headers,
@@ -73,7 +77,7 @@ struct queue_usage {
     std::int64_t jobs = 0;  ///< see `queue_settings::max_jobs`
     std::int64_t bytes = 0; ///< see `queue_settings::max_bytes`
     /// The jobs that `overflow_policy::drop_oldest` has removed, and the occurrences of schedules
-    /// that were skipped because the queue was full.
+    /// that the queue has refused.
     std::int64_t dropped_jobs = 0;
     std::int64_t dropped_dead_letters = 0; ///< see `queue_settings::max_dead_letters`
 

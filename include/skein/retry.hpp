@@ -11,15 +11,16 @@
 
 namespace skein::inline v1_0 {
 
-/// The pauses between attempts: exponential backoff with full jitter. Each pause is a random time
-/// between zero and an upper bound, which doubles with each failure. The jitter keeps jobs that
-/// failed together from being retried together.
+/// The pauses between attempts: exponential backoff with jitter. Each pause is a random time
+/// between half of an upper bound and that bound, which doubles with each failure. The jitter keeps
+/// jobs that failed together from being retried together.
 ///
-/// For example, with `{.initial = 200ms}`, the first retry comes after 0 to 200 ms, the second
-/// after 0 to 400 ms, and so on. For pauses without jitter, set `job_kind::backoff` to a function.
+/// For example, with `{.initial = 200ms}`, the first retry comes after 100 to 200 ms, the second
+/// after 200 to 400 ms, and so on. For pauses without jitter, set `job_kind::backoff` to a
+/// function.
 struct backoff {
-    /// The upper bound of the pause after the first failure; zero or more. Because of the jitter,
-    /// the actual pause is between zero and this. Zero switches all pauses off.
+    /// The upper bound of the pause after the first failure; zero or more. Zero switches all pauses
+    /// off.
     duration initial = std::chrono::seconds{5};
 
     /// The value at which the upper bound stops doubling; not less than `initial`.
@@ -27,8 +28,8 @@ struct backoff {
 
     /// Returns the pause after `failures` failures.
     ///
-    /// `random`: the jitter, from 0 for no pause to 1 for the upper bound. That bound never shrinks
-    /// as `failures` grows.
+    /// `random`: the jitter, from 0 for half of the upper bound to 1 for all of it. That bound
+    /// never shrinks as `failures` grows.
     [[nodiscard]] SKEIN_EXPORT duration delay(std::int64_t failures, double random) const noexcept;
 };
 
@@ -57,6 +58,23 @@ public:
 
 private:
     duration delay_;
+};
+
+/// A handler of `run` throws this if the destination of all its work is offline, such as a broker
+/// or an uplink. Its job, message or batch goes back to its place in the queue, and loses no
+/// attempt. The worker then acts as a circuit breaker: it pauses, and probes with one job or
+/// message at a time until a call succeeds. The pauses double from 100 ms to 30 s.
+///
+/// It pauses the whole `run`, so do not throw it for a problem that concerns only some jobs, such
+/// as one customer's server. For those, throw `snooze` or any other exception.
+///
+/// The log and `database::explain_job` show the exception's message. skein itself never throws this
+/// type: a database server that cannot be reached is an `error`. See examples/reference/run.md.
+class SKEIN_EXPORT unavailable : public std::runtime_error {
+public:
+    /// Makes the exception. Without `throw` it has no effect, so the compiler warns.
+    [[nodiscard]] explicit unavailable(const std::string& text) : runtime_error(text) {}
+    [[nodiscard]] explicit unavailable(const char* text) : runtime_error(text) {}
 };
 
 /// Unwinds a handler whose job must wait; see `job::sleep`, `wait_for` and `wait_all`. A step also

@@ -29,7 +29,8 @@ struct schedule_options {
     /// How long until an unclaimed job expires; see `enqueue_options::expires_in`. Absent: never.
     std::optional<duration> expires_in = {};
 
-    /// How many attempts each job gets; at least 1. Absent: as the payload's `job_kind` says, or 3.
+    /// How many attempts each job gets; at least 1. Absent: as the payload's `job_kind` says, or
+    /// else 10.
     std::optional<std::int64_t> max_attempts = {};
 
     /// Accepts an expression without a time zone that restricts both the day of the month and the

@@ -2,8 +2,8 @@
 
 namespace skein::inline v1_0 {
 
-/// How a schedule treats occurrences that it missed, because no scheduler ran or the schedule was
-/// paused.
+/// How a schedule treats occurrences that it missed, because no scheduler ran, the schedule was
+/// paused, or it has waited for room in its queue.
 enum class missed_occurrences {
     /// Each missed occurrence gets its job, up to the first 64 in a row. The others are skipped.
     all,

@@ -186,12 +186,16 @@ public:
     /// schedules continue. Jobs whose stored payload is not JSON become dead letters of their
     /// queue.
     ///
+    /// A schedule whose queue is full under `overflow_policy::wait` stays due, and is tried again
+    /// after the same pauses, while other schedules continue. It then catches up as its
+    /// `missed_occurrences` say. After about a minute without room, the log gets a warning.
+    ///
     /// `stop`: requests a stop, from any thread. Cancelling `run` does the same; both work as for
     /// `skein::run`.
     /// Returns: nothing, at once after a stop; each occurrence then either has its job, or is left
     /// for the next scheduler.
     /// Throws: `errc::closed`, `errc::file_replaced`, `errc::forked`, `errc::schema_too_new` and
-    /// `errc::storage_failure` for a corrupt file, which are final.
+    /// `errc::damaged` for a corrupt file, which are final.
     [[nodiscard]] asio::awaitable<void> run(std::stop_token stop = {}) const;
 
     /// Handles are equal when they belong to the same database object.

@@ -40,7 +40,8 @@ namespace skein::inline v1_0 {
 ///
 /// If the handler returns, the job is done, and a returned value is kept as the job's result. If
 /// the handler throws, the job is retried after a backoff, or becomes a dead letter after its last
-/// attempt. Throw `permanent_failure` to skip the retries, or `snooze` to postpone the job.
+/// attempt. Throw `permanent_failure` to skip the retries, `snooze` to postpone the job, or
+/// `unavailable` to pause the worker while its destination is offline.
 ///
 /// The page examples/reference/run.md has the full rules for handlers, outcomes, leases,
 /// cancellation, stopping, crashes and database failures.
@@ -56,8 +57,7 @@ namespace skein::inline v1_0 {
 /// Returns: nothing, after a stop.
 /// Throws: `errc::invalid_argument`, which names the invalid option, and `errc::forked`. After a
 /// final error, the worker first ends its handlers as after a stop, and then throws that error:
-/// `errc::closed`, `errc::file_replaced`, `errc::schema_too_new`, or `errc::storage_failure` for a
-/// corrupt file.
+/// `errc::closed`, `errc::file_replaced`, `errc::schema_too_new`, or `errc::damaged`.
 /// Cancellation: any type of cancellation acts as a stop request.
 /// Threads: safe from any thread; resumes on the caller's executor. If that executor has several
 /// threads, handlers run in parallel.

@@ -32,12 +32,12 @@ struct worker_options {
     /// - **Fairness.** Prefetched jobs wait for this worker's slots, even if other workers are
     ///   idle, but for at most a second. Then they are given back, and the worker prefetches fewer.
     /// - **Memory.** A worker stops prefetching at 16 MiB of payloads, so it holds at most twice
-    ///   that much and one more job.
+    ///   that much ahead.
     /// - **Crashes.** A crash costs each prefetched job an attempt, and repeats the jobs whose
-    ///   outcomes were not committed yet. So a job in its last attempt, or whose last lease has
-    ///   lapsed, is never prefetched: it stays in the queue, with those behind it, until a slot is
-    ///   free. Its outcome is written before the next handler starts. Jobs with only one attempt
-    ///   therefore gain nothing.
+    ///   outcomes were not committed yet. So a job in one of its last two attempts, or whose last
+    ///   lease has lapsed, is never prefetched: it stays in the queue, with those behind it, until
+    ///   a slot is free. Its outcome is written before the next handler starts. Jobs with fewer
+    ///   than three attempts therefore gain nothing.
     std::size_t prefetch = 0;
 
     /// The worker's name, stored with its leases for inspection. Empty: "host:pid".
@@ -127,6 +127,11 @@ struct batch_options {
     /// How long a batch waits for more items once it has the first one; zero to 24 hours. With
     /// zero, it takes only the items that are already available.
     duration max_wait = duration::zero();
+
+    /// The maximum size of the stored payloads of a batch together, in bytes; 1 or more. A job or
+    /// event that is larger gets a batch of its own. If the receiver limits the size of a request,
+    /// leave room for what the handler adds.
+    std::size_t max_bytes = std::size_t{1024} * 1024;
 };
 
 } // namespace skein::inline v1_0

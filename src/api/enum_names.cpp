@@ -36,17 +36,18 @@ std::string to_string(hold_reason reason)
 
 std::string to_string(enqueue_outcome outcome)
 {
-    constexpr std::array<std::string_view, 3> names{"created", "changed", "skipped"};
+    constexpr std::array<std::string_view, 4> names{"created", "changed", "skipped", "dropped"};
     return std::string(names.at(static_cast<std::size_t>(outcome)));
 }
 
 std::string to_string(reason_kind kind)
 {
-    constexpr std::array<std::string_view, 18> names{
-        "running",      "not_due", "sleeping",     "awaits_signal",  "awaits_jobs",
-        "rate_limited", "paused",  "key_full",     "queue_at_limit", "no_worker",
-        "unknown_kind", "queued",  "lease_lapsed", "crash_suspect",  "expired",
-        "dead",         "ended",   "unknown"};
+    constexpr std::array names{"running",        "not_due",      "sleeping",     "awaits_signal",
+                               "awaits_jobs",    "rate_limited", "paused",       "key_full",
+                               "queue_at_limit", "no_worker",    "unknown_kind", "unavailable",
+                               "disk_full",      "queued",       "lease_lapsed", "crash_suspect",
+                               "expired",        "dead",         "ended",        "unknown"};
+    static_assert(names.size() == static_cast<std::size_t>(reason_kind::unknown) + 1);
     return std::string(names.at(static_cast<std::size_t>(kind)));
 }
 

@@ -187,7 +187,7 @@ asio::awaitable<bool> job::ack()
     return settle(lease_, was_applied, [&] { return job_actions::ack(); });
 }
 
-asio::awaitable<retry_outcome> job::retry(duration delay, std::string_view error)
+asio::awaitable<retry_outcome> job::retry(std::optional<duration> delay, std::string_view error)
 {
     return settle(lease_, runtime::only_one(), [&] { return job_actions::retry(delay, error); });
 }
@@ -227,7 +227,7 @@ bool job::ack(transaction& tx)
     return finish_in(tx.open_, lease_, job_actions::ack()) != retry_outcome::stale;
 }
 
-retry_outcome job::retry(transaction& tx, duration delay, std::string_view error)
+retry_outcome job::retry(transaction& tx, std::optional<duration> delay, std::string_view error)
 {
     return finish_in(tx.open_, lease_, job_actions::retry(delay, error));
 }

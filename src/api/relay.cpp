@@ -292,7 +292,8 @@ private:
         }
     }
 
-    /// Waits for at least one event. For a sink that takes batches, a page is one batch.
+    /// Waits for at least one event. For a sink that takes batches, a page is one batch, or several
+    /// if its events exceed the bytes of one.
     static asio::awaitable<relay_page> read_page(self_handle self)
     {
         const relay_state& state = *self->state_;
@@ -306,7 +307,8 @@ private:
                 std::string id = state.topic->name() + ':' + std::to_string(event.offset);
                 page->push_back({std::move(id), std::move(event)});
             }
-            if (!state.batches || page->size() == max_size) {
+            if (!state.batches || page->size() == max_size ||
+                size_of_batch(*page, state.batches->max_bytes) != page->size()) {
                 break;
             }
             const duration time_left = state.batches->max_wait - (engine.steady_now() - began);
@@ -321,14 +323,16 @@ private:
     {
         const relay_page page = co_await read_page(self);
         self->unsaved_since_ = self->state_->topic->engine()->steady_now();
-        std::size_t count = self->state_->batches ? page->size() : 1;
+        std::optional<arguments::batch_limits> batches = self->state_->batches;
         std::size_t next = 0;
         while (next != page->size() && self->holds_lock()) {
             self->throw_if_stopping();
+            const std::size_t count =
+                batches ? size_of_batch(std::span(*page).subspan(next), batches->max_bytes) : 1;
             const relay_delivery part(page, next, count);
             const std::exception_ptr failure = co_await deliver(self, part);
             if (failure && runtime::is_caught_as<permanent_failure>(failure)) {
-                count = 1; // to find the events of the batch that are to blame
+                batches.reset(); // to find the events of the batch that are to blame
                 continue;
             }
             next += count;

@@ -36,4 +36,19 @@ struct relay_delivery {
     std::span<const relayed_event> events;
 };
 
+/// Returns how many of the first events fit into `max_bytes`. The first one always does.
+[[nodiscard]] inline std::size_t size_of_batch(std::span<const relayed_event> events,
+                                               std::int64_t max_bytes) noexcept
+{
+    std::size_t count = 0;
+    for (const relayed_event& next : events) {
+        max_bytes -= std::ssize(next.event.payload);
+        if (max_bytes < 0 && count != 0) {
+            break;
+        }
+        ++count;
+    }
+    return count;
+}
+
 } // namespace skein::api

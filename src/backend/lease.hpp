@@ -65,8 +65,13 @@ public:
     /// Uses whichever clock is closer to its deadline, since the steady one stands in a suspend.
     [[nodiscard]] duration time_left(const runtime::clock_reading& now) const noexcept
     {
-        return std::min(steady_deadline_.load() - duration(now.steady.time_since_epoch()),
+        return std::min(steady_time_left(now),
                         wall_deadline_.load() - duration(now.wall.time_since_epoch()));
+    }
+
+    [[nodiscard]] duration steady_time_left(const runtime::clock_reading& now) const noexcept
+    {
+        return steady_deadline_.load() - duration(now.steady.time_since_epoch());
     }
 
     [[nodiscard]] bool has_run_out(const runtime::clock_reading& now) const noexcept

@@ -47,13 +47,21 @@ struct job_claim_request {
     std::size_t max_count = 1;
     std::string worker;
     std::optional<std::int64_t> visibility; ///< seconds; absent means the queue's default
-    /// Whether it stops, in all queues, at the first job that `core::can_be_prefetched` refuses,
-    /// and once its payloads reach `core::max_prefetched_bytes`. Such a claim must not wait, and
-    /// shares no wait queue with others.
-    bool is_prefetch = false;
+    /// These limits apply to all queues together. A claim that has them must not wait.
+    std::optional<core::prefetch_limits> prefetch;
     /// Whether a worker claims. It extends the leases, and takes crash suspects only as
     /// `runtime::suspect_gate` allows.
     bool has_heartbeats = false;
+
+    /// For a worker's claim. Only claims that take the same jobs may share a wait queue.
+    [[nodiscard]] std::string worker_key(const std::string& key_of_queues) const
+    {
+        if (!prefetch) {
+            return "worker " + key_of_queues;
+        }
+        return "prefetch " + std::to_string(prefetch->max_bytes) + ' ' +
+               std::to_string(prefetch->spare_attempts) + ' ' + key_of_queues;
+    }
 };
 
 /// An action, and the job that it applies to.

@@ -44,6 +44,7 @@ void copy_job_options(schedule& result, core::job_options jobs)
     }
 }
 
+constexpr std::chrono::seconds min_pause{1};
 constexpr std::chrono::seconds max_pause{60};
 
 /// Further refusals in the same tick are only counted in the log.
@@ -93,15 +94,19 @@ bool tick_failures::is_pausing() const noexcept
 }
 
 std::optional<tick_backoff>
-tick_failures::after_refusals(const std::vector<core::schedule_refusal>& refusals, std::int64_t due,
+tick_failures::after_refusals(const std::vector<core::schedule_refusal>& refusals,
+                              const std::vector<core::waiting_schedule>& waiting, std::int64_t due,
                               const std::function<void(const std::string&)>& warn) const
 {
-    if (refusals.empty()) {
+    if (refusals.empty() && waiting.empty()) {
         return std::nullopt;
     }
     tick_backoff pause = is_pausing() ? *last_ : longer_pause();
+    if (std::ranges::any_of(waiting, &core::waiting_schedule::has_advanced)) {
+        pause = {.length = min_pause, .until = engine_->steady_now() + min_pause};
+    }
     pause.tried = due;
-    pause.refused = std::ssize(refusals);
+    pause.refused = std::ssize(refusals) + std::ssize(waiting);
     if (is_pausing()) {
         return pause;
     }
@@ -110,9 +115,13 @@ tick_failures::after_refusals(const std::vector<core::schedule_refusal>& refusal
         warn(runtime::in_one_line(core::describe_schedule(refusal.name) +
                                   " is not served: " + refusal.reason + end));
     }
-    if (pause.refused > max_logged_refusals) {
-        warn(std::to_string(pause.refused - max_logged_refusals) +
+    if (std::ssize(refusals) > max_logged_refusals) {
+        warn(std::to_string(std::ssize(refusals) - max_logged_refusals) +
              " more schedules are not served" + end);
+    }
+    if (!waiting.empty() && pause.length == max_pause) { // a short wait is ordinary back-pressure
+        warn(runtime::in_one_line("schedules wait, because the queue '" + waiting.front().queue +
+                                  "' is full" + end));
     }
     return pause;
 }
@@ -131,7 +140,7 @@ tick_backoff tick_failures::after_failure(const std::exception_ptr& failure) con
 tick_backoff tick_failures::longer_pause() const noexcept
 {
     const std::chrono::seconds last = last_ ? last_->length : std::chrono::seconds{0};
-    const auto length = std::clamp(last * 2, std::chrono::seconds{1}, max_pause);
+    const auto length = std::clamp(last * 2, min_pause, max_pause);
     return {.length = length, .until = engine_->steady_now() + length};
 }
 

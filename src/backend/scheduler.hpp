@@ -82,7 +82,7 @@ struct tick_backoff {
     /// Schedules that become due later still fire during the pause. Absent if the whole tick
     /// failed.
     std::optional<std::int64_t> tried = {};
-    std::int64_t refused = 0; ///< the number of schedules refused
+    std::int64_t refused = 0; ///< the number of schedules that were refused or wait for room
 };
 
 /// The object behind a `scheduler` handle.
@@ -147,9 +147,11 @@ public:
     [[nodiscard]] bool is_pausing() const noexcept;
 
     /// Handles a tick at the second `due` that may have refused some schedules. Logs them through
-    /// `warn`, unless they are refused again during a pause.
+    /// `warn`, unless they are refused again during a pause. Schedules that wait for room share
+    /// the pause, which starts short again whenever one of them advances.
     [[nodiscard]] std::optional<tick_backoff>
-    after_refusals(const std::vector<core::schedule_refusal>& refusals, std::int64_t due,
+    after_refusals(const std::vector<core::schedule_refusal>& refusals,
+                   const std::vector<core::waiting_schedule>& waiting, std::int64_t due,
                    const std::function<void(const std::string&)>& warn) const;
 
     /// Handles a tick that failed as a whole with an error that is worth a retry.

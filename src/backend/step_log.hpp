@@ -52,6 +52,11 @@ public:
     void require_running() const;
     /// Returns the action that replaces the handler's own outcome, or null.
     [[nodiscard]] const job_action* ending() const noexcept;
+    /// Returns the exception that has decided that action.
+    [[nodiscard]] const std::exception_ptr& ending_reason() const noexcept
+    {
+        return ending_reason_;
+    }
 
     /// Notes a failure that has been stored after its call.
     void add_failure(const core::finished_step& step);

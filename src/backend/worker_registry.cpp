@@ -67,6 +67,9 @@ worker_info decode_worker(const core::stored_worker& row)
     }
     worker.slots = static_cast<std::size_t>(stored_number(object, "slots"));
     worker.busy_slots = static_cast<std::size_t>(stored_number(object, "busy_slots"));
+    if (object.contains("outage")) {
+        worker.outage = decoded(object.at("outage"));
+    }
     if (object.contains("hung_handlers")) {
         for (const nlohmann::json& name : object.at("hung_handlers")) {
             worker.hung_handlers.push_back(decoded(name));
@@ -119,6 +122,9 @@ std::string encode_worker(const worker_info& worker)
     encode_kinds(worker, object);
     object["slots"] = worker.slots;
     object["busy_slots"] = worker.busy_slots;
+    if (worker.outage) {
+        object["outage"] = text::percent_encoded(*worker.outage);
+    }
     if (!worker.hung_handlers.empty()) {
         object["hung_handlers"] = nlohmann::json::array();
         for (const std::string& name : worker.hung_handlers) {

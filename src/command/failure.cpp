@@ -15,8 +15,7 @@ namespace skein::command {
 
 namespace {
 
-// SQLITE_CORRUPT and SQLITE_NOTADB, whose values are stable.
-constexpr int damaged = 11;
+// SQLITE_NOTADB, whose value is stable.
 constexpr int not_a_database = 26;
 
 /// Maps an error of the library to an exit code, and adds advice to its text.
@@ -46,9 +45,16 @@ failure explained(const error& thrown)
                 text + ". Make room, then try again; `skein ls` shows the size of each queue"};
     }
     if (sqlite_code == not_a_database) {
-        return {exit_code::unusable, text + ". This is not a SQLite file: check --db and SKEIN_DB"};
+        return {exit_code::unusable,
+                text + ". This is not a SQLite file: check --db and SKEIN_DB. If it has been one, "
+                       "its first page is damaged: restore a backup"};
     }
-    if (sqlite_code == damaged) {
+    if (thrown.code() == errc::damaged && !thrown.sqlstate().empty()) {
+        return {
+            exit_code::unusable,
+            text + ". The database is damaged: rebuild an index with REINDEX, or restore a backup"};
+    }
+    if (thrown.code() == errc::damaged) {
         return {exit_code::unusable,
                 text + ". The file is damaged: restore a backup, or save what can still be read "
                        "with `sqlite3 FILE .recover`"};

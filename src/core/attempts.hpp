@@ -11,6 +11,10 @@
 
 namespace skein::core {
 
+/// The default of `queue_options` and of the `skein_*` functions. The shared tables and the
+/// `honker_*` functions have their own, which is 3.
+inline constexpr std::int64_t default_max_attempts = 10;
+
 /// What has become of the earlier claims of a job.
 struct attempt_history {
     /// The claims that do not count as attempts: those that were given back, and all those before

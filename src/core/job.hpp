@@ -58,16 +58,22 @@ struct claimed_job {
     }
 };
 
-/// Whether a job may be leased before it has a slot. The crash of another job would cost it that
-/// attempt, which must be neither its last one nor the second in a row.
-[[nodiscard]] constexpr bool can_be_prefetched(std::int64_t attempt, std::int64_t max_attempts,
-                                               bool had_lapsed) noexcept
-{
-    return attempt < max_attempts && !had_lapsed;
-}
+/// Limits a claim of jobs that will wait for a slot or share a batch. The claim stops before the
+/// first job that these limits refuse.
+struct prefetch_limits {
+    std::int64_t max_bytes = 0; ///< of all payloads together
+    /// How many attempts a job must have after this one, which another job's crash may cost it.
+    std::int64_t spare_attempts = 1;
 
-/// A claim that prefetches stops once its payloads have reached this size.
-inline constexpr std::size_t max_prefetched_bytes = std::size_t{16} * 1024 * 1024;
+    /// No job may lose two attempts in a row that way.
+    [[nodiscard]] constexpr bool admits(std::int64_t attempt, std::int64_t max_attempts,
+                                        bool had_lapsed) const noexcept
+    {
+        return attempt <= max_attempts - spare_attempts && !had_lapsed;
+    }
+
+    friend bool operator==(const prefetch_limits&, const prefetch_limits&) = default;
+};
 
 /// A job to enqueue. Times are epoch seconds and are clamped to their range.
 struct new_job {
@@ -210,6 +216,8 @@ struct job_standing {
     std::int64_t claimed_of_queue = 0; ///< the jobs of its queue that are processing
     /// The first jobs that have a slot of its key, the processing ones first.
     std::vector<std::int64_t> key_holders = {};
+    /// What a full disk keeps the database from doing, in words. Empty if it has room.
+    std::string disk_shortage = {};
 };
 
 /// Selects dead letters of one queue that meet every given condition.

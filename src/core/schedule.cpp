@@ -6,6 +6,7 @@
 #include "core/saturating.hpp"
 #include "core/true_time.hpp"
 
+#include <algorithm>
 #include <string>
 
 namespace skein::core {
@@ -373,11 +374,38 @@ due_occurrences find_due_occurrences(const schedule& stored, cron_grammar gramma
     return result;
 }
 
-bool correct_next_occurrence(schedule& stored, cron_grammar grammar, std::int64_t now)
+std::vector<std::int64_t> resume_times(const schedule& stored, cron_grammar grammar,
+                                       std::vector<std::int64_t> occurrences, std::int64_t due)
+{
+    if (occurrences.size() < max_occurrences_per_tick) {
+        return occurrences;
+    }
+    // Occurrences can only be listed forwards, so this looks ever further back for the latest ones.
+    const occurrence_sequence sequence(stored, grammar);
+    const std::int64_t end = std::min(due, stored.ends_at.value_or(due));
+    std::vector<std::int64_t> latest;
+    for (std::int64_t reach = max_occurrences_per_tick; latest.size() < occurrences.size();
+         reach = saturating_add(reach, reach)) {
+        const std::int64_t start = saturating_subtract(end, reach);
+        latest.clear();
+        for (auto next = start > occurrences.front() ? sequence.after(start) : occurrences.front();
+             next && *next <= end; next = sequence.successor(*next)) {
+            latest.push_back(*next);
+        }
+    }
+    // A schedule that gets no job stays as it is.
+    std::copy(latest.end() - std::ssize(occurrences) + 1, latest.end(), occurrences.begin() + 1);
+    return occurrences;
+}
+
+bool correct_next_occurrence(schedule& stored, cron_grammar grammar, std::int64_t now,
+                             std::optional<std::int64_t> true_next)
 {
     const std::int64_t next = stored.next_fire_at.value_or(now);
     const bool is_untrue = is_untrue_time(next, now);
-    if (!is_untrue && next <= saturating_add(now, max_clock_skew)) {
+    const bool may_restore =
+        true_next && now >= earliest_true_time && next < saturating_subtract(now, max_clock_skew);
+    if (!is_untrue && !may_restore && next <= saturating_add(now, max_clock_skew)) {
         return false;
     }
     try {
@@ -385,6 +413,11 @@ bool correct_next_occurrence(schedule& stored, cron_grammar grammar, std::int64_
         const time_zone zone = find_time_zone(expression.zone);
         const auto first = next_occurrence(expression, zone, now);
         const auto second = first ? next_occurrence(expression, zone, *first) : std::nullopt;
+        if (second && may_restore && !is_out_of_reach(*true_next, *first, *second, now)) {
+            const bool has_ended = stored.ends_at && *true_next > *stored.ends_at;
+            stored.next_fire_at = has_ended ? std::nullopt : true_next;
+            return true;
+        }
         if (!second || !(is_untrue || is_out_of_reach(next, *first, *second, now))) {
             return false;
         }

@@ -96,6 +96,12 @@ struct schedule_refusal {
     bool operator==(const schedule_refusal&) const = default;
 };
 
+/// A schedule that stays due, because it waits for room in its queue.
+struct waiting_schedule {
+    std::string queue;
+    bool has_advanced = false; ///< whether this tick has served some of its occurrences
+};
+
 /// Selects schedules that meet every given condition.
 struct schedule_filter {
     std::optional<std::string_view> queue = std::nullopt;
@@ -204,6 +210,13 @@ struct due_occurrences {
 [[nodiscard]] due_occurrences find_due_occurrences(const schedule& stored, cron_grammar grammar,
                                                    std::int64_t due);
 
+/// Returns the `next_fire_at` to store for each of the `occurrences` that are due at `due`, in case
+/// it is the first that has to wait. That is the occurrence itself, unless more were missed than a
+/// tick serves. Then it is a later one, so that the schedule owes only the rest of this tick.
+[[nodiscard]] std::vector<std::int64_t> resume_times(const schedule& stored, cron_grammar grammar,
+                                                     std::vector<std::int64_t> occurrences,
+                                                     std::int64_t due);
+
 /// Sets `next_fire_at` to the first occurrence after `now` if a wrong clock has computed it, and
 /// returns whether it has done so. That is the case if the clock has been set since, or if more
 /// than one occurrence lies before the stored one. A single one may have fired already.
@@ -211,7 +224,11 @@ struct due_occurrences {
 /// While the clock is not set, a schedule whose occurrences are more than an hour apart keeps a
 /// true time: a device that soon gets the time must not lose the occurrence that it has missed.
 ///
+/// Whoever stores an earlier time keeps the true one that it replaces, until the schedule fires or
+/// gets another time, and passes it as `true_next`. It counts again once the clock has been set.
+///
 /// A schedule whose expression is invalid stays unchanged.
-bool correct_next_occurrence(schedule& stored, cron_grammar grammar, std::int64_t now);
+bool correct_next_occurrence(schedule& stored, cron_grammar grammar, std::int64_t now,
+                             std::optional<std::int64_t> true_next);
 
 } // namespace skein::core

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <limits>
+#include <optional>
 
 // How a stored time is recognized as one of a wrong clock. Times are epoch seconds.
 
@@ -26,6 +27,29 @@ inline constexpr std::int64_t earliest_true_time = 1'767'225'600;
 /// further in the future shows that the clock has been set back. Both engines repeat the value in
 /// their `constants.sql`.
 inline constexpr std::int64_t max_clock_skew = 300;
+
+/// When a delay begins, after a wrong clock has been noticed.
+template <class Time>
+struct delay_start {
+    Time start;
+    std::optional<Time> true_start; ///< present while `start` only stands in for it
+};
+
+/// A delay that began in the future, or before the clock was set, begins again now, so that work
+/// goes on. But it may be the present clock that is wrong, as after a boot. So a start that may be
+/// true is kept, and counts again once the clock has reached it. `earliest` is `earliest_true_time`
+/// in the unit of the other times. PostgreSQL has the same rule in `_skein_corrected_start`.
+template <class Time>
+[[nodiscard]] constexpr delay_start<Time> corrected_start(const delay_start<Time>& stored, Time now,
+                                                          Time earliest) noexcept
+{
+    if (stored.true_start && *stored.true_start <= now) {
+        return {*stored.true_start, std::nullopt};
+    }
+    // A start from a clock that was far ahead must not keep later ones from being saved.
+    const bool saves_start = stored.start >= earliest && (now < earliest || !stored.true_start);
+    return {now, saves_start ? stored.start : stored.true_start};
+}
 
 /// Says when to search for stored times of a wrong clock: at first, after the clock was set back,
 /// and whenever it has advanced by `max_clock_skew`.

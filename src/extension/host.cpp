@@ -102,7 +102,7 @@ sqlite::session& host_connection::tables()
     store::file_tables& file = checked_file();
     const store::upgrade_plan& plan = file.plan();
     if (plan.empty()) {
-        return file.to_write();
+        return with_limits(file.to_write());
     }
     if (lacks_shared_tables(plan)) {
         return file.unchecked();
@@ -121,6 +121,28 @@ sqlite::session& host_connection::tables()
         });
     }
     return file.unchecked();
+}
+
+sqlite::session& host_connection::with_limits(sqlite::session& db)
+{
+    db.limits = space_.begin_write();
+    return db;
+}
+
+void host_connection::require_room(std::size_t bytes)
+{
+    space_.begin_write();
+    space_.note(store::write_purpose::addition);
+    space_.note_payload(bytes);
+    space_.check_write(bytes);
+}
+
+void host_connection::require_room_for_job(std::string_view queue, std::size_t bytes)
+{
+    sqlite::session& db = tables();
+    space_.begin_write();
+    space_.note_job(db, queue, bytes);
+    space_.check_write(bytes);
 }
 
 sqlite::session& host_connection::tables_to_read()

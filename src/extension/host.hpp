@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace skein::extension {
@@ -102,7 +103,7 @@ public:
         return connection_.has_write_lock() ? work() : atomically_anywhere(work);
     }
 
-    /// Runs `work`, which adds jobs, messages or events of about this many bytes, under the write
+    /// Runs `work`, which adds events or notifications of about this many bytes, under the write
     /// lock. Throws `sqlite::api_error` instead if the disk is nearly full.
     template <class Work>
     auto add(std::size_t bytes, Work work)
@@ -114,7 +115,13 @@ public:
     }
 
     /// The check of `add`, for a function that has taken the write lock in another way.
-    void require_room(std::size_t bytes) { space_.require_room_to_add(bytes); }
+    void require_room(std::size_t bytes);
+
+    /// The same for a job, which may take the place of another.
+    void require_room_for_job(std::string_view queue, std::size_t bytes);
+
+    /// Tells a session how to save space, and returns it.
+    [[nodiscard]] sqlite::session& with_limits(sqlite::session& db);
 
     /// When the last claim should be repeated, in epoch seconds; see `skein_next_claim_in`. Absent
     /// if time alone brings no work.

@@ -40,6 +40,10 @@ struct file_lookup {
 /// Whether this process may use the blocks that a file system keeps back for its administrator.
 [[nodiscard]] bool may_use_reserved_blocks() noexcept;
 
+/// Whether the owner of a file could write the files that SQLite creates beside it in this process.
+/// They get its permissions, but only an administrator can give them its owner.
+[[nodiscard]] bool can_create_files_for_owner_of(const std::string& name);
+
 /// Makes a rename survive a power failure, if the file system supports that.
 void sync_folder_of(const std::filesystem::path& file);
 

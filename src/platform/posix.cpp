@@ -65,6 +65,20 @@ bool may_use_reserved_blocks() noexcept
     return ::geteuid() == 0;
 }
 
+bool can_create_files_for_owner_of(const std::string& name)
+{
+    struct stat file = {};
+    struct stat folder = {};
+    if (::stat(name.c_str(), &file) != 0 ||
+        ::stat(std::filesystem::path(name).parent_path().c_str(), &folder) != 0) {
+        return false;
+    }
+    // The owner is assumed to be a member of the file's group.
+    const gid_t new_group = (folder.st_mode & S_ISGID) != 0 ? folder.st_gid : ::getegid();
+    return ::geteuid() == 0 || ::geteuid() == file.st_uid || (file.st_mode & S_IWOTH) != 0 ||
+           ((file.st_mode & S_IWGRP) != 0 && new_group == file.st_gid);
+}
+
 void sync_folder_of(const std::filesystem::path& file)
 {
     const std::filesystem::path folder = std::filesystem::absolute(file).parent_path();

@@ -106,6 +106,11 @@ bool may_use_reserved_blocks() noexcept
     return false;
 }
 
+bool can_create_files_for_owner_of(const std::string& /*name*/)
+{
+    return true; // new files inherit the rights of their folder
+}
+
 void sync_folder_of(const std::filesystem::path& file)
 {
     const std::filesystem::path path = std::filesystem::absolute(file).parent_path();

@@ -52,6 +52,8 @@ public:
             return "the worker no longer holds the job";
         case errc::queue_full:
             return "the queue is full";
+        case errc::damaged:
+            return "the database is damaged";
         }
         return "unknown error";
     }
@@ -171,7 +173,7 @@ std::optional<error> own_error_of(const std::exception_ptr& failure)
 }
 
 /// SQLite's primary result codes, which never change.
-enum class sqlite_result { io_error = 10, corrupt = 11, constraint = 19, not_a_database = 26 };
+enum class sqlite_result { io_error = 10, constraint = 19 };
 
 bool has_result(const std::exception_ptr& failure, sqlite_result result)
 {
@@ -234,10 +236,20 @@ bool is_obstacle(const std::exception_ptr& failure)
     return is_busy(failure) || is_outage(failure);
 }
 
+bool is_disk_full(const std::exception_ptr& failure)
+{
+    return has_code(failure, errc::disk_full);
+}
+
 bool is_disk_failure(const std::exception_ptr& failure)
 {
     return has_code(failure, errc::disk_full) || (has_code(failure, errc::storage_failure) &&
                                                   has_result(failure, sqlite_result::io_error));
+}
+
+bool is_damage(const std::exception_ptr& failure)
+{
+    return has_code(failure, errc::damaged);
 }
 
 bool violates_constraint(const std::exception_ptr& failure)
@@ -261,8 +273,7 @@ bool is_final(const std::exception_ptr& failure)
 
 bool is_final_or_corrupt(const std::exception_ptr& failure)
 {
-    return is_final(failure) || has_result(failure, sqlite_result::corrupt) ||
-           has_result(failure, sqlite_result::not_a_database);
+    return is_final(failure) || is_damage(failure);
 }
 
 std::string one_line_of(const std::exception_ptr& failure)

@@ -44,6 +44,10 @@ template <class Exception>
 [[nodiscard]] bool is_obstacle(const std::exception_ptr& failure);
 /// Whether the disk is full, or has failed to read or write.
 [[nodiscard]] bool is_disk_failure(const std::exception_ptr& failure);
+
+/// Whether it is `errc::disk_full`.
+[[nodiscard]] bool is_disk_full(const std::exception_ptr& failure);
+[[nodiscard]] bool is_damage(const std::exception_ptr& failure);
 [[nodiscard]] bool violates_constraint(const std::exception_ptr& failure);
 
 /// Whether a retry is pointless: the operation was cancelled, or the database is closed, was

@@ -13,8 +13,6 @@ constexpr std::chrono::milliseconds min_harmful_delay{500};
 // a long one. The batches of other engines are shorter than this.
 constexpr std::chrono::milliseconds min_obstacle{100};
 
-constexpr int max_renewals_without_break = 3;
-
 // NTP changes the rate of a clock by at most half of this.
 constexpr double max_clock_drift = 0.001;
 
@@ -50,12 +48,10 @@ bool lease_grace::look() noexcept
     if (reason_ && now.steady - reason_->ended_at > length &&
         (!obstacle_met_at_ || *obstacle_met_at_ - reason_->ended_at > length)) {
         reason_.reset(); // the holders have had their moment
-        renewals_.clear();
     }
     if (step > duration::zero()) {
         add({now.steady, now.steady, step});
-        number_of_last_step_ = reason_number_;
-        renewals_.clear();
+        sum_of_steps_ += step;
     }
     add_obstacle_if_long(now.steady);
     return has_reason();
@@ -100,30 +96,22 @@ void lease_grace::note_access(steady_time start, steady_time end) noexcept
 
 std::optional<lease_renewal> lease_grace::renewal_for(const std::string& kind)
 {
-    const last_renewal& last = renewals_[kind];
-    if (!reason_ || last.reason_number == reason_number_ ||
-        last.count == max_renewals_without_break) {
+    const lease_renewal& last = renewals_[kind];
+    if (!reason_ || last.reason_number == reason_number_) {
         return std::nullopt;
     }
-    const bool has_stepped_since =
-        reason_->step > duration::zero() && last.reason_number < number_of_last_step_;
     return lease_renewal{.look_back = last_look_.steady - reason_->began_at + reason_->step,
-                         .follows_step = has_stepped_since,
+                         .step = std::min(reason_->step, sum_of_steps_ - last.sum_of_steps),
+                         .sum_of_steps = sum_of_steps_,
                          .reason_number = reason_number_};
 }
 
-/// Renewals that overlap, as those of a server's connections do, count as one.
+/// The renewals of a server's connections may commit in any order.
 void lease_grace::note_renewed(const std::string& kind, const lease_renewal& renewal) noexcept
 {
-    const auto entry = renewals_.find(kind);
-    if (entry == renewals_.end() || entry->second.reason_number > renewal.reason_number) {
-        return;
-    }
-    last_renewal& last = entry->second;
-    last.reason_number = renewal.reason_number;
-    if (last.count == 0 || last_look_.steady - last.counted_at >= length / 2) {
-        last.count = std::min(last.count + 1, max_renewals_without_break);
-        last.counted_at = last_look_.steady;
+    const auto last = renewals_.find(kind);
+    if (last != renewals_.end() && last->second.reason_number < renewal.reason_number) {
+        last->second = renewal;
     }
 }
 

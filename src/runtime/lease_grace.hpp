@@ -14,10 +14,17 @@ namespace skein::runtime {
 
 /// Asks an engine to move the end of leases to `lease_grace::length` from now. It concerns those
 /// that would end before then, and that still held `look_back` ago.
+///
+/// The engine stores that with each lease, so that a dead holder's lease ends however many reasons
+/// and engines there are. Until its holder renews it, a lease is moved once before it has lapsed,
+/// and once afterwards. The first must not use up the second, because a short lease is always about
+/// to lapse. If a step of the clock has cut a grace period short, its end moves by that step.
 struct lease_renewal {
     duration look_back{};
-    /// Named locks are renewed only then. Their holders notice any other lapse in time.
-    bool follows_step = false;
+    /// How far the clock has stepped since the last renewal. Named locks are renewed only after a
+    /// step; their holders notice any other lapse in time.
+    duration step{};
+    duration sum_of_steps{}; ///< of all that the engine has seen
     std::uint64_t reason_number = 0;
 };
 
@@ -29,9 +36,7 @@ struct lease_renewal {
 ///   the obstacle is assumed to have begun at the engine's last access.
 ///
 /// A kind of lease, such as the jobs or the messages of one transport, is renewed once for each
-/// reason. If reasons follow each other without a break, only the first few count; otherwise a
-/// database that is always slow would keep the leases of dead holders forever. Used on the engine's
-/// strand.
+/// reason. Used on the engine's strand.
 class lease_grace {
 public:
     /// Heartbeats notice a step or the end of an obstacle within a second.
@@ -73,12 +78,6 @@ private:
         duration step{}; ///< what the wall clock has gained on the steady one meanwhile
     };
 
-    struct last_renewal {
-        std::uint64_t reason_number = 0;
-        int count = 0; ///< since the last break, or the last step of the clock
-        steady_time counted_at;
-    };
-
     [[nodiscard]] clock_reading read_clocks() const noexcept;
     [[nodiscard]] duration step_until(const clock_reading& now) const noexcept;
     void add_obstacle_if_long(steady_time now) noexcept;
@@ -90,9 +89,9 @@ private:
     std::optional<steady_time> obstacle_met_at_;
     std::optional<reason> reason_; ///< all recent ones, merged
     std::uint64_t reason_number_ = 0;
-    std::uint64_t number_of_last_step_ = 0;
+    duration sum_of_steps_{};
     std::uint64_t number_of_last_failure_ = 0;
-    std::map<std::string, last_renewal> renewals_; ///< by kind
+    std::map<std::string, lease_renewal> renewals_; ///< the last one of each kind
 };
 
 } // namespace skein::runtime

@@ -2,19 +2,25 @@
 
 #include "runtime/time.hpp"
 
+#include <algorithm>
 #include <chrono>
+#include <map>
 #include <memory>
 #include <string>
 
 namespace skein::runtime {
 
-/// Lets the workers of one database object lease one crash suspect at a time; see
-/// `core::is_crash_suspect`. A job that kills its process then never runs beside another job that
+/// Keeps apart the crash suspects that the workers of one database object lease; see
+/// `core::is_crash_suspect`. A job that kills its process then does not run beside another job that
 /// the same crash has left with one attempt.
 ///
-/// The lease of the suspect owns the gate's only pass. While that exists, the claims of workers
-/// skip all other suspects. They must not lease one even briefly, since the process may die at any
-/// moment.
+/// The lease of a suspect owns a pass, and the claims of workers skip other suspects meanwhile.
+/// They must not lease one even briefly, since the process may die at any moment.
+///
+/// A pass gives its suspect only a head start, because the handler may wait for the work of another
+/// suspect: for room in a queue, a result, or anything else. That work is usually in another queue,
+/// so the head start over other claimants is the shorter one. A `claimant` names the queues or the
+/// transport from which a worker claims.
 ///
 /// Used on the engine's strand. A pass may be dropped on any thread.
 class suspect_gate {
@@ -23,28 +29,44 @@ public:
 
     /// How soon a claim that may have skipped a suspect looks again.
     static constexpr std::chrono::seconds poll_interval{1};
+    static constexpr std::chrono::seconds head_start_over_own{60};
+    static constexpr std::chrono::seconds head_start_over_others{5};
 
-    [[nodiscard]] bool is_open() const noexcept { return pass_.expired(); }
-
-    /// Closes the gate, which must be open.
-    [[nodiscard]] pass enter()
+    /// Whether any claim may have to skip a suspect.
+    [[nodiscard]] bool is_in_use() const noexcept
     {
+        return std::ranges::any_of(passes_,
+                                   [](const auto& entry) { return !entry.second.held.expired(); });
+    }
+
+    [[nodiscard]] bool is_open(const std::string& claimant, steady_time now) const noexcept
+    {
+        return !has_own_suspect(claimant, now) &&
+               std::ranges::none_of(passes_, [&](const auto& entry) {
+                   return entry.second.is_younger_than(head_start_over_others, now);
+               });
+    }
+
+    /// Closes the gate, which must be open for `claimant`.
+    [[nodiscard]] pass enter(const std::string& claimant, steady_time now)
+    {
+        std::erase_if(passes_, [](const auto& entry) { return entry.second.held.expired(); });
         pass issued = std::make_shared<const char>();
-        pass_ = issued;
+        passes_[claimant] = {issued, now};
         return issued;
     }
 
-    /// For a claim that is sent to a server, and needs the pass before it knows what it will find.
-    /// Returns null if the pass is taken. `claimant` is then the next to get it, so that busy
-    /// workers cannot keep it from the one that has a suspect in its queue.
+    /// For a claim that is sent to a server, and needs a pass before it knows what it will find.
+    /// Returns null if the gate is closed. If others have closed it, `claimant` is the next to
+    /// enter, so that busy workers cannot keep out the one that has a suspect in its queue.
     [[nodiscard]] pass try_reserve(const std::string& claimant, steady_time now)
     {
         const bool is_promised = now < promised_until_;
-        if (is_open() && (!is_promised || promised_to_ == claimant)) {
+        if (is_open(claimant, now) && (!is_promised || promised_to_ == claimant)) {
             promised_until_ = steady_time::min();
-            return enter();
+            return enter(claimant, now);
         }
-        if (!is_promised) {
+        if (!is_promised && !has_own_suspect(claimant, now)) {
             promised_to_ = claimant;
             promised_until_ = now + 2 * poll_interval;
         }
@@ -52,7 +74,23 @@ public:
     }
 
 private:
-    std::weak_ptr<const void> pass_;
+    struct issued_pass {
+        std::weak_ptr<const void> held;
+        steady_time issued_at;
+
+        [[nodiscard]] bool is_younger_than(std::chrono::seconds age, steady_time now) const noexcept
+        {
+            return !held.expired() && now - issued_at < age;
+        }
+    };
+
+    [[nodiscard]] bool has_own_suspect(const std::string& claimant, steady_time now) const noexcept
+    {
+        const auto own = passes_.find(claimant);
+        return own != passes_.end() && own->second.is_younger_than(head_start_over_own, now);
+    }
+
+    std::map<std::string, issued_pass> passes_; ///< the latest one of each claimant
     std::string promised_to_;
     steady_time promised_until_ = steady_time::min();
 };

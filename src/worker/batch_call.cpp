@@ -47,6 +47,9 @@ asio::awaitable<handled> batch_call::handle(const detail::batch_function* handle
         }
         auto call = detail::outcome_of(handler->call({&entry, 1}));
         handled own_outcome = co_await std::move(call);
+        if (own_outcome.how == handled::way::unavailable) {
+            co_return own_outcome;
+        }
         const auto& lease = backend::job_lease::of(*entry.held);
         if (!entry.mark && lease && !lease->handler.is_withdrawn) {
             entry.mark = std::move(own_outcome);
@@ -115,6 +118,8 @@ std::vector<batch_call::ending> batch_call::take_endings(handled outcome, cancel
         ending end{tasks[index], std::move(entries_[index].mark).value_or(outcome), reason};
         if (is_suspended(end.claimed)) {
             end.outcome.how = way::suspended; // a batch handler may catch that without a warning
+        } else if (outcome.how == way::unavailable && end.outcome.how == way::failed) {
+            end.outcome = outcome; // the outage may be the cause of that mark
         }
         if (concerns_one_job) {
             const cancel_reason own = own_reasons_[index];

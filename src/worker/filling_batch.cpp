@@ -8,9 +8,13 @@
 
 namespace skein::worker {
 
-std::size_t filling_batch::room() const noexcept
+claim_size filling_batch::room() const noexcept
 {
-    return run_.settings.batches->max_size - tasks_.size();
+    const arguments::batch_limits& limits = *run_.settings.batches;
+    if (bytes_ >= limits.max_bytes) {
+        return {};
+    }
+    return {limits.max_size - tasks_.size(), limits.max_bytes - bytes_};
 }
 
 bool filling_batch::admits(const task& claimed)
@@ -37,6 +41,7 @@ void filling_batch::add(std::shared_ptr<task> claimed)
             }
         });
     }
+    bytes_ += std::ssize(claimed->payload());
     tasks_.push_back(std::move(claimed));
 }
 
@@ -49,6 +54,7 @@ std::shared_ptr<task> filling_batch::take(const backend::lease& lease)
     }
     std::shared_ptr<task> claimed = std::move(*position);
     tasks_.erase(position);
+    bytes_ -= std::ssize(claimed->payload());
     if (is_empty()) {
         alarm_.reset();
     }
@@ -58,6 +64,7 @@ std::shared_ptr<task> filling_batch::take(const backend::lease& lease)
 std::vector<std::shared_ptr<task>> filling_batch::take_all()
 {
     alarm_.reset();
+    bytes_ = 0;
     return std::exchange(tasks_, {});
 }
 

@@ -5,6 +5,7 @@
 #include <skein/clock.hpp>
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <vector>
 
@@ -21,8 +22,8 @@ public:
     explicit filling_batch(run_context& run) : run_(run) {}
 
     [[nodiscard]] bool is_empty() const noexcept { return tasks_.empty(); }
-    /// Returns how many more tasks fit. Only for a run with batches.
-    [[nodiscard]] std::size_t room() const noexcept;
+    /// Returns how much more fits: no task if it is full. Only for a run with batches.
+    [[nodiscard]] claim_size room() const noexcept;
     /// Whether it has tasks, and may not wait for more.
     [[nodiscard]] bool is_overdue() const noexcept { return !is_empty() && !alarm_; }
 
@@ -37,6 +38,7 @@ public:
 private:
     run_context& run_;
     std::vector<std::shared_ptr<task>> tasks_;
+    std::int64_t bytes_ = 0;              ///< of their payloads
     std::unique_ptr<skein::alarm> alarm_; ///< null unless it waits for more tasks
     bool has_warned_ = false;
 };

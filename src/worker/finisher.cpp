@@ -79,6 +79,8 @@ void finisher::on_written(write_batch& batch, bool is_retry, const std::exceptio
     }
     if (failure && is_cancellation(failure)) {
         retry_all(std::move(batch.tasks)); // a row is locked, or see `stop_waiting`
+    } else if (failure && !is_retry && runtime::is_disk_full(failure)) {
+        retry_all(std::move(batch.tasks)); // each may fit alone, or without its result
     } else if (failure) {
         on_write_failed(std::move(batch.tasks), is_retry, failure);
     } else {

@@ -215,8 +215,10 @@ void heartbeat::tick()
     if (!is_ticking_ || (last != nullptr && !last->running.empty())) {
         return;
     }
+    // Others restart a lease whose clock was set back, and a later step ahead would end it unseen.
+    const bool was_set_back = engine_->read_clocks().wall < tried_at_.wall;
     const operations started =
-        begin_round(has_failed_ || engine_->time_since(tried_at_) >= interval_);
+        begin_round(has_failed_ || was_set_back || engine_->time_since(tried_at_) >= interval_);
     for (const std::shared_ptr<runtime::operation>& operation : started) {
         engine_->submit(operation);
     }

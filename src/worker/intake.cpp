@@ -11,7 +11,7 @@ namespace skein::worker {
 
 void intake::claim(std::size_t free_slots)
 {
-    begin_claim(free_slots, claim_kind::waiting);
+    begin_claim({free_slots}, claim_kind::waiting);
 }
 
 void intake::claim_without_waiting(std::size_t free_slots)
@@ -20,22 +20,23 @@ void intake::claim_without_waiting(std::size_t free_slots)
         kind_ = claim_kind::immediate;
         run_.engine().cancel(claim_.op); // its completion triggers another call
     }
-    begin_claim(free_slots, claim_kind::immediate);
+    begin_claim({free_slots}, claim_kind::immediate);
 }
 
-void intake::prefetch(std::size_t max_count)
+void intake::prefetch(claim_size size)
 {
-    begin_claim(std::min(max_count, arguments::max_claim_count), claim_kind::prefetch);
+    size.tasks = std::min(size.tasks, arguments::max_claim_count);
+    begin_claim(size, claim_kind::prefetch);
 }
 
-void intake::begin_claim(std::size_t max_count, claim_kind kind)
+void intake::begin_claim(const claim_size& size, claim_kind kind)
 {
-    if (max_count == 0 || is_stopped_ || claim_.op || pause_) {
+    if (size.tasks == 0 || is_stopped_ || claim_.op || pause_) {
         return;
     }
     kind_ = kind;
-    max_count_ = max_count;
-    claim_ = run_.source->make_claim(max_count, kind);
+    max_count_ = size.tasks;
+    claim_ = run_.source->make_claim(size, kind);
     runtime::perform(run_.engine(), run_.strand, claim_.op,
                      [this, run = run_.shared_from_this()](const std::exception_ptr& failure) {
                          on_claim_completed(failure);

@@ -25,7 +25,7 @@ public:
     void claim_without_waiting(std::size_t free_slots);
 
     /// Like `claim`, for tasks that may have to wait for a slot. It returns immediately.
-    void prefetch(std::size_t max_count);
+    void prefetch(claim_size size);
 
     /// Whether that is worth a claim: the last one got all that it asked for, and only tasks that
     /// can be prefetched.
@@ -42,7 +42,7 @@ public:
     [[nodiscard]] bool is_paused() const noexcept { return pause_ != nullptr; }
 
 private:
-    void begin_claim(std::size_t max_count, claim_kind kind);
+    void begin_claim(const claim_size& size, claim_kind kind);
     void on_claim_completed(const std::exception_ptr& failure);
     void on_claimed(std::vector<std::shared_ptr<task>> claimed);
     void pause_after(const std::exception_ptr& failure);

@@ -56,6 +56,10 @@ std::shared_ptr<const core::suspended_wait> job_task::overrule(handled& outcome)
         }
         return nullptr;
     }
+    if (runtime::is_caught_as<unavailable>(held()->steps->ending_reason())) {
+        outcome = detail::handled_failure(held()->steps->ending_reason());
+        return nullptr;
+    }
     const bool is_race = ending->wait && outcome.how == handled::way::suspended_in_race;
     outcome = handled();
     if (is_race) {
@@ -105,13 +109,15 @@ worker_info job_source::describe() const
     return worker;
 }
 
-task_claim job_source::make_claim(std::size_t max_count, claim_kind kind)
+task_claim job_source::make_claim(const claim_size& size, claim_kind kind)
 {
     claim_options options;
     options.worker = settings_.worker;
     options.visibility = settings_.visibility;
-    backend::job_claim_request request = arguments::checked_claim(*engine(), max_count, options);
-    request.is_prefetch = kind == claim_kind::prefetch;
+    backend::job_claim_request request = arguments::checked_claim(*engine(), size.tasks, options);
+    if (kind == claim_kind::prefetch) {
+        request.prefetch = {size.bytes, settings_.spare_attempts()};
+    }
     request.has_heartbeats = true;
     const auto claim = source_->claim(std::move(request), timeout_of(kind));
     return {claim.op, [this, claim] {
@@ -122,7 +128,7 @@ task_claim job_source::make_claim(std::size_t max_count, claim_kind kind)
 
 std::shared_ptr<task> job_source::make_task(job claimed) const
 {
-    auto held = std::make_shared<job_task>(std::move(claimed));
+    auto held = std::make_shared<job_task>(std::move(claimed), settings_.spare_attempts());
     held->declared_kind = kind_for(handler_.kinds, held->held()->payload);
     return held;
 }

@@ -11,13 +11,17 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 
 namespace skein::worker {
 
 /// A job that a worker holds.
 class job_task final : public held_task<job, backend::job_lease> {
 public:
-    using held_task::held_task;
+    job_task(job claimed, std::int64_t spare_attempts)
+        : held_task(std::move(claimed)), prefetch_{.spare_attempts = spare_attempts}
+    {
+    }
 
     std::string name() const override { return backend::name_of_job(held()->queue->name(), id()); }
     const std::string& source_name() const noexcept override { return held()->queue->name(); }
@@ -32,12 +36,15 @@ public:
     bool is_crash_suspect() const noexcept override { return held()->is_crash_suspect(); }
     bool can_be_prefetched() const noexcept override
     {
-        return core::can_be_prefetched(attempt(), held()->max_attempts, held()->had_lapsed);
+        return prefetch_.admits(attempt(), held()->max_attempts, held()->had_lapsed);
     }
     std::shared_ptr<const core::suspended_wait> overrule(handled& outcome) const override;
     std::int64_t attempt() const noexcept override { return held()->attempt; }
 
     [[nodiscard]] std::int64_t id() const noexcept { return held()->fence.id; }
+
+private:
+    const core::prefetch_limits prefetch_;
 };
 
 /// Supplies the jobs of one or more queues in one database.
@@ -63,7 +70,7 @@ public:
         return source_->queues().front()->make_registry();
     }
     worker_info describe() const override;
-    task_claim make_claim(std::size_t max_count, claim_kind kind) override;
+    task_claim make_claim(const claim_size& size, claim_kind kind) override;
     asio::awaitable<handled> handle(task& claimed) override;
     const detail::batch_function* batch_handler() const override { return handler_.batches.get(); }
     std::int64_t count_refusal(const task& refused) override;

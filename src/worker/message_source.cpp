@@ -120,10 +120,10 @@ message_source::message_source(std::shared_ptr<const backend::transport> source,
     require_lease(shortest_lease());
 }
 
-task_claim message_source::make_claim(std::size_t max_count, claim_kind kind)
+task_claim message_source::make_claim(const claim_size& size, claim_kind kind)
 {
     backend::message_claim_request request = request_;
-    request.max_count = max_count;
+    request.max_count = size.tasks;
     request.max_attempts = max_attempts_;
     const auto claim = source_->claim(std::move(request), timeout_of(kind));
     return {claim.op, [this, claim] {

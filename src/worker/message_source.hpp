@@ -111,7 +111,7 @@ public:
         worker.kinds = handler_.kinds.names;
         return worker;
     }
-    task_claim make_claim(std::size_t max_count, claim_kind kind) override;
+    task_claim make_claim(const claim_size& size, claim_kind kind) override;
     asio::awaitable<handled> handle(task& claimed) override;
     std::int64_t count_refusal(const task& refused) override;
     finish_request finish(const std::vector<ended_task>& ended,
@@ -132,7 +132,7 @@ private:
         destination_;                              ///< null if there is none
     const backend::message_claim_request request_; ///< each claim sets its own `max_count`
     failure_counts failures_;
-    failure_counts refusals_; ///< of messages whose kind the handler does not know
+    failure_counts refusals_; ///< see `count_refusal`
     parking_plan parking_;
 };
 

@@ -1,7 +1,5 @@
 #include "worker/prefetch_buffer.hpp"
 
-#include "core/job.hpp"
-
 #include <algorithm>
 #include <utility>
 
@@ -10,7 +8,7 @@ namespace skein::worker {
 std::size_t prefetch_buffer::refill_size() const noexcept
 {
     const std::size_t room = limit_ - std::min(entries_.size(), limit_);
-    const bool is_full = 2 * room < limit_ || bytes_ >= core::max_prefetched_bytes;
+    const bool is_full = 2 * room < limit_ || bytes_ >= max_bytes;
     return is_full || is_stalled_ ? 0 : room;
 }
 

@@ -19,6 +19,9 @@ namespace skein::worker {
 /// handlers have emptied it.
 class prefetch_buffer {
 public:
+    /// Limits the payloads of one claim. The buffer is not refilled while it holds that much.
+    static constexpr std::size_t max_bytes = std::size_t{16} * 1024 * 1024;
+
     explicit prefetch_buffer(run_context& run) : run_(run), limit_(run.settings.prefetch) {}
 
     [[nodiscard]] bool is_enabled() const noexcept { return limit_ != 0; }

@@ -141,6 +141,14 @@ void reporter::set_hung_handlers(std::vector<std::string> names)
     }
 }
 
+void reporter::set_outage(const std::optional<std::string>& reason)
+{
+    const std::lock_guard lock(mutex_);
+    if (std::exchange(worker_.outage, reason) != reason) {
+        mark_changed();
+    }
+}
+
 void reporter::record(const task& ended, const verdict& decision, task_end end)
 {
     const bool has_failed = end == task_end::retried || end == task_end::dead;

@@ -35,6 +35,7 @@ public:
     void set_busy_slots(std::size_t count);
     /// `names`: each is a `task::name`. Only the first ten are reported.
     void set_hung_handlers(std::vector<std::string> names);
+    void set_outage(const std::optional<std::string>& reason);
     void record(const task& ended, const verdict& decision, task_end end);
     void record_unknown_kind(const task& refused);
 

@@ -9,7 +9,7 @@ namespace skein::worker {
 
 namespace {
 
-constexpr backoff database_backoff{.initial = std::chrono::milliseconds{100},
+constexpr backoff obstacle_backoff{.initial = std::chrono::milliseconds{100},
                                    .max = std::chrono::seconds{30}};
 
 } // namespace
@@ -29,8 +29,7 @@ void run_context::warn(std::string text) const
 
 std::chrono::nanoseconds pause_after_failures(std::int64_t failures, double random)
 {
-    // The jitter keeps at least half of the delay, so that a failing database gets a real pause.
-    const duration pause = database_backoff.delay(failures, 1.0) * (0.5 + random / 2);
+    const duration pause = obstacle_backoff.delay(failures, random);
     return std::chrono::duration_cast<std::chrono::nanoseconds>(pause);
 }
 

@@ -28,6 +28,9 @@ public:
     virtual void on_claimed(std::vector<std::shared_ptr<task>> claimed) = 0;
     virtual void on_handled(std::shared_ptr<task> claimed, handled&& outcome,
                             cancel_reason reason) = 0;
+    /// Lets the run learn from an outcome whether its destination is available. `on_handled` does
+    /// that too.
+    virtual void watch_for_outage(task& claimed, const handled& outcome) = 0;
     /// A handler has begun to count as hung, or such a handler has ended.
     virtual void on_hung_handlers_changed() = 0;
     /// A clock has jumped, or the process has stood still.
@@ -70,7 +73,8 @@ private:
     std::mt19937_64 random_;
 };
 
-/// Returns how long to back off after this many consecutive database errors.
+/// Returns how long to back off after this many consecutive failures of the database, or of a
+/// handler's destination.
 [[nodiscard]] std::chrono::nanoseconds pause_after_failures(std::int64_t failures, double random);
 
 } // namespace skein::worker

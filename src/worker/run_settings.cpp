@@ -114,7 +114,7 @@ duration backoff::delay(std::int64_t failures, double random) const noexcept
     constexpr std::int64_t max_doublings = 4096;
     const auto doublings = std::clamp<std::int64_t>(failures, 1, max_doublings + 1) - 1;
     const double grown = std::ldexp(initial.count(), static_cast<int>(doublings));
-    return std::min(duration(grown), max) * std::clamp(random, 0.0, 1.0);
+    return std::min(duration(grown), max) * ((1 + std::clamp(random, 0.0, 1.0)) / 2);
 }
 
 } // namespace skein::inline v1_0

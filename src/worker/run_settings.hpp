@@ -37,6 +37,10 @@ struct run_settings {
     /// Whether it is a `testing::drain`, which also fires schedules and keeps all errors.
     bool is_for_tests = false;
     std::optional<arguments::batch_limits> batches = {}; ///< set if the handler takes batches
+
+    /// See `core::prefetch_limits`. A crash must not make suspects of prefetched jobs, which have
+    /// not even started.
+    [[nodiscard]] std::int64_t spare_attempts() const noexcept { return batches ? 1 : 2; }
 };
 
 /// Throws `errc::invalid_argument`.

@@ -264,6 +264,7 @@ void running_handlers::check_leases(const std::optional<runtime::clock_reading>&
     const runtime::clock_reading now = run_.engine().read_clocks();
     const bool is_locked = run_.engine().is_write_lock_taken();
     duration next_check = lease_check_interval;
+    bool has_skipped = skipped_from.has_value();
     for (const auto& [first_lease, call] : calls_) {
         cancel_if_lingering(call);
         const task* const urgent = call->most_urgent(now);
@@ -273,7 +274,14 @@ void running_handlers::check_leases(const std::optional<runtime::clock_reading>&
         const backend::lease* const lease = &urgent->lease();
         const bool is_late_by_skip =
             skipped_from && lease->time_left(*skipped_from) >= run_.source->shortest_lease() / 2;
-        if (is_locked || lease->is_in_transaction || is_late_by_skip) {
+        // If the clock is set back and forth between two checks, only a lease that was extended in
+        // between shows it.
+        const bool is_overtaken = lease->has_run_out(now) &&
+                                  lease->steady_time_left(now) >= run_.source->shortest_lease() / 2;
+        const bool is_late_by_step =
+            !std::exchange(call->was_overtaken, is_overtaken) && is_overtaken;
+        has_skipped = has_skipped || is_late_by_step;
+        if (is_locked || lease->is_in_transaction || is_late_by_skip || is_late_by_step) {
             call->spared_until = now.steady + time_for_heartbeat;
         }
         if (lease->has_run_out(now) && call->spared_until <= now.steady) {
@@ -286,7 +294,7 @@ void running_handlers::check_leases(const std::optional<runtime::clock_reading>&
             next_check = std::min(next_check, std::max(lease->time_left(now), spared_for));
         }
     }
-    if (skipped_from) {
+    if (has_skipped) {
         run_.on_time_skipped();
     }
     lease_alarm_.reset();
@@ -359,6 +367,9 @@ void running_handlers::on_ended(handler_call& ended, const std::exception_ptr& f
     if (!ended.batch) {
         run_.on_handled(ended.claimed, std::move(outcome), ended.reason);
         return;
+    }
+    if (outcome.how == handled::way::unavailable) { // even if all jobs have marks
+        run_.watch_for_outage(*ended.claimed, outcome);
     }
     for (batch_call::ending& end : ended.batch->take_endings(std::move(outcome), ended.reason)) {
         run_.on_handled(std::move(end.claimed), std::move(end.outcome), end.reason);

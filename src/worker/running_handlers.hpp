@@ -74,6 +74,7 @@ private:
         bool is_hung = false;
         bool has_run_out = false;   ///< whether it was cancelled for that reason
         bool was_suspended = false; ///< at the last check of the leases
+        bool was_overtaken = false; ///< whether only the wall clock had ended its lease then
         /// Until then, its lease may run out without a cancellation; see `check_leases`.
         runtime::steady_time spared_until;
         /// The maximum until it has begun.

@@ -5,6 +5,8 @@
 #include "worker/throttle.hpp"
 #include "worker/unknown_kinds.hpp"
 
+#include <skein/error.hpp>
+
 #include <nlohmann/json.hpp>
 
 #include <utility>
@@ -23,6 +25,9 @@ handled handled_failure(const std::exception_ptr& failure)
     } catch (const snooze& request) {
         outcome.how = handled::way::snoozed;
         outcome.delay = request.delay();
+    } catch (const unavailable&) {
+        outcome.how = handled::way::unavailable;
+        outcome.reason = text_of(failure);
     } catch (const suspension&) {
         outcome.how = handled::way::suspended;
         outcome.reason =
@@ -32,6 +37,8 @@ handled handled_failure(const std::exception_ptr& failure)
         const handled::way first = cause ? handled_failure(cause).how : handled::way::failed;
         if (first == handled::way::suspended || first == handled::way::suspended_in_race) {
             outcome.how = handled::way::suspended_in_race;
+        } else if (first == handled::way::unavailable) {
+            return handled_failure(cause);
         }
         outcome.reason = text_of(failure);
     } catch (const worker::unknown_kind& refusal) {
@@ -40,6 +47,11 @@ handled handled_failure(const std::exception_ptr& failure)
     } catch (const permanent_failure&) {
         outcome.how = handled::way::failed_for_good;
         outcome.reason = text_of(failure);
+    } catch (const error& thrown) {
+        outcome.how =
+            thrown.code() == errc::disk_full ? handled::way::snoozed : handled::way::failed;
+        outcome.reason = text_of(failure);
+        outcome.damage = runtime::is_damage(failure) ? failure : nullptr;
     } catch (...) {
         outcome.reason = text_of(failure);
     }
@@ -126,6 +138,7 @@ verdict decide(handled&& outcome, cancel_reason reason, const backoff& retry_pol
         decision.permit_wait = std::move(outcome.permit_wait);
         return decision;
     case handled::way::released:
+    case handled::way::unavailable:
         decision.type = verdict::kind::give_back;
         return decision;
     case handled::way::failed_for_good:

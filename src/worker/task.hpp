@@ -140,6 +140,8 @@ public:
     const job_kind* declared_kind = nullptr;
     /// How long the last call of its handler took. Absent if there was none.
     std::optional<duration> running_time;
+    /// Whether its call shows if an outage has ended; see `circuit_breaker`.
+    bool is_probe = false;
 };
 
 /// A task with its handle, a `job` or a `message`.
@@ -173,6 +175,12 @@ enum class claim_kind {
     waiting,
     immediate,
     prefetch, ///< also immediate, and only for tasks that `task::can_be_prefetched`
+};
+
+/// The most that a claim may take.
+struct claim_size {
+    std::size_t tasks = 0;
+    std::int64_t bytes = 0; ///< only for `claim_kind::prefetch`
 };
 
 [[nodiscard]] inline runtime::timeout timeout_of(claim_kind kind) noexcept
@@ -247,13 +255,13 @@ public:
     /// Returns a worker with only its queues or its transport, and its kinds.
     [[nodiscard]] virtual worker_info describe() const = 0;
 
-    [[nodiscard]] virtual task_claim make_claim(std::size_t max_count, claim_kind kind) = 0;
+    [[nodiscard]] virtual task_claim make_claim(const claim_size& size, claim_kind kind) = 0;
     [[nodiscard]] virtual asio::awaitable<handled> handle(task& claimed) = 0;
     /// Returns the handler that replaces `handle` in a run with batches; otherwise null.
     [[nodiscard]] virtual const detail::batch_function* batch_handler() const { return nullptr; }
 
-    /// Notes that the handler does not know the task's kind. Returns how many claims of the task
-    /// are known, including this one.
+    /// Notes that the task's kind is unknown, or the disk is full. Returns how many claims of the
+    /// task are known, including this one.
     [[nodiscard]] virtual std::int64_t count_refusal(const task& refused) = 0;
 
     /// Writes the verdicts in one transaction; see `backend::queue::finish`.

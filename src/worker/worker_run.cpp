@@ -86,7 +86,7 @@ void worker_run::on_claimed(std::vector<std::shared_ptr<task>> claimed)
         // The aliasing pointer makes the heartbeat extend the lease for as long as the task exists.
         heartbeat_->add(std::shared_ptr<backend::lease>(next, &next->lease()),
                         source->has_growing_lease(*next));
-        if (is_working()) {
+        if (is_working() && breaker_.admit(*next)) {
             must_write_first_ = must_write_first_ || next->is_crash_suspect();
             start_or_queue(std::move(next));
         } else {
@@ -110,21 +110,22 @@ void worker_run::start_or_queue(std::shared_ptr<task> claimed)
     }
 }
 
-/// A task that must run alone ends the batch before it. It never waits for a slot, because a crash
-/// of that batch would cost it an attempt that it cannot spare.
+/// A task that does not fit, or must run alone, ends the batch before it. It never waits for a
+/// slot: it would overtake that batch if the batch were given back, or lose an attempt to its
+/// crash.
 void worker_run::add_to_batch(std::shared_ptr<task> claimed)
 {
-    if (filling_.admits(*claimed)) {
-        filling_.add(std::move(claimed));
-        return;
-    }
-    if (!filling_.is_empty()) {
+    const bool may_share = !claimed->is_probe && filling_.admits(*claimed);
+    if (!filling_.is_empty() &&
+        (!may_share || std::ssize(claimed->payload()) > filling_.room().bytes)) {
         handlers_.add_batch(filling_.take_all());
     }
-    if (handlers_.size() < settings.concurrency) {
-        handlers_.add_batch({std::move(claimed)});
-    } else {
+    if (handlers_.size() >= settings.concurrency) {
         give_back(std::move(claimed));
+    } else if (may_share) {
+        filling_.add(std::move(claimed));
+    } else {
+        handlers_.add_batch({std::move(claimed)});
     }
 }
 
@@ -133,7 +134,7 @@ void worker_run::add_to_batch(std::shared_ptr<task> claimed)
 void worker_run::start_batch_if_due()
 {
     const bool may_find_more = intake_.should_prefetch() && !intake_.is_paused();
-    if (filling_.room() != 0 && (!filling_.is_overdue() || may_find_more)) {
+    if (filling_.room().tasks != 0 && (!filling_.is_overdue() || may_find_more)) {
         return;
     }
     if (intake_.is_idle()) {
@@ -247,9 +248,16 @@ void worker_run::conclude(std::shared_ptr<task> claimed, handled&& outcome, canc
     if (reason == cancel_reason::none && engine().is_close_requested()) {
         reason = cancel_reason::stopping; // the handler may have failed only because of that
     }
+    // An error begins with the name of its database. Damage to another one is a plain failure.
+    if (outcome.damage && outcome.reason.starts_with(engine().name() + ':')) {
+        outcome.how = handled::way::released;
+        outcome.reason.clear();
+        on_fatal_error(outcome.damage);
+    }
     const backend::lease_stage stage = claimed->lease().decided_stage();
     if (claimed->is_moved_away() || stage >= backend::lease_stage::acked) {
         ++counts_.settled;
+        watch_for_outage(*claimed, outcome);
         if (outcome.result && stage == backend::lease_stage::acked) {
             warn(runtime::in_one_line("the result of " + claimed->name() +
                                       " is not kept, because its handler has acknowledged it"));
@@ -265,7 +273,7 @@ void worker_run::conclude(std::shared_ptr<task> claimed, handled&& outcome, canc
     request_update();
 }
 
-verdict worker_run::decide_call(const task& claimed, handled& outcome, cancel_reason reason)
+verdict worker_run::decide_call(task& claimed, handled& outcome, cancel_reason reason)
 {
     if (outcome.how == handled::way::kind_unknown) {
         outcome.delay = unknown_kinds_.on_refused(claimed, outcome.reason);
@@ -281,6 +289,8 @@ verdict worker_run::decide_call(const task& claimed, handled& outcome, cancel_re
         warn(runtime::in_one_line("the handler of " + claimed.name() +
                                   " has caught its suspension; the job is suspended anyway"));
     }
+    counts_.snoozed += outcome.how == handled::way::unavailable ? 1U : 0U;
+    watch_for_outage(claimed, outcome);
     if (outcome.result) {
         try {
             source->check_result(*outcome.result);
@@ -291,10 +301,25 @@ verdict worker_run::decide_call(const task& claimed, handled& outcome, cancel_re
     }
     if (outcome.permit_wait) {
         outcome.delay = source->delay_for(*outcome.permit_wait, random());
+    } else if (outcome.how == handled::way::snoozed && !outcome.reason.empty()) { // by a full disk
+        outcome.delay = backoff().delay(source->count_refusal(claimed), random());
+        warn(runtime::in_one_line(claimed.name() + " is postponed: " + outcome.reason));
     }
     verdict decision = decide(std::move(outcome), reason, settings.retry_policy, random());
     decision.wait = std::move(wait);
     return decision;
+}
+
+void worker_run::watch_for_outage(task& claimed, const handled& outcome)
+{
+    if (!breaker_.on_handled(claimed, outcome)) {
+        return;
+    }
+    give_back_waiting_tasks();
+    intake_.look_again();
+    if (reporter_) {
+        reporter_->set_outage(breaker_.outage());
+    }
 }
 
 void worker_run::on_recorded(const task& claimed, const verdict& decision, task_end end)
@@ -372,6 +397,10 @@ bool worker_run::may_launch()
 
 void worker_run::claim_more()
 {
+    if (breaker_.outage()) {
+        claim_probe();
+        return;
+    }
     if (settings.mode == run_mode::until_empty && !list_pacer_.is_idle()) {
         return; // a higher rate may make jobs due
     }
@@ -389,7 +418,7 @@ void worker_run::claim_more()
     if (settings.mode == run_mode::until_empty && is_idle()) {
         intake_.claim_without_waiting(max_count);
     } else if (intake_.should_prefetch() && ahead != 0) {
-        intake_.prefetch(max_count + ahead);
+        intake_.prefetch({max_count + ahead, prefetch_buffer::max_bytes});
     } else {
         intake_.claim(max_count);
     }
@@ -407,6 +436,19 @@ void worker_run::claim_for_batch()
     } else if (settings.mode == run_mode::until_empty && is_idle()) {
         intake_.claim_without_waiting(1);
     } else {
+        intake_.claim(1);
+    }
+}
+
+/// A probe waits for the tasks that are being given back, so that it gets the first of them.
+void worker_run::claim_probe()
+{
+    if (settings.mode == run_mode::until_empty) {
+        if (is_idle()) {
+            stop(engine().steady_now());
+        }
+    } else if (free_slots() != 0 && !finisher_.is_writing() && intake_.is_idle() &&
+               breaker_.begin_probe()) {
         intake_.claim(1);
     }
 }
@@ -431,6 +473,7 @@ void worker_run::stop(runtime::steady_time at)
         stopped_at_ = at;
         is_stop_requested = true;
         intake_.stop();
+        breaker_.stop();
         list_pacer_.stop();
         handlers_.withdraw_queued();
         give_back_waiting_tasks();

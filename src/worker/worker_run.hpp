@@ -1,6 +1,7 @@
 #pragma once
 
 #include "runtime/caller.hpp"
+#include "worker/circuit_breaker.hpp"
 #include "worker/filling_batch.hpp"
 #include "worker/finisher.hpp"
 #include "worker/heartbeat.hpp"
@@ -71,6 +72,7 @@ private:
     void on_claimed(std::vector<std::shared_ptr<task>> claimed) override;
     void on_handled(std::shared_ptr<task> claimed, handled&& outcome,
                     cancel_reason reason) override;
+    void watch_for_outage(task& claimed, const handled& outcome) override;
     void on_hung_handlers_changed() override;
     void on_time_skipped() override { heartbeat_->look_at_clocks(); }
     void give_back(std::shared_ptr<task> claimed) override;
@@ -85,7 +87,7 @@ private:
     void listen_to_heartbeat();
     void take_lease_events();
     void conclude(std::shared_ptr<task> claimed, handled&& outcome, cancel_reason reason);
-    [[nodiscard]] verdict decide_call(const task& claimed, handled& outcome, cancel_reason reason);
+    [[nodiscard]] verdict decide_call(task& claimed, handled& outcome, cancel_reason reason);
     void finish(std::shared_ptr<task> claimed, verdict decision);
     void start_or_queue(std::shared_ptr<task> claimed);
     void add_to_batch(std::shared_ptr<task> claimed);
@@ -96,6 +98,7 @@ private:
     void update();
     void claim_more();
     void claim_for_batch();
+    void claim_probe();
     [[nodiscard]] bool is_idle() const noexcept;
     [[nodiscard]] std::size_t free_slots() const noexcept;
     void stop(runtime::steady_time at);
@@ -116,6 +119,7 @@ private:
     filling_batch filling_{*this};
     finisher finisher_{*this};
     unknown_kinds unknown_kinds_{*this};
+    circuit_breaker breaker_{*this};
     run_stage stage_ = run_stage::working;
     /// Whether no handler starts until the outcomes are written: because a crash suspect is about
     /// to start, or because a run with prefetch or batches has an outcome that must not be lost

@@ -33,13 +33,13 @@ TEST(Backoff, UsesTheInitialDelayForAttemptsBelowOne)
     EXPECT_EQ(pauses.delay(std::numeric_limits<std::int64_t>::min(), 1.0), 2s);
 }
 
-TEST(Backoff, JitterSpansZeroToTheFullDelay)
+TEST(Backoff, JitterSpansHalfToAllOfTheDelay)
 {
     constexpr backoff pauses{.initial = 2s, .max = 15s};
-    EXPECT_EQ(pauses.delay(3, 0), 0s);
-    EXPECT_EQ(pauses.delay(3, 0.25), 2s);
+    EXPECT_EQ(pauses.delay(3, 0), 4s);
+    EXPECT_EQ(pauses.delay(3, 0.25), 5s);
     EXPECT_EQ(pauses.delay(3, 1), 8s);
-    EXPECT_EQ(pauses.delay(3, -1), 0s);
+    EXPECT_EQ(pauses.delay(3, -1), 4s);
     EXPECT_EQ(pauses.delay(3, 7), 8s);
 }
 

@@ -296,7 +296,7 @@ TEST(Guide, RetriesAWebhookUnlessItsEndpointIsGone)
 
     const auto report = skein::sync_wait(skein::testing::drain(webhooks, send_webhook));
     EXPECT_EQ(report.finished, 1U);
-    EXPECT_GE(report.retried, 1U); // the jitter may make a retry due at once
+    EXPECT_EQ(report.retried, 1U);
     EXPECT_EQ(report.dead, 1U);
 }
 

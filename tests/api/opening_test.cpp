@@ -105,6 +105,24 @@ TEST_F(Opening, CreatesTheFileInWalModeWithFullDurability)
     EXPECT_EQ(skein::support::run_coroutine(context_, database.read(look)), "wal2");
 }
 
+TEST_F(Opening, ReadsALogWithoutCreatingAnIndexThatTheOwnerCannotWrite)
+{
+    namespace fs = std::filesystem;
+    manual_database original(path_);
+    const std::int64_t id = original.run(original.database().queue("q").enqueue("1")).id;
+    const std::string copy = (directory_ / "copy.db").string();
+    for (const char* const suffix : {"", "-wal"}) {
+        fs::copy_file(path_.string() + suffix, copy + suffix);
+        fs::permissions(copy + suffix,
+                        fs::perms::owner_read | fs::perms::group_read | fs::perms::others_read);
+    }
+    fs::permissions(path_.parent_path(), fs::perms::all);
+    const without_rights stranger;
+    manual_database looking(fs::path(copy), {.read_only = true});
+    EXPECT_TRUE(looking.run(looking.database().find_job(id)));
+    EXPECT_FALSE(fs::exists(copy + "-shm"));
+}
+
 TEST_F(Opening, SetsTheDurability)
 {
     manual_database full(directory_ / "full.db", {.durability = skein::durability::full});
@@ -209,7 +227,7 @@ TEST_F(Opening, RefusesAPathThroughADirectoryThatIsNotThere)
 TEST_F(Opening, RefusesAFileThatIsNotADatabase)
 {
     std::ofstream(path_) << std::string(10'000, 'x');
-    expect_refused(path_, errc::storage_failure);
+    expect_refused(path_, errc::damaged);
 }
 
 TEST_F(Opening, RefusesADirectoryThatCannotBeWritten)

@@ -25,6 +25,8 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 namespace {
 
@@ -36,6 +38,14 @@ using skein::support::expect_refused;
 asio::awaitable<void> finish_at_once(skein::job& /*job*/)
 {
     co_return;
+}
+
+asio::awaitable<void> store_large_step(skein::job& job)
+{
+    if (job.payload() == "0") {
+        auto step = job.step("scan", [] { return std::string(1'500'000, 'x'); });
+        co_await std::move(step);
+    }
 }
 
 class SmallDisk : public ::testing::Test {
@@ -96,11 +106,12 @@ protected:
         EXPECT_EQ(counts.pending + counts.processing + counts.scheduled + counts.dead, 0U);
     }
 
-    /// Another program takes every byte that is left.
-    void fill_with_other_file() const
+    /// Another program takes all that is left, except for `spared` bytes.
+    void fill_with_other_file(std::size_t spared = 0) const
     {
         std::ofstream file(folder_ / "other");
-        while (file << std::string(4096, 'x') << std::flush) {
+        while (std::filesystem::space(path_).available > spared && file << std::string(4096, 'x')
+                                                                        << std::flush) {
         }
     }
 
@@ -129,6 +140,8 @@ TEST_F(SmallDisk, IsReportedAsFullWithItsLargestQueue)
         const skein::finding worst = db_->run(db_->database().check()).at(0);
         EXPECT_EQ(worst.kind, skein::finding_kind::disk_full);
         EXPECT_THAT(worst.advice, ::testing::HasSubstr("The queue \"jobs\" is the largest"));
+        EXPECT_EQ(db_->run(db_->database().explain_job(1)).reasons.at(0).kind,
+                  skein::reason_kind::disk_full);
     });
 }
 
@@ -305,6 +318,131 @@ TEST_F(SmallDisk, LetsAWorkerUseTheLogAgainWhenAnotherProgramHasFilledIt)
         expect_worker_finishes_all_jobs();
         std::filesystem::remove(folder_ / "other");
         EXPECT_GT(fill_with_jobs(3000), backlog * 9 / 10);
+    });
+}
+
+// Two of these jobs share a page until they are claimed, so retries could double the file.
+TEST_F(SmallDisk, LetsAWorkerFinishABacklogThatHasFailedForAWhile)
+{
+    on_small_disk([&] {
+        fill_with_other_file(5'000'000);
+        fill_with_jobs(1995);
+        const auto fail_some = [&] {
+            for (skein::job& job : db_->run(jobs().claim_many_within(0s, 100))) {
+                EXPECT_EQ(db_->run(job.retry(60s, std::string(1000, 'e'))),
+                          skein::retry_outcome::waiting);
+            }
+        };
+        for (int round = 0; round < 200; ++round) {
+            const std::error_code failure = code_of(fail_some);
+            EXPECT_TRUE(!failure || failure == errc::disk_full);
+        }
+        db_->advance(61s);
+        expect_worker_finishes_all_jobs();
+    });
+}
+
+TEST_F(SmallDisk, MakesClaimsSmallerUntilTheyFit)
+{
+    on_small_disk([&] {
+        const skein::transport messages = db_->database().transport();
+        const std::string payload = json_of_size(50'000);
+        for (int group = 0; group < 80; ++group) {
+            db_->run(messages.publish(std::to_string(group), payload));
+        }
+        fill_with([&] { db_->run(jobs().enqueue(payload, {.due = 2s})); });
+        EXPECT_FALSE(db_->run(messages.claim_many_within(0s, 80)).empty());
+        open();
+        db_->advance(3s);
+        EXPECT_FALSE(db_->run(jobs().claim_many_within(0s, 100)).empty());
+        expect_worker_finishes_all_jobs();
+    });
+}
+
+TEST_F(SmallDisk, ClaimsPastJobsWhoseDeadLettersDoNotFit)
+{
+    on_small_disk([&] {
+        // Each page keeps a live job, so the dead letters need new ones.
+        const std::string payload = json_of_size(1800);
+        for (int pair = 0; pair < 200; ++pair) {
+            db_->run(jobs().enqueue(payload, {.expires_in = 1s}));
+            db_->run(jobs().enqueue(payload));
+        }
+        fill_with_other_file();
+        db_->advance(5s);
+        for (int count = 0; count < 200; ++count) {
+            EXPECT_TRUE(db_->run(db_->run(jobs().try_claim()).value().ack()));
+        }
+    });
+}
+
+TEST_F(SmallDisk, LetsAPipelinePassItsJobsOn)
+{
+    on_small_disk([&] {
+        const skein::queue next_stage = db_->database().queue("next");
+        fill_with_jobs(100'000);
+        while (std::optional<skein::job> job = db_->run(jobs().try_claim())) {
+            db_->run(db_->database().transaction([&](skein::transaction& tx) {
+                next_stage.enqueue(tx, json_of_size(101'000));
+                EXPECT_TRUE(job->ack(tx));
+            }));
+        }
+    });
+}
+
+TEST_F(SmallDisk, KeepsRoomToClaimItsLargestJob)
+{
+    on_small_disk([&] {
+        db_->run(jobs().enqueue(json_of_size(2'000'000)));
+        open();
+        fill_with_jobs(50'000);
+        expect_worker_finishes_all_jobs();
+        EXPECT_GT(fill_with_jobs(50'000), 150U) << "that room is no longer kept";
+    });
+}
+
+TEST_F(SmallDisk, KeepsALogForItsLargestJobWhenNoByteIsLeft)
+{
+    on_small_disk([&] {
+        db_->run(jobs().enqueue(json_of_size(1'500'000)));
+        db_->run(jobs().enqueue("1"));
+        fill_with_other_file();
+        expect_worker_finishes_all_jobs();
+    });
+}
+
+TEST_F(SmallDisk, LetsARingGoOnAcrossARestartWhenNoByteIsLeft)
+{
+    on_small_disk([&] {
+        const auto record = [&] {
+            db_->run(jobs().replace_settings(
+                {.max_jobs = 100, .when_full = skein::overflow_policy::drop_oldest}));
+            for (int count = 0; count < 120; ++count) {
+                db_->run(jobs().enqueue(json_of_size(1000)));
+            }
+        };
+        record();
+        fill_with_other_file();
+        record();
+        db_.reset();
+        fill_with_other_file();
+        open();
+        record();
+        expect_worker_finishes_all_jobs();
+    });
+}
+
+TEST_F(SmallDisk, LetsPlainJobsMakeRoomForAStepThatDoesNotFit)
+{
+    on_small_disk([&] {
+        db_->run(jobs().enqueue("0", {.max_attempts = 1}));
+        fill_with_jobs(50'000);
+        auto worker = db_->launch(skein::run(jobs(), store_large_step, {.concurrency = 1}));
+        db_->pass(20s, 1s);
+        worker.cancel();
+        db_->settle();
+        const skein::queue_counts counts = db_->run(jobs().counts());
+        EXPECT_EQ(counts.pending + counts.processing + counts.scheduled + counts.dead, 0U);
     });
 }
 

@@ -25,7 +25,7 @@ TEST_F(CommandClaims, CanBeExtendedRetriedReleasedAndFailed)
     EXPECT_EQ(output_of(R"(
 skein enqueue q 1 --attempts 2
 skein extend $(skein claim q | head -n 1) 1h
-skein retry q:1:1:shell --error 'not yet'
+skein retry q:1:1:shell --delay 0s --error 'not yet'
 skein release $(skein claim q | head -n 1)
 skein retry $(skein claim q | head -n 1)
 skein dead ls q --json | wc -l

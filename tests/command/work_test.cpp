@@ -17,7 +17,7 @@ skein enqueue q '{"a":1}' 2 --header tenant=7 > /dev/null
 skein work q --until-empty -- sh -c '
     echo "$SKEIN_QUEUE $SKEIN_JOB_ID $SKEIN_ATTEMPT/$SKEIN_MAX_ATTEMPTS $SKEIN_HEADER_tenant: $(cat)"'
 skein find q || echo done)sh"),
-              "q 1 1/3 7: {\"a\":1}\nq 2 1/3 7: 2\ndone\n");
+              "q 1 1/10 7: {\"a\":1}\nq 2 1/10 7: 2\ndone\n");
 }
 
 TEST_F(CommandWork, ExitCode75SnoozesTheJobWithoutUsingAnAttempt)

@@ -90,7 +90,7 @@ TEST_F(InsideACallback, QueueVerbsWithATransactionOverloadAreRefused)
     const std::span<const job> held(&claimed, 1);
     expect_refused("ack_many", [&] { return queue.ack_many(held); });
     expect_refused("ack", [&] { return claimed.ack(); });
-    expect_refused("retry", [&] { return claimed.retry(); });
+    expect_refused("retry", [&] { return claimed.retry(0s); });
     expect_refused("fail", [&] { return claimed.fail("no"); });
     expect_refused("extend", [&] { return claimed.extend(5s); });
     expect_refused("release", [&] { return claimed.release(); });

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <optional>
 
 namespace {
@@ -24,6 +25,14 @@ protected:
     job claim_in_other_process()
     {
         return other_.run(other_.database().queue("q").try_claim({.visibility = 5s})).value();
+    }
+
+    /// Tries to claim a job and a message.
+    static int take_leases(support::manual_database& taker)
+    {
+        const bool has_job = taker.run(taker.database().queue("q").try_claim()).has_value();
+        const bool has_message = taker.run(taker.database().transport().try_claim()).has_value();
+        return (has_job ? 1 : 0) + (has_message ? 1 : 0);
     }
 
     support::manual_database other_ = db_.beside();
@@ -92,16 +101,56 @@ TEST_F(LateHolder, ParkedMessageGetsNoGrace)
     EXPECT_TRUE(db_.run(orders.try_claim()));
 }
 
-TEST_F(LateHolder, GetsAtMostThreeGracePeriodsFromLongTransactions)
+TEST_F(LateHolder, GetsOneGracePeriodFromLongTransactionsEvenIfTheTakerRestarts)
 {
     const std::int64_t id = enqueue();
     const job held = claim_in_other_process();
-    for (int round = 0; round != 3 && db_.database().engine() == engine_kind::sqlite; ++round) {
+    if (db_.database().engine() == engine_kind::sqlite) {
         run_long_transaction();
         EXPECT_TRUE(is_empty());
     }
+    db_.reopen();
+    queue_ = db_.database().queue("q");
     run_long_transaction();
     EXPECT_EQ(claim().id(), id);
+}
+
+TEST_F(LateHolder, GetsAnotherGracePeriodAfterEachRenewal)
+{
+    enqueue();
+    db_.run(db_.database().transport().publish("g", "1"));
+    job held_job = claim_in_other_process();
+    message held_message = other_.run(other_.database().transport().claim({.visibility = 2s}));
+    for (int round = 0; round != 6; ++round) {
+        const bool is_file = db_.database().engine() == engine_kind::sqlite;
+        is_file ? run_long_transaction() : step_clock();
+        if (round < 3) { // otherwise the holder comes first, and its new lease is about to lapse
+            EXPECT_EQ(take_leases(db_), 0);
+        }
+        const auto length = round < 3 ? 2s : 1s;
+        EXPECT_TRUE(other_.run(held_job.extend(length)));
+        EXPECT_TRUE(other_.run(held_message.extend(length)));
+        EXPECT_EQ(take_leases(db_), 0);
+    }
+}
+
+TEST_F(LateHolder, GetsOneGracePeriodFromManyStepsAndTakers)
+{
+    enqueue();
+    db_.run(db_.database().transport().publish("g", "1"));
+    support::manual_database dead(db_.storage(), support::manual_database::quick(),
+                                  std::make_shared<skein::testing::manual_clock>(db_.now()));
+    const job held_job = dead.run(dead.database().queue("q").claim());
+    const message held_message = dead.run(dead.database().transport().claim());
+    const lock_guard guard = dead.run(dead.database().lock("l").acquire());
+    for (int round = 0; round != 2; ++round) {
+        step_clock();
+        EXPECT_EQ(take_leases(db_), 0);
+        EXPECT_FALSE(db_.run(db_.database().lock("l").try_acquire()));
+        db_.advance(1500ms);
+    }
+    EXPECT_EQ(take_leases(other_), 2);
+    EXPECT_TRUE(other_.run(other_.database().lock("l").try_acquire()));
 }
 
 TEST_F(LateHolder, LockHolderGetsTimeToNoticeAClockStep)

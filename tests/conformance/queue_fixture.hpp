@@ -80,7 +80,8 @@ protected:
         return jobs.pending + jobs.scheduled + jobs.processing;
     }
 
-    skein::queue queue_ = db_.database().queue("q");
+    /// With few attempts, a test soon reaches the last one.
+    skein::queue queue_ = db_.database().queue("q", {.max_attempts = 3});
 };
 
 inline std::vector<std::int64_t> ids_of(const std::vector<job_info>& jobs)

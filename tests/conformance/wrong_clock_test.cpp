@@ -19,7 +19,40 @@ using support::at;
 
 enum class process_kind { runs_on, restarts };
 
-class wrong_clock_fixture : public conformance::queue_fixture,
+class delay_fixture : public conformance::queue_fixture {
+protected:
+    database& db() { return db_.database(); }
+
+    void delay_job_and_message(std::chrono::seconds delay)
+    {
+        enqueue("1", {.due = delay});
+        db_.run(db().transport().publish("g", "1"));
+        EXPECT_TRUE(db_.run(db_.run(db().transport().claim()).nack(delay)));
+    }
+
+    std::ptrdiff_t finish_due_items()
+    {
+        std::optional<message> due = db_.run(db().transport().try_claim());
+        return std::ssize(serve()) + (due && db_.run(due->ack()) ? 1 : 0);
+    }
+
+    const clock::wall_time true_time_ = at(1'800'000'000);
+};
+
+/// A device that has known the time boots in 1970, or at a time that it has saved earlier.
+class DailyBoot : public delay_fixture, public ::testing::WithParamInterface<std::int64_t> {
+protected:
+    DailyBoot() { db_.clock().set_wall(true_time_); }
+
+    void boot()
+    {
+        db_.clock().set_wall(at(GetParam()));
+        db_.reopen();
+        queue_ = db().queue("q");
+    }
+};
+
+class wrong_clock_fixture : public delay_fixture,
                             public ::testing::WithParamInterface<process_kind> {
 protected:
     /// Sets the clock to the true time. If the process restarts, it first drops what it waits for.
@@ -35,8 +68,6 @@ protected:
     }
 
     [[nodiscard]] static bool restarts() { return GetParam() == process_kind::restarts; }
-
-    database& db() { return db_.database(); }
 
     /// Stores one row of each kind that maintenance removes.
     void store_history()
@@ -75,7 +106,6 @@ protected:
         return live_jobs() - 1;
     }
 
-    const clock::wall_time true_time_ = at(1'800'000'000);
     std::int64_t last_result_ = 1000;
 };
 
@@ -103,6 +133,17 @@ TEST_P(UnsetClock, LetsNoJobExpire)
     db_.advance(1h);
     EXPECT_TRUE(is_empty());
     EXPECT_EQ(state_of(left), "dead: expired");
+}
+
+TEST_P(UnsetClock, LetsNoJobExpireThatItHasMoved)
+{
+    const enqueue_options options{.expires_in = 1h, .unique = {.key = "k", .moves_due_time = true}};
+    db_.clock().set_wall(true_time_);
+    const std::int64_t id = enqueue("1", options);
+    db_.clock().set_wall(at(100));
+    db_.run(queue_.enqueue("1", options));
+    correct_clock();
+    EXPECT_EQ(claim().id(), id);
 }
 
 TEST_P(UnsetClock, MakesMaintenanceRemoveNothingEarly)
@@ -152,6 +193,62 @@ TEST_P(UnsetClock, LosesNoDailyOccurrenceThatTheDeviceHasMissed)
     }
     db_.pass(1min, 10s);
     EXPECT_EQ(live_jobs(), 1U);
+}
+
+TEST_P(UnsetClock, BeginsAParkAgain)
+{
+    delay_job_and_message(1h);
+    correct_clock();
+    EXPECT_EQ(finish_due_items(), 0);
+    db_.advance(61min);
+    EXPECT_EQ(finish_due_items(), 2);
+}
+
+TEST_P(DailyBoot, NeitherShortensNorRestartsADelay)
+{
+    delay_job_and_message(60h);
+    for (int day = 1; day <= 3; ++day) {
+        boot();
+        EXPECT_EQ(finish_due_items(), 0);
+        db_.clock().set_wall(true_time_ + day * 24h);
+        EXPECT_EQ(finish_due_items(), day == 3 ? 2 : 0) << day;
+    }
+}
+
+TEST_P(DailyBoot, EndsADelayThoughTheClockIsNeverSet)
+{
+    delay_job_and_message(1h);
+    boot();
+    EXPECT_EQ(finish_due_items(), 0);
+    db_.advance(59min);
+    EXPECT_EQ(finish_due_items(), 0);
+    db_.advance(2min);
+    EXPECT_EQ(finish_due_items(), 2);
+}
+
+TEST_P(DailyBoot, NeitherLosesNorRepeatsOccurrences)
+{
+    db_.run(db().scheduler().add("s", "q", "@every 1h", "null"));
+    boot();
+    const auto running = db_.launch(db().scheduler().run());
+    db_.clock().set_wall(true_time_ + 150min);
+    db_.pass(1min, 10s);
+    EXPECT_EQ(live_jobs(), 2U);
+}
+
+TEST_P(DailyBoot, KeepsTheOrderOfJobsInAFile)
+{
+    enqueue("1");
+    boot();
+    enqueue("2", {.expires_in = 24h});
+    enqueue("3", {.unique = {.key = "k"}});
+    db_.advance(1min);
+    enqueue("4");
+    boot();
+    enqueue("5");
+    if (db().engine() == engine_kind::sqlite) {
+        EXPECT_THAT(serve(), ::testing::ElementsAre("1", "2", "3", "4", "5"));
+    }
 }
 
 TEST_P(ClockAhead, LeaseOfADeadHolderLapsesOnTimeAfterTheCorrection)
@@ -262,6 +359,7 @@ std::string name_of_process(const ::testing::TestParamInfo<process_kind>& test)
     return test.param == process_kind::restarts ? "Restarts" : "RunsOn";
 }
 
+INSTANTIATE_TEST_SUITE_P(, DailyBoot, ::testing::Values(10, 1'799'930'000));
 INSTANTIATE_TEST_SUITE_P(, UnsetClock,
                          ::testing::Values(process_kind::runs_on, process_kind::restarts),
                          name_of_process);

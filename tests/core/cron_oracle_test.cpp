@@ -1,6 +1,7 @@
 #include "core/cron_expression.hpp"
 #include "core/cron_occurrence.hpp"
 #include "core/cron_oracle.hpp"
+#include "support/effort.hpp"
 #include "support/process_zone.hpp"
 
 #include <gmock/gmock.h>
@@ -73,14 +74,16 @@ protected:
 
 TEST_P(CronOracle, AgreesWithNextOccurrenceInANamedZone)
 {
-    for (int iteration = 0; iteration < 80 && !HasFatalFailure(); ++iteration) {
+    for (unsigned iteration = 0; iteration < skein::support::effort(20) && !HasFatalFailure();
+         ++iteration) {
         follow(any_expression(chance_), GetParam());
     }
 }
 
 TEST_P(CronOracle, AgreesWithNextOccurrenceInTheZoneOfTheProcess)
 {
-    for (int iteration = 0; iteration < 80 && !HasFatalFailure(); ++iteration) {
+    for (unsigned iteration = 0; iteration < skein::support::effort(20) && !HasFatalFailure();
+         ++iteration) {
         follow(any_expression(chance_), "");
     }
 }

@@ -40,6 +40,8 @@ def as_in_the_guide(initializer):
         return "0"
     if length := re.fullmatch(r"std::chrono::(\w+)\{(\d+)\}", initializer):
         return f"{length[2]} {UNITS[length[1]]}"
+    if size := re.fullmatch(r"std::size_t\{(\d+)\} \* 1024", initializer):
+        return f"{int(size[1]) / 1024:g} MiB"
     if backoff := re.fullmatch(r"\{\.initial = (.*),\s+\.max = (.*)\}", initializer):
         return " to ".join(map(as_in_the_guide, backoff.groups()))
     return initializer.rpartition("::")[2].strip('"')

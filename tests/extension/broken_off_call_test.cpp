@@ -3,6 +3,7 @@
 // the call has happened whole or not at all.
 
 #include "extension/host_connection.hpp"
+#include "support/effort.hpp"
 #include "support/sqlite_shortage.hpp"
 
 #include <gtest/gtest.h>
@@ -49,7 +50,7 @@ const std::vector<std::string> broken_off_calls{
 int next_after(int place)
 {
     const bool is_thorough = std::getenv("SKEIN_EVERY_ALLOCATION") != nullptr;
-    return place + (is_thorough ? 1 : 1 + place / 16);
+    return place + (is_thorough ? 1 : 1 + place / static_cast<int>(skein::support::effort(4)));
 }
 
 /// Interrupts a connection after this many steps of its statements.

@@ -108,7 +108,7 @@ answer enqueue(session& with, words arguments)
 {
     const skein::queue queue = with.database.queue(arguments.next());
     const std::string payload = arguments.rest();
-    const skein::enqueued_job job = co_await queue.enqueue(payload);
+    const skein::enqueued_job job = co_await queue.enqueue(payload, {.max_attempts = 3});
     co_return std::to_string(job.id);
 }
 

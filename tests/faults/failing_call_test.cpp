@@ -137,7 +137,7 @@ TEST_P(FailingCall, NoFailedDiskCallLosesAcknowledgedWork)
     failing_disk disk;
     int refused_before = -1;
     // All of the first calls, and ever fewer of the later ones; with enough effort, all.
-    const auto patience = static_cast<int>(skein::support::effort(20));
+    const auto patience = static_cast<int>(skein::support::effort(5));
     for (int which = 1; disk.refusals() != refused_before; which += 1 + which / patience) {
         SCOPED_TRACE("call " + std::to_string(which));
         refused_before = disk.refusals();

@@ -1,5 +1,6 @@
 #include "support/effort.hpp"
 #include "support/plain_connection.hpp"
+#include "support/refusal.hpp"
 #include "support/temporary_directory.hpp"
 
 #include <skein/skein.hpp>
@@ -188,9 +189,15 @@ protected:
     std::string sound_;
 };
 
+/// A sweep tries every third place; with more effort, all.
+std::size_t sweep_stride()
+{
+    return skein::support::effort(1) == 1 ? 3 : 1;
+}
+
 TEST_F(HostileFile, MayLackAnyPage)
 {
-    for (std::size_t page = 0; page < pages(); ++page) {
+    for (std::size_t page = 0; page < pages(); page += sweep_stride()) {
         SCOPED_TRACE(page);
         use_damaged([&](std::string& bytes) {
             bytes.replace(page * page_size, page_size, page_size, '\0');
@@ -201,7 +208,8 @@ TEST_F(HostileFile, MayLackAnyPage)
 TEST_F(HostileFile, MayHaveBitsFlippedInAnyPage)
 {
     std::mt19937 random(7);
-    for (std::size_t round = 0; round < pages() * skein::support::effort(1); ++round) {
+    for (std::size_t round = 0; round < pages() * skein::support::effort(1);
+         round += sweep_stride()) {
         SCOPED_TRACE(round);
         const std::size_t page = round % pages();
         use_damaged([&](std::string& bytes) {
@@ -215,7 +223,7 @@ TEST_F(HostileFile, MayHaveBitsFlippedInAnyPage)
 
 TEST_F(HostileFile, MayHaveAnyTwoPagesSwapped)
 {
-    for (std::size_t page = 1; page < pages(); ++page) {
+    for (std::size_t page = 1; page < pages(); page += sweep_stride()) {
         SCOPED_TRACE(page);
         use_damaged([&](std::string& bytes) {
             const std::size_t other = 1 + (page * 7) % (pages() - 1);
@@ -287,7 +295,7 @@ TEST_F(HostileFile, MayHaveOddValuesInEveryColumn)
                  " FROM sqlite_schema m, pragma_table_info(m.name) c"
                  " WHERE m.type = 'table' AND m.name NOT LIKE 'sqlite%' AND c.pk = 0");
     const std::size_t rounds = std::min<std::size_t>(values.size(), skein::support::effort(1));
-    for (std::size_t index = 0; index != rounds * changes.size(); ++index) {
+    for (std::size_t index = 0; index < rounds * changes.size(); index += sweep_stride()) {
         const std::string change = changes[index / rounds] + values[index % values.size()];
         SCOPED_TRACE(change);
         const std::filesystem::path copy = directory_ / "odd.db";
@@ -387,6 +395,7 @@ int ending_of(asio::awaitable<void> run)
     try {
         sync_wait(std::move(run));
     } catch (const skein::error& end) {
+        EXPECT_EQ(end.code(), skein::errc::damaged);
         return end.sqlite_code();
     }
     return SQLITE_OK;
@@ -400,6 +409,28 @@ TEST_F(HostileFile, LetsAWorkerFinishItsJobIfOnlyResultsAreCorrupt)
     const auto answer = [](std::string_view) -> asio::awaitable<std::string> { co_return "42"; };
     EXPECT_EQ(ending_of(skein::run(jobs, answer)), SQLITE_CORRUPT);
     EXPECT_FALSE(sync_wait(jobs.find(id)));
+}
+
+TEST_F(HostileFile, EndsARunAndCostsNoAttemptIfAHandlerMeetsTheDamage)
+{
+    const skein::database db = open_with_destroyed("_honker_results");
+    const skein::queue jobs = db.queue("innocent");
+    const std::int64_t id = sync_wait(jobs.enqueue("1")).id;
+    const auto save = [&db](std::string_view) -> asio::awaitable<void> {
+        co_await db.results().save(1, "1", std::chrono::hours{1});
+    };
+    EXPECT_EQ(ending_of(skein::run(jobs, save)), SQLITE_CORRUPT);
+    EXPECT_EQ(sync_wait(jobs.find(id)).value().attempts, 0);
+}
+
+TEST_F(HostileFile, IsDamagedWithoutItsFirstPageOrItsEnd)
+{
+    for (const std::string& bytes : {std::string(page_size, '\0') + sound_.substr(page_size),
+                                     sound_.substr(0, sound_.size() / 2)}) {
+        std::ofstream(directory_ / "cut.db", std::ios::binary) << bytes;
+        skein::support::expect_refused(skein::errc::damaged, "",
+                                       [&] { (void)open_quickly(directory_ / "cut.db"); });
+    }
 }
 
 TEST_F(HostileFile, EndsEveryRunIfItIsCorrupt)

@@ -3,6 +3,7 @@
 // the same holds, or the program ends and leaves a database that the next one can use.
 
 #include "memory/short_of_memory.hpp"
+#include "support/effort.hpp"
 #include "support/platform/process.hpp"
 #include "support/sqlite_shortage.hpp"
 #include "support/test_name.hpp"
@@ -42,10 +43,12 @@ using namespace std::chrono_literals;
 using scenario = std::function<void(short_of_memory&)>;
 
 /// The suite tries only some places; `SKEIN_EVERY_ALLOCATION=1` tries all, which takes minutes.
-int next_after(int place)
+int next_after(int place, bool is_on_server)
 {
     const bool is_thorough = std::getenv("SKEIN_EVERY_ALLOCATION") != nullptr;
-    return place + (is_thorough ? 1 : 1 + place / 4);
+    // On the server, each attempt creates a schema.
+    const auto density = static_cast<int>(is_on_server ? skein::support::effort(1) : 4);
+    return place + (is_thorough ? 1 : 1 + place / density);
 }
 
 /// The parameter says whether it runs on the server.
@@ -97,7 +100,7 @@ private:
     static void starve_sqlite(const scenario& prepare, const scenario& run, int length)
     {
         bool was_felt = true;
-        for (int first = 1; was_felt && !HasFailure(); first = next_after(first)) {
+        for (int first = 1; was_felt && !HasFailure(); first = next_after(first, GetParam())) {
             SCOPED_TRACE("allocation " + std::to_string(first) + ", " + std::to_string(length));
             const auto file = skein::support::new_file();
             short_of_memory program(*file, home::thread_of_its_own);
@@ -137,7 +140,8 @@ private:
     static void fail_allocations(home where, const scenario& prepare, const scenario& run)
     {
         int end = went_on;
-        for (int first = 1; end != had_no_failure && !HasFailure(); first = next_after(first)) {
+        for (int first = 1; end != had_no_failure && !HasFailure();
+             first = next_after(first, GetParam())) {
             SCOPED_TRACE("allocation " + std::to_string(first));
             const auto place =
                 GetParam() ? skein::support::new_schema() : skein::support::new_file();
@@ -242,7 +246,7 @@ TEST_P(MemoryShortage, IsSafeInAQueue)
         if (found && *found) {
             EXPECT_TRUE(is_there || program.has_doubts());
             EXPECT_EQ((*found)->payload(), R"("a job")");
-            program.run([&] { return (*found)->retry(); });
+            program.run([&] { return (*found)->retry(0s); });
         }
         found = program.run([&] { return queue.try_claim(); });
         if (found && *found && program.run([&] { return queue.ack_many({&**found, 1}); })) {

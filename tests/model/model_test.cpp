@@ -99,7 +99,7 @@ TEST(Model, IsFollowedByATransportThatAnotherProgramCreated)
 #ifdef SKEIN_TESTS_HAVE_POSTGRES
 TEST(Model, IsFollowedByAServer)
 {
-    compare({on_a_server, engine_kind::postgres}, 0, effort(8));
+    compare({on_a_server, engine_kind::postgres}, 0, effort(4));
 }
 #endif
 

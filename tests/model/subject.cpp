@@ -94,7 +94,8 @@ void subject::settle()
 
 void subject::enqueue_as_stranger(const queue& target, const std::string& payload)
 {
-    support::run_coroutine(context, target.enqueue(payload));
+    // The shared table has a default of its own.
+    support::run_coroutine(context, target.enqueue(payload, {.max_attempts = 3}));
 }
 
 bool subject::ack_as_stranger(const queue& source, const job_fence& fence)

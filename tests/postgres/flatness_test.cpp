@@ -25,7 +25,7 @@ constexpr clock::wall_time start_time{100'000'000min};
 
 std::string job_claim(const std::string& time)
 {
-    return "_skein_claim_from_each(" + time + ", '{q}', '{1}', '{}', 'w', 300, false)";
+    return "_skein_claim_from_each(" + time + ", '{q}', '{1}', '{}', 'w', 300)";
 }
 
 std::string message_claim(const std::string& time)

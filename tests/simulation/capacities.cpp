@@ -18,6 +18,7 @@ using namespace std::chrono_literals;
 
 constexpr std::int64_t largest_enqueue = 3;
 constexpr std::int64_t kept_dead_letters = 2;
+constexpr instant longest_bounded_work = 4s;
 
 /// A server's notifications come in real time, but its waiters also poll every 5 seconds.
 constexpr instant time_to_find_room = 8s;
@@ -38,31 +39,52 @@ void capacities::require(bool holds, const std::string& fault) const
     }
 }
 
-bool capacities::fits(const producer& call, const queue_usage& usage) const
+bool capacities::producer::fits(const queue_settings& settings, const queue_usage& usage) const
 {
-    return usage.jobs + call.jobs <= settings_.max_jobs &&
-           usage.bytes + call.jobs * std::ssize(call.payload) <= settings_.max_bytes;
+    return usage.jobs + jobs <= settings.max_jobs &&
+           usage.bytes + jobs * std::ssize(payload) <= settings.max_bytes;
+}
+
+bool capacities::producer::may_wait_under(const queue_settings& settings) const
+{
+    return settings.when_full == overflow_policy::wait && fits(settings, {});
 }
 
 asio::awaitable<void> capacities::replace_settings(database db)
 {
     using enum overflow_policy;
+    if (next_settings_) {
+        co_return;
+    }
     world& chance = stage_.surroundings;
-    const queue_settings next{.max_jobs = chance.one_of<std::int64_t>({2, 5, 10}),
-                              .max_bytes = chance.one_of<std::int64_t>({100, 10'000}),
-                              .when_full =
-                                  chance.one_of({wait, wait, refuse, drop_oldest, drop_oldest}),
-                              .max_dead_letters = kept_dead_letters};
+    queue_settings next{.max_jobs = chance.one_of<std::int64_t>({2, 5, 10}),
+                        .max_bytes = chance.one_of<std::int64_t>({100, 10'000}),
+                        .when_full = chance.one_of({wait, wait, refuse, drop_oldest, drop_oldest}),
+                        .max_dead_letters = kept_dead_letters};
+    if (stage_.plan.has_forwarding &&
+        chance.one_in(2)) { // so that one crash can fill it with suspects
+        next.max_jobs = 2;
+        next.when_full = wait;
+    }
     const queue target = db.queue(bounded_queue);
+    // The call takes several commits, so the settings may apply some ticks before it returns.
+    next_settings_ = next;
+    const std::shared_ptr<void> at_end(nullptr, [this](void*) { next_settings_.reset(); });
+    allow_for(next);
     co_await target.replace_settings(next);
     chance.note(bounded_queue, "holds " + std::to_string(*next.max_jobs) + " jobs and " +
                                    std::to_string(*next.max_bytes) +
                                    " bytes, then: " + to_string(next.when_full));
     settings_ = next;
-    highest_limit_ = std::max(highest_limit_, *next.max_jobs);
-    may_have_dropped_ = may_have_dropped_ || next.when_full == drop_oldest;
+}
+
+/// Notes what may happen from now on, because these settings may apply.
+void capacities::allow_for(const queue_settings& settings)
+{
+    highest_limit_ = std::max(highest_limit_, settings.max_jobs.value_or(0));
+    may_have_dropped_ = may_have_dropped_ || settings.when_full == overflow_policy::drop_oldest;
     for (producer& call : producers_) {
-        call.may_be_refused = call.may_be_refused || next.when_full != wait || !fits(call, {});
+        call.may_be_refused = call.may_be_refused || !call.may_wait_under(settings);
     }
 }
 
@@ -71,9 +93,10 @@ asio::awaitable<void> capacities::replace_settings(database db)
 void capacities::start_worker(process& host)
 {
     const auto handler = [this, &host](job& held) { return handle(&host, &held); };
-    host.spawn(
-        run(host.db().queue(bounded_queue), handler,
-            {.concurrency = 1, .visibility = 3s, .backoff = {first_backoff, longest_backoff}}));
+    host.spawn(run(host.db().queue(bounded_queue), handler,
+                   {.concurrency = stage_.plan.has_forwarding ? 5U : 1U,
+                    .visibility = 3s,
+                    .backoff = {first_backoff, longest_backoff}}));
 }
 
 asio::awaitable<void> capacities::handle(process* host, job* held)
@@ -84,13 +107,16 @@ asio::awaitable<void> capacities::handle(process* host, job* held)
     if (stage_.plan.is_winding_down) {
         co_return;
     }
+    if (held->attempt() == held->max_attempts()) {
+        host->had_suspect_at = chance.now() + longest_bounded_work; // it may be one
+    }
     if (stage_.plan.has_workflows && held->id() % 2 == 0) {
         const auto nothing = [] {};
         co_await held->step("begin", nothing);
         begun_.insert(held->id());
         co_await held->sleep("rest", 3s);
     }
-    auto work = host->sleep(chance.up_to(4s));
+    auto work = host->sleep(chance.up_to(longest_bounded_work));
     co_await std::move(work);
     if (chance.one_in(4)) {
         throw permanent_failure("hopeless");
@@ -105,11 +131,12 @@ void capacities::on_event(const process& host, const job_event& event)
     const std::string what = to_string(event.what);
     stage_.surroundings.note(bounded_queue,
                              name_of_job(event.id) + ": " + what + " in " + host.name);
+    const bool has_died = what == "failed" || what == "exhausted" || what == "abandoned";
     if (what == "enqueued") {
         enqueued_.insert(event.id);
-    } else if (what == "acked" || what == "failed" || what == "cancelled") {
+    } else if (what == "acked" || has_died || what == "cancelled") {
         ended_.insert(event.id);
-        deaths_ += what == "failed" ? 1 : 0;
+        deaths_ += has_died ? 1 : 0;
     }
     require(what != "lease_lost" || ended_.contains(event.id) || host.was_impaired_since(0s),
             "a running job was taken away");
@@ -131,14 +158,35 @@ void capacities::produce(process& host)
         waiting->cancellation.emit(asio::cancellation_type::terminal);
         return;
     }
+    producer& call = add_producer(host);
+    host.spawn(enqueue(&call), call.cancellation.slot());
+}
+
+asio::awaitable<void> capacities::forward(process* host)
+{
+    producer& call = add_producer(*host);
+    try {
+        co_await enqueue(&call);
+    } catch (const error&) { // NOLINT(bugprone-empty-catch): the handler goes on
+    }
+    if (call.first_id != 0 && stage_.surroundings.now() > call.began_at &&
+        host->backs_off_until < call.began_at) {
+        stage_.surroundings.reach("a handler waits for room");
+    }
+}
+
+capacities::producer& capacities::add_producer(process& host)
+{
+    world& chance = stage_.surroundings;
     producer& call = producers_.emplace_back();
     call.host = &host;
     call.payload =
         '"' + std::to_string(producers_.size()) + std::string(chance.below(40), '.') + '"';
     call.jobs = chance.one_of<std::int64_t>({1, 1, largest_enqueue});
     call.began_at = call.lacked_room_at = chance.now();
-    call.may_be_refused = settings_.when_full != overflow_policy::wait || !fits(call, {});
-    host.spawn(enqueue(&call), call.cancellation.slot());
+    call.may_be_refused =
+        !call.may_wait_under(settings_) || !call.may_wait_under(next_settings_.value_or(settings_));
+    return call;
 }
 
 asio::awaitable<void> capacities::enqueue(producer* self)
@@ -147,7 +195,8 @@ asio::awaitable<void> capacities::enqueue(producer* self)
     const std::shared_ptr<void> at_end(nullptr, [self](void*) { self->is_over = true; });
     enqueue_options options{.due = chance.one_of<duration>({0s, 0s, 2s}),
                             .priority = chance.one_of<std::int64_t>({0, 0, 1}),
-                            .max_attempts = attempts_of_bounded_jobs};
+                            .max_attempts =
+                                stage_.plan.has_forwarding ? 2 : attempts_of_bounded_jobs};
     if (chance.one_in(2)) {
         options.concurrency = {.key = "tenant"};
     }
@@ -159,6 +208,12 @@ asio::awaitable<void> capacities::enqueue(producer* self)
     try {
         const std::vector<enqueued_job> added = co_await target.enqueue_many(jobs);
         self->first_id = added.front().id;
+        for (const auto& [id, outcome] : added) {
+            if (outcome == enqueue_outcome::dropped) { // it has no event
+                require(enqueued_.insert(id).second,
+                        name_of_job(id) + " is both enqueued and dropped");
+            }
+        }
         check_order(*self);
         co_return;
     } catch (const error& failure) {
@@ -204,7 +259,8 @@ asio::awaitable<void> capacities::inspect(database db)
             continue;
         }
         const bool is_first = hosts_with_line.insert(call.host).second;
-        if (!is_first || !fits(call, usage) || call.host->was_impaired_since(call.lacked_room_at) ||
+        if (!is_first || !call.fits(settings_, usage) ||
+            call.host->was_impaired_since(call.lacked_room_at) ||
             call.host->backs_off_until >= call.lacked_room_at) {
             call.lacked_room_at = now;
         }
@@ -236,6 +292,9 @@ void capacities::check_usage(const queue_usage& usage, const queue_counts& count
     usage_ = usage;
     highest_limit_ = settings_.max_jobs.value_or(0);
     may_have_dropped_ = settings_.when_full == overflow_policy::drop_oldest;
+    if (next_settings_) {
+        allow_for(*next_settings_);
+    }
 }
 
 asio::awaitable<void> capacities::check_drops(database db)

@@ -15,7 +15,8 @@ bool is_surely_registered(const worker& runner, const world& clocks)
 {
     return clocks.now() >= runner.started_at + 3s && clocks.now() > clocks.stepped_at() + 61s &&
            !runner.stopper.stop_requested() && runner.host->backs_off_until < runner.started_at &&
-           !runner.host->was_impaired_since(runner.started_at);
+           !runner.host->was_impaired_since(runner.started_at) &&
+           !clocks.was_disk_full_since(runner.started_at);
 }
 
 bool has_registered_worker(const stage& parts, const std::list<worker>& workers,
@@ -33,6 +34,16 @@ bool may_have_lapsed(const item_record& job, const world& clocks)
     return job.is_held &&
            (!job.has_safe_lease() || job.claims.back().holder->backs_off_until >= clocks.now() ||
             clocks.stepped_at() + 2s >= clocks.now());
+}
+
+/// The lease of a dead holder gets one grace period, however often the file is locked. The longest
+/// lock may precede that period.
+bool must_have_lapsed(const item_record& job, const world& clocks)
+{
+    const item_record::claim& latest = job.claims.back();
+    const std::optional<instant> death = latest.holder->killed_at();
+    return death &&
+           clocks.now() > std::max(*death, clocks.stepped_at()) + latest.longest_lease + 20s;
 }
 
 bool may_be_claimable(const stage& parts, const item_record& job)
@@ -55,9 +66,9 @@ bool is_true(const stage& parts, const std::list<worker>& workers, const item_re
     const bool may_wait = !job.has_ended() && (!job.is_held || may_have_lapsed(job, clocks));
     switch (reason.kind) {
     case reason_kind::running:
-        return job.is_held;
+        return job.is_held && !must_have_lapsed(job, clocks);
     case reason_kind::not_due:
-        return may_wait && !job.delay.is_over(clocks);
+        return may_wait && !job.delay.is_over(clocks) && !job.delay.is_overdue(clocks);
     case reason_kind::sleeping:
     case reason_kind::awaits_signal:
     case reason_kind::awaits_jobs:
@@ -89,6 +100,12 @@ bool is_true(const stage& parts, const std::list<worker>& workers, const item_re
         return job.is_dead;
     case reason_kind::ended:
         return job.is_acknowledged || job.is_cancelled;
+    case reason_kind::unavailable: // the report of a worker outlives it
+        return may_wait && std::ranges::any_of(workers, [&](const worker& runner) {
+                   return runner.queue == job.order.queue && runner.has_had_outage;
+               });
+    case reason_kind::disk_full:
+        return may_wait && clocks.is_disk_full();
     case reason_kind::unknown:
         break;
     }

@@ -34,6 +34,8 @@ public:
         }
     }
 
+    std::filesystem::path folder() const override { return directory_.path(); }
+
     bool lock() override
     {
         sql("BEGIN IMMEDIATE");

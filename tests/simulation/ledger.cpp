@@ -18,6 +18,15 @@ bool has_passed_time_limit(const call& running, instant now)
     return running.time_limit && now - running.began_at >= *running.time_limit;
 }
 
+/// Whether one of two crash suspects was claimed long enough before the other.
+bool has_head_start(const item_record& first, const item_record& second)
+{
+    const bool share_source =
+        (first.id == 0) == (second.id == 0) && first.order.queue == second.order.queue;
+    return std::chrono::abs(first.claims.back().at - second.claims.back().at) >=
+           (share_source ? 60s : 5s);
+}
+
 /// Called when a request moves the due time of a job, which may be suspended.
 void on_moved(item_record& job)
 {
@@ -134,14 +143,18 @@ ledger::running_call ledger::begin(call started)
     if (item_record::claim* const own = items_[started.item].claim_of(*runner.host)) {
         own->runner = &runner;
         started.is_of_suspect = own->is_of_suspect;
+        started.is_probe = runner.outage && own->at > runner.outage->noticed_at;
     }
+    check_probe(started);
     return calls_.insert(calls_.end(), std::move(started));
 }
 
 void ledger::end(running_call ended, ending how)
 {
-    static constexpr std::array words{"returns",      "throws",   "fails for good",       "snoozes",
-                                      "is suspended", "gives up", "dies with its process"};
+    static constexpr std::array words{"returns",        "throws",
+                                      "fails for good", "snoozes",
+                                      "is suspended",   "finds its destination offline",
+                                      "gives up",       "dies with its process"};
     world_.note(ended->item, words.at(static_cast<std::size_t>(how)) +
                                  (" on " + ended->runner->name) +
                                  (ended->stop.stop_requested() ? ", cancelled" : ""));
@@ -156,7 +169,54 @@ void ledger::end(running_call ended, ending how)
     item.has_succeeded = item.has_succeeded || how == ending::succeeds;
     item.has_failed_for_good = item.has_failed_for_good || how == ending::fails_for_good;
     ended->runner->running -= ended->occupies_slot() ? 1U : 0U;
+    // A message stays a crash suspect by being given back as a lapsed lease, which has no event.
+    if (how == ending::finds_outage && item.id == 0 && ended->is_of_suspect &&
+        item.claims.back().runner == ended->runner) {
+        item.is_held = false;
+    }
+    follow_outage(*ended, how);
     calls_.erase(ended);
+}
+
+void ledger::check_probe(const call& started)
+{
+    const auto is_other_probe = [&](const call& other) {
+        return other.runner == started.runner && other.is_probe &&
+               other.began_at > other.runner->outage->noticed_at &&
+               world_.now() < other.began_at + 45s;
+    };
+    if (started.is_probe && started.runner->outage->is_certain &&
+        std::ranges::any_of(calls_, is_other_probe)) {
+        world_.fail(started.runner->name + " runs two probes at once", {started.item});
+    }
+}
+
+void ledger::follow_outage(const call& ended, ending how)
+{
+    worker& runner = *ended.runner;
+    std::optional<outage_record>& outage = runner.outage;
+    if (how == ending::finds_outage) {
+        runner.has_had_outage = true;
+        if (!outage) {
+            outage.emplace();
+        }
+        if (!outage->is_certain || ended.is_probe) {
+            outage->noticed_at = world_.now();
+            outage->longest_pause = std::min<instant>(2 * outage->longest_pause, 30s);
+            outage->pauses_until = world_.now() + outage->longest_pause;
+            outage->is_certain = true;
+        }
+    } else if (outage && ended.is_probe) {
+        outage->is_certain = false;
+        if (how == ending::succeeds && !ended.stop.stop_requested() &&
+            ended.began_at > outage->noticed_at) {
+            outage.reset();
+            const std::string work = runner.queue.empty()  ? "messages"
+                                     : ended.batch.empty() ? "jobs"
+                                                           : "batches";
+            world_.reach(work + " resume after an outage");
+        }
+    }
 }
 
 /// A worker may give a job back at once if it has cancelled the handler.
@@ -165,6 +225,13 @@ void ledger::on_snooze(const call& running, instant length)
     item_record::claim* const own = items_[running.item].claim_of(*running.runner->host);
     if (own != nullptr && !running.stop.stop_requested()) {
         own->snooze = length;
+    }
+}
+
+void ledger::on_extension(const call& running, instant length)
+{
+    if (item_record::claim* const own = items_[running.item].claim_of(*running.runner->host)) {
+        own->longest_lease = std::max(own->longest_lease, length);
     }
 }
 
@@ -266,19 +333,24 @@ void ledger::check_suspects()
     std::map<std::string, std::vector<std::string>> by_process;
     for (const auto& [name, suspect] : suspects_) {
         process& holder = *suspect->claims.back().holder;
-        holder.had_suspect_at = world_.now();
+        holder.had_suspect_at = std::max(holder.had_suspect_at, world_.now());
         if (suspect->has_safe_lease()) {
             by_process[holder.name].push_back(name);
         }
     }
     for (const call& running : calls_) {
         if (running.is_of_suspect) {
-            running.runner->host->had_suspect_at = world_.now();
+            process& host = *running.runner->host;
+            host.had_suspect_at = std::max(host.had_suspect_at, world_.now());
         }
     }
     for (const auto& [holder, names] : by_process) {
-        if (names.size() > 1) {
-            world_.fail(holder + " holds two crash suspects", names);
+        for (const std::string& first : names) {
+            for (const std::string& second : names) {
+                if (first < second && !has_head_start(items_[first], items_[second])) {
+                    world_.fail(holder + " starts two crash suspects together", {first, second});
+                }
+            }
         }
     }
 }

@@ -51,6 +51,7 @@ public:
     void end(running_call ended, ending how);
     /// Called just before a handler ends with a snooze.
     void on_snooze(const call& running, instant length);
+    void on_extension(const call& running, instant length);
     /// Checks the attempt that a job's handler sees.
     void check_attempt(const skein::job& held, const process& host);
     /// Called when the handler of a message begins its last attempt.
@@ -70,6 +71,7 @@ public:
 
     /// Gets the events of the bounded queue, which the ledger does not follow.
     std::function<void(const process&, const job_event&)> on_bounded_job;
+    std::function<void(const job_event&)> on_flood_job; ///< likewise
     /// Gets the events of the plain claim loops, each with the name of its job or message.
     std::function<void(const process&, const std::string&, const std::string&)> on_loop_event;
 
@@ -97,6 +99,8 @@ private:
     [[nodiscard]] bool is_true(const std::string& what, item_record& item, const process& host);
     [[nodiscard]] bool had_reason_to_cancel(const call& ended);
     [[nodiscard]] bool is_beyond_control(const call& running);
+    void check_probe(const call& started);
+    void follow_outage(const call& ended, ending how);
     void check_places();
     void check_suspects();
 

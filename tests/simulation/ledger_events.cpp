@@ -12,11 +12,14 @@ namespace skein::simulation {
 
 namespace {
 
-/// A pause with jitter is no whole number of milliseconds.
+/// A pause with jitter is no whole number of milliseconds. On a full disk, it may last until the
+/// next whole second.
 countdown delay_from_now(const world& clocks, duration length)
 {
-    return {clocks.now(), std::chrono::ceil<instant>(length),
-            clocks.apparent_now() + std::chrono::floor<instant>(length)};
+    const instant rounding{clocks.is_disk_full() && length > duration::zero() ? 1'000 : 0};
+    countdown delay = countdown::from_now(clocks, std::chrono::ceil<instant>(length) + rounding);
+    delay.earliest_end = clocks.apparent_now() + std::chrono::floor<instant>(length);
+    return delay;
 }
 
 /// A release and the next claim of its job may use two connections to a server, and be answered in
@@ -55,7 +58,9 @@ public:
             owner_.on_bounded_job(host_, event);
         } else if (event.queue == loop_source) {
             owner_.on_loop_event(host_, name_of_job(event.id), to_string(event.what));
-        } else {
+        } else if (event.queue == flood_queue) {
+            owner_.on_flood_job(event);
+        } else if (event.queue != ring_queue) {
             owner_.on_job(host_, event);
         }
     }
@@ -135,6 +140,10 @@ void ledger::on_job_claimed(item_record& job, const job_event::claimed& claim)
     }
     if (job.has_begun && job.lifetime && job.lifetime->may_be_over(world_)) {
         world_.reach("a workflow outlasts its lifetime");
+    }
+    if (job.delay.length == long_delay && job.delay.was_clock_set &&
+        world_.set_at() > job.delay.began_at) {
+        world_.reach("a delay of days outlasts a boot in 1970");
     }
     if (expected.is_of_suspect) {
         suspects_.emplace(name, &job);

@@ -16,9 +16,12 @@ void liveness::watch_slots()
 {
     const instant now = stage_.surroundings.now();
     for (worker& runner : workers_) {
-        const bool can_claim =
-            runner.running < runner.concurrency && runner.host->state() == condition::healthy &&
-            runner.host->backs_off_until < now && !runner.stopper.stop_requested();
+        const bool is_held_back =
+            runner.outage && (runner.running != 0 || runner.outage->pauses_until >= now);
+        const bool can_claim = !is_held_back && runner.running < runner.concurrency &&
+                               runner.host->state() == condition::healthy &&
+                               runner.host->backs_off_until < now &&
+                               !runner.stopper.stop_requested();
         runner.full_at = can_claim ? runner.full_at : now;
     }
 }
@@ -84,12 +87,13 @@ bool liveness::is_claimable(const item_record& job) const
         return job.claims.back().holder->backs_off_until < clocks.now();
     }
     const auto explained = explained_as_claimable_.find(job.id);
-    return (!job.is_held && job.delay.is_over(clocks)) ||
+    return (!job.is_held && (job.delay.is_over(clocks) || job.delay.is_overdue(clocks))) ||
            (explained != explained_as_claimable_.end() && explained->second == job.claims.size() &&
             (job.is_held || job.delay.began_at <= clocks.stepped_at()));
 }
 
-/// A due time that is further ahead than the whole delay is no reason to wait.
+/// A due time that is further ahead than the whole delay is no reason to wait, unless the clock
+/// is known to be wrong.
 bool liveness::is_claimable_by(const job_explanation& explanation) const
 {
     return std::ranges::any_of(explanation.reasons, [&](const job_reason& reason) {
@@ -97,7 +101,7 @@ bool liveness::is_claimable_by(const job_explanation& explanation) const
                               reason.kind == reason_kind::sleeping ||
                               reason.kind == reason_kind::awaits_signal;
         return reason.kind == reason_kind::queued ||
-               (is_delay &&
+               (is_delay && stage_.surroundings.is_clock_set() &&
                 explanation.job->run_at > stage_.surroundings.clock()->wall_now() + tick +
                                               stage_.book.job(explanation.job->id).delay.length);
     });
@@ -112,7 +116,7 @@ instant liveness::patience_with(const item_record& job) const
         return patience + turn * stage_.book.rules.count_keyed_jobs(throttled_queue);
     }
     const bool is_calm =
-        !job.is_held && job.delay.is_over(clocks) &&
+        !clocks.is_disk_full() && !job.is_held && job.delay.is_over(clocks) &&
         clocks.stepped_at() + patience < clocks.now() &&
         !(stage_.book.rules.has_rate(job.order) && stage_.book.rules.may_await_permit(job));
     return is_calm ? short_patience : patience;

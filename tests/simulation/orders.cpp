@@ -105,4 +105,19 @@ std::string describe(const job_order& order)
            (order.unique_key.empty() ? "" : ", " + order.unique_key) + workflow;
 }
 
+std::string choose_padding(const stage& parts)
+{
+    world& chance = parts.surroundings;
+    if (!parts.plan.has_many_sizes) {
+        return {};
+    }
+    const std::size_t largest = parts.plan.has_small_disk ? 12'000 : 60'000;
+    const std::size_t size =
+        chance.below(chance.one_in(10) ? largest : chance.one_of<std::size_t>({50, 1'500}));
+    if (size > 8'192) {
+        chance.reach("a payload fills several pages");
+    }
+    return std::string(size, '.');
+}
+
 } // namespace skein::simulation

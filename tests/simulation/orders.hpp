@@ -24,4 +24,7 @@ namespace skein::simulation {
 
 [[nodiscard]] std::string describe(const job_order& order);
 
+/// Returns the text that gives a payload its size. Most are small, and some fill several pages.
+[[nodiscard]] std::string choose_padding(const stage& parts);
+
 } // namespace skein::simulation

@@ -17,19 +17,19 @@ namespace skein::simulation {
 class performance {
 public:
     performance(const stage& parts, call started)
-        : chance_(parts.surroundings), book_(parts.book), host_(*started.runner->host),
-          stop_(started.stop), call_(book_.begin(std::move(started)))
+        : chance_(parts.surroundings), book_(parts.book), plan_(parts.plan),
+          host_(*started.runner->host), stop_(started.stop), call_(book_.begin(std::move(started)))
     {
         using namespace std::chrono_literals;
-        const scenario& plan = parts.plan;
-        if (plan.is_winding_down) {
+
+        if (plan_.is_winding_down) {
             return;
         }
         work =
-            chance_.one_in(4) ? 0s : chance_.up_to(chance_.one_in(3) ? plan.longest_work : 200ms);
-        ignores_cancellation_ = plan.has_stubborn_handlers && chance_.one_in(2);
-        uses_database = plan.has_busy_handlers && chance_.one_in(2);
-        if (plan.has_failures && chance_.one_in(3)) {
+            chance_.one_in(4) ? 0s : chance_.up_to(chance_.one_in(3) ? plan_.longest_work : 200ms);
+        ignores_cancellation_ = plan_.has_stubborn_handlers && chance_.one_in(2);
+        uses_database = plan_.has_busy_handlers && chance_.one_in(2);
+        if (plan_.has_failures && chance_.one_in(3)) {
             intent_ = chance_.one_in(40)
                           ? ending::is_killed
                           : chance_.one_of({ending::fails, ending::fails, ending::snoozes,
@@ -82,6 +82,10 @@ public:
         if (gives_up || host_.state() == condition::killed) {
             throw std::runtime_error("interrupted");
         }
+        if (plan_.is_offline && !stop_.stop_requested()) {
+            end(ending::finds_outage);
+            throw unavailable("no route");
+        }
         if (intent_ == ending::snoozes) {
             const instant length = chance_.milliseconds_up_to(std::chrono::seconds{3});
             book_.on_snooze(*call_, length);
@@ -113,6 +117,7 @@ public:
 private:
     world& chance_;
     ledger& book_;
+    const scenario& plan_;
     process& host_;
     const std::stop_token stop_;
     const ledger::running_call call_;

@@ -51,7 +51,7 @@ bool is_allowed_repetition(const step_effect& effect, const item_record& job)
     const bool is_plain = step.kind == step_kind::function && !step.takes_transaction;
     const item_record::claim& claim = job.claims[effect.claim_index];
     const bool is_interrupted =
-        effect.is_cut_off || !claim.has_outcome || claim.is_closed_in_outage;
+        effect.is_cut_off || !claim.has_outcome || claim.may_have_dropped_step;
     return effect.call_began_at < step.answered_at &&
            (effect.answer.failure != failure_type::none || (is_plain && is_interrupted));
 }

@@ -118,16 +118,20 @@ process::~process()
 void process::spawn(asio::awaitable<void> work, asio::cancellation_slot cancellation)
 {
     const auto on_end = [this, began = world_.now()](const std::exception_ptr& failure) {
+        --coroutines_;
         try {
             if (failure) {
                 std::rethrow_exception(failure);
             }
         } catch (const error& refusal) {
-            if (refusal.code() != errc::busy && !was_impaired_since(began)) {
+            const bool lacks_room =
+                refusal.code() == errc::disk_full && world_.was_disk_full_since(began);
+            if (refusal.code() != errc::busy && !lacks_room && !was_impaired_since(began)) {
                 world_.fail(name + " has got an error without a cause: " + refusal.what(), {});
             }
         }
     };
+    ++coroutines_;
     asio::co_spawn(executor_, std::move(work), asio::bind_cancellation_slot(cancellation, on_end));
 }
 
@@ -241,6 +245,9 @@ void process::set_condition(condition next)
     if (condition_ != condition::killed) {
         condition_ = next;
         recovered_at_ = world_.now();
+        if (next == condition::killed) {
+            killed_at_ = world_.now();
+        }
     }
 }
 

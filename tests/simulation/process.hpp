@@ -44,8 +44,9 @@ public:
     [[nodiscard]] const database& db() const { return *database_; }
 
     /// Starts a coroutine. It may fail only with an error of the database, and only if that was
-    /// locked, out of reach or closed.
+    /// locked, full, out of reach or closed.
     void spawn(asio::awaitable<void> work, asio::cancellation_slot cancellation = {});
+    [[nodiscard]] bool has_coroutines() const { return coroutines_ != 0; }
 
     /// Runs handlers until none is ready, and the server has answered. Returns whether any ran.
     bool settle();
@@ -66,6 +67,7 @@ public:
     void excuse() { recovered_at_ = world_.now(); }
     [[nodiscard]] condition state() const { return condition_; }
     [[nodiscard]] bool was_impaired_since(instant time) const;
+    [[nodiscard]] std::optional<instant> killed_at() const { return killed_at_; }
 
     const std::string name;
     /// The last time at which it could not look at its clock or its leases.
@@ -92,6 +94,8 @@ private:
     storage& storage_;
     condition condition_ = condition::healthy;
     instant recovered_at_ = long_ago;
+    std::optional<instant> killed_at_;
+    int coroutines_ = 0;
     std::list<sleeper> sleepers_;
     std::list<plain_thread> threads_;
     std::unique_ptr<asio::io_context> context_ = std::make_unique<asio::io_context>();

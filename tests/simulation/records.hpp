@@ -23,6 +23,8 @@ inline const std::string throttled_queue = "throttled";
 inline const std::string mixed_queue = "mixed"; ///< some of its workers do not know all its kinds
 inline const std::array all_queues{plain_queue, throttled_queue, mixed_queue};
 inline const std::string bounded_queue = "bounded"; ///< see capacities.hpp
+inline const std::string flood_queue = "flood";     ///< see floods.hpp
+inline const std::string ring_queue = "ring";       ///< likewise
 inline const std::string loop_source = "loops"; ///< a queue and a transport; see claim_loops.hpp
 
 /// With so many attempts, none of these jobs takes the place of a crash suspect.
@@ -31,6 +33,17 @@ inline constexpr std::int64_t attempts_of_bounded_jobs = 1000;
 /// The longest pauses of all workers, after the first failure and after many.
 inline constexpr instant first_backoff{200};
 inline constexpr instant longest_backoff{2'000};
+
+/// Of some jobs on a device that is switched off every night.
+inline constexpr instant long_delay = std::chrono::hours{36};
+
+/// What is known of a worker whose handler has thrown `unavailable`, until a probe has succeeded.
+struct outage_record {
+    instant noticed_at{}; ///< the calls that are claimed later are probes
+    instant longest_pause{50};
+    instant pauses_until{};
+    bool is_certain = false; ///< otherwise the worker may have resumed
+};
 
 /// One call of `skein::run`.
 struct worker {
@@ -46,6 +59,8 @@ struct worker {
     instant stopped_at = long_ago;
     std::size_t running = 0;    ///< handlers
     instant full_at = long_ago; ///< the last time at which it had no free slot, or had not started
+    std::optional<outage_record> outage = {};
+    bool has_had_outage = false;
 };
 
 /// One call of a handler.
@@ -58,6 +73,7 @@ struct call {
     std::optional<instant> time_limit;
     instant began_at{};
     bool is_of_suspect = false;
+    bool is_probe = false;
     /// All items of its batch, which have an entry each; empty if the handler takes no batches.
     std::vector<std::string> batch = {};
 
@@ -65,7 +81,16 @@ struct call {
 };
 
 /// How a handler ends.
-enum class ending { succeeds, fails, fails_for_good, snoozes, waits, is_interrupted, is_killed };
+enum class ending {
+    succeeds,
+    fails,
+    fails_for_good,
+    snoozes,
+    waits,
+    finds_outage,
+    is_interrupted,
+    is_killed
+};
 
 struct item_record;
 struct scripted_step;
@@ -80,7 +105,7 @@ struct job_order {
     bool holds_while_running = true;
     bool is_novel = false;
     std::int64_t priority = 0;
-    std::int64_t max_attempts = 3;
+    std::int64_t max_attempts = 10;
     instant delay{};
     std::optional<instant> longest_wait = {}; ///< of a debounce
     std::optional<instant> lifetime = {};
@@ -94,16 +119,26 @@ struct job_order {
 struct countdown {
     instant began_at = long_ago;
     instant length{};
-    instant earliest_end{}; ///< see `world::apparent_now`
+    instant earliest_end{};     ///< see `world::apparent_now`
+    instant latest_end{};       ///< likewise; see `is_overdue`
+    bool was_clock_set = false; ///< when it began
 
     [[nodiscard]] static countdown from_now(const world& clocks, instant length)
     {
-        return {clocks.now(), length, clocks.apparent_now() + length};
+        return {clocks.now(), length, clocks.apparent_now() + length,
+                clocks.apparent_now() + length, clocks.is_clock_set()};
     }
 
     [[nodiscard]] bool may_be_over(const world& clocks) const
     {
         return clocks.apparent_now() >= earliest_end;
+    }
+
+    /// What has begun under a true clock ends on time, however often the device boots in 1970.
+    [[nodiscard]] bool is_overdue(const world& clocks) const
+    {
+        return was_clock_set && clocks.is_clock_set() && clocks.set_back_at() < began_at &&
+               clocks.apparent_now() > latest_end;
     }
 
     [[nodiscard]] bool is_over(const world& clocks) const
@@ -134,9 +169,10 @@ struct item_record {
         std::optional<instant> snooze = {};   ///< what its handler has asked for
         std::optional<wait_record> wait = {}; ///< likewise
         bool is_suspended = false;            ///< a step or a wait has thrown `suspension`
-        /// Its process has closed a locked database, and so given up the write of a step.
-        bool is_closed_in_outage = false;
-        const worker* runner = nullptr; ///< once its handler has begun
+        /// Its process has closed a locked database, or the disk had no room for a step.
+        bool may_have_dropped_step = false;
+        const worker* runner = nullptr;                   ///< once its handler has begun
+        instant longest_lease = std::chrono::seconds{30}; ///< unless its handler asks for more
     };
 
     std::vector<claim> claims;

@@ -73,8 +73,9 @@ asio::awaitable<void> produce(stage parts, database db)
     world& chance = parts.surroundings;
     const auto count = chance.one_of<std::size_t>({1, 1, 1, 3, 10});
     if (parts.plan.has_messages && chance.one_in(2)) {
+        const std::string payload = '"' + choose_padding(parts) + '"';
         const std::vector<new_message> messages(
-            count, new_message(chance.one_of({"group a", "group b", "group c"}), "{}"));
+            count, new_message(chance.one_of({"group a", "group b", "group c"}), payload));
         const transport groups = db.transport();
         co_await groups.publish_many(messages);
     } else if (parts.plan.has_relay && chance.one_in(3)) {
@@ -88,7 +89,10 @@ asio::awaitable<void> produce(stage parts, database db)
             if (parts.plan.has_workflows) {
                 add_workflow(parts, order);
             }
-            requests.push_back({make_job(chance, order, ""), order});
+            if (parts.plan.has_reboots && !order.longest_wait && chance.one_in(8)) {
+                order.delay = long_delay;
+            }
+            requests.push_back({make_job(chance, order, choose_padding(parts)), order});
         }
         auto work = enqueue(parts, db, std::move(requests));
         co_await std::move(work);
@@ -114,7 +118,8 @@ asio::awaitable<void> burst(stage parts, database db)
     const std::size_t cancelled = co_await target.cancel_many(of_bursts);
     if (cancelled == 0) {
         // After thousands of cancellations, the database has forgotten how older jobs have ended.
-        const std::size_t largest = is_throttled || parts.plan.has_workflows ? 500 : 20'000;
+        const std::size_t largest =
+            is_throttled || parts.plan.has_workflows || parts.plan.has_small_disk ? 500 : 20'000;
         const auto count = parts.surroundings.one_of<std::size_t>({50, 50, 500, largest});
         auto work = enqueue_equal_jobs(parts, db, count, choose_order(parts, name, true));
         co_await std::move(work);

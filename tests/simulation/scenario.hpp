@@ -2,8 +2,10 @@
 
 #include "simulation/ledger.hpp"
 #include "simulation/simulation.hpp"
+#include "simulation/small_disk.hpp"
 #include "simulation/storage.hpp"
 #include "simulation/world.hpp"
+#include "support/test_storage.hpp"
 
 #include <skein/job_kind.hpp>
 #include <skein/json.hpp>
@@ -61,13 +63,41 @@ inline constexpr std::int64_t max_message_attempts = 4;
     return {permits, std::chrono::seconds{1}, 1 + permits / 10};
 }
 
+/// Conditions that last for a whole run, also after its faults have stopped. The first three are
+/// not left to chance, so that a few seeds have them all. Their periods have no common divisor with
+/// each other or with those in `scenario`, so every combination occurs.
+struct lasting_conditions {
+    lasting_conditions(world& chance, unsigned seed)
+        : has_small_disk(is_on_file() && small_disk::is_supported() && seed % 5 == 1),
+          has_slow_card(is_on_file() && (seed % 7 == 4 || seed % 7 == 6)),
+          has_reboots(seed % 11 == 3 || seed % 11 == 6 || seed % 11 == 7),
+          has_many_sizes(chance.one_in(2)), has_forwarding(chance.one_in(4) || seed % 13 == 5),
+          has_outages(chance.one_in(3)),
+          lock_period(chance.one_of<instant>({instant{3'000}, instant{3'000}, instant{5'000}}))
+    {
+    }
+
+    [[nodiscard]] static bool is_on_file()
+    {
+        return support::tested_engine() == engine_kind::sqlite;
+    }
+
+    bool has_small_disk; ///< see floods.hpp
+    bool has_slow_card;  ///< another program holds the write lock for 1 s in each `lock_period`
+    bool has_reboots;    ///< the power is cut every night, and the clock then starts in 1970
+    bool has_many_sizes; ///< of payloads
+    bool has_forwarding; ///< handlers enqueue into the bounded queue, and wait for room there
+    bool has_outages;    ///< the destination of the handlers goes offline again and again
+    instant lock_period;
+};
+
 /// What a seed chooses once for a whole run. It switches about half of the features off, since a
 /// fault that needs calm or only two features would hide in a run that has them all.
-struct scenario {
+struct scenario : lasting_conditions {
     scenario(world& chance, unsigned seed)
-        : processes(1 + chance.below(3)), has_throttling(chance.one_in(3)),
-          has_messages(chance.one_in(2)), has_scheduler(chance.one_in(4)),
-          has_relay(chance.one_in(4)), has_keys(chance.one_in(2)),
+        : lasting_conditions(chance, seed), processes(1 + chance.below(3)),
+          has_throttling(chance.one_in(3)), has_messages(chance.one_in(2) || has_outages),
+          has_scheduler(chance.one_in(4)), has_relay(chance.one_in(4)), has_keys(chance.one_in(2)),
           has_unique_keys(chance.one_in(3)), has_delays(chance.one_in(2)),
           has_bursts(chance.one_in(3)), has_failures(chance.one_in(2)),
           has_stubborn_handlers(chance.one_in(2)), has_busy_handlers(chance.one_in(2)),
@@ -125,14 +155,18 @@ struct scenario {
     bool has_weeks; ///< waits last for days, the wall clock leaps over them, and maintenance runs
     bool surrounds_workflows = false; ///< with a stored rate, and with faults during their steps
 
-    /// Runs with bursts take long enough without it.
-    [[nodiscard]] bool has_bounded_queue() const { return !has_bursts; }
+    /// Most runs with bursts take long enough without it.
+    [[nodiscard]] bool has_bounded_queue() const { return !has_bursts || has_forwarding; }
 
     /// Set for the last part of a run, in which every new handler succeeds at once.
     bool is_winding_down = false;
     /// Set while another program locks the file.
     bool is_locked = false;
+    /// Set while handlers throw `unavailable`.
+    bool is_offline = false;
 };
+
+class capacities;
 
 /// What the parts of a run act on.
 struct stage {
@@ -140,6 +174,7 @@ struct stage {
     storage& data;
     ledger& book;
     const scenario& plan;
+    capacities& bounded;
 };
 
 } // namespace skein::simulation

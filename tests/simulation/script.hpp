@@ -67,9 +67,9 @@ struct scripted_step {
     // A wait begins between its first call and its first suspension.
     std::optional<countdown> since_call = {};
     std::optional<countdown> since_suspension = {};
-    bool was_clock_set = false;
     bool is_signalled = false; ///< surely in time
     bool is_ended_by_operator = false;
+    instant ended_by_operator_at{};
 };
 
 using script = std::vector<scripted_step>;

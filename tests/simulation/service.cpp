@@ -1,5 +1,6 @@
 #include "simulation/service.hpp"
 
+#include "simulation/capacities.hpp"
 #include "simulation/performance.hpp"
 #include "simulation/workflow_call.hpp"
 
@@ -40,6 +41,7 @@ asio::awaitable<void> use_database(stage parts, call started, Held* held)
         if (chance.one_in(2)) {
             const auto length = chance.one_of<instant>({0s, 1s, 2s, 10s, 60s});
             chance.note(started.item, "is extended by " + in_seconds(length));
+            parts.book.on_extension(started, length);
             co_await held->extend(length);
         } else if (chance.one_in(2)) {
             co_await children.enqueue(child);
@@ -61,6 +63,9 @@ asio::awaitable<void> perform(stage parts, call started, Held* held)
     if (act.uses_database) {
         auto use = use_database(parts, started, held);
         co_await std::move(use);
+    }
+    if (parts.plan.has_forwarding && (held->attempt() > 1 || parts.surroundings.one_in(2))) {
+        co_await parts.bounded.forward(&host);
     }
     auto work = host.sleep(act.work, act.heeded_stop());
     co_await std::move(work);
@@ -160,12 +165,15 @@ auto blocking_handler(const stage& parts, worker& runner)
 
 /// Begins a performance for each job. The first one decides how long the call works.
 std::list<performance> begin_batch(const stage& parts, worker& runner, const batch<>& jobs,
-                                   std::size_t max_size, const std::stop_token& stop)
+                                   const batch_options& sizes, const std::stop_token& stop)
 {
     std::vector<std::string> names;
+    std::size_t bytes = 0;
     for (const batch_item<>& item : jobs) {
         names.push_back(name_of_job(item.job().id()));
+        bytes += item.job().payload().size();
     }
+    const std::size_t max_size = bytes > sizes.max_bytes ? 1 : sizes.max_size;
     parts.surroundings.note("", runner.name + " has a batch of " + std::to_string(jobs.size()));
     std::list<performance> acts;
     for (const batch_item<>& item : jobs) {
@@ -229,6 +237,13 @@ void conclude_batch(const stage& parts, std::list<performance>& acts, batch<>& j
             } else if (!act.steps->is_suspended()) {
                 item->mark_retried("a step has failed");
             }
+        } catch (const unavailable&) {
+            for (performance& other : acts) {
+                if (!other.has_script_thrown) {
+                    other.end(ending::finds_outage);
+                }
+            }
+            throw;
         } catch (const snooze& request) {
             item->mark_snoozed(request.delay());
         } catch (const permanent_failure& failure) {
@@ -243,7 +258,8 @@ void conclude_batch(const stage& parts, std::list<performance>& acts, batch<>& j
 batch_options choose_batches(world& chance)
 {
     return {.max_size = chance.one_of<std::size_t>({2, 5, 50}),
-            .max_wait = chance.one_of<duration>({0s, 300ms, 2s})};
+            .max_wait = chance.one_of<duration>({0s, 300ms, 2s}),
+            .max_bytes = chance.one_of<std::size_t>({2'000, 1'000'000})};
 }
 
 asio::awaitable<void> run_batches(const stage& parts, worker& runner, const worker_options& options)
@@ -251,7 +267,7 @@ asio::awaitable<void> run_batches(const stage& parts, worker& runner, const work
     const batch_options sizes = choose_batches(parts.surroundings);
     const auto coroutine = [parts, &runner, sizes](batch<>& jobs,
                                                    std::stop_token stop) -> asio::awaitable<void> {
-        std::list<performance> acts = begin_batch(parts, runner, jobs, sizes.max_size, stop);
+        std::list<performance> acts = begin_batch(parts, runner, jobs, sizes, stop);
         co_await asio::this_coro::reset_cancellation_state(asio::disable_cancellation());
         auto work = runner.host->sleep(acts.front().work, acts.front().heeded_stop());
         co_await std::move(work);
@@ -259,7 +275,7 @@ asio::awaitable<void> run_batches(const stage& parts, worker& runner, const work
         conclude_batch(parts, acts, jobs);
     };
     const auto function = [parts, &runner, sizes](batch<>& jobs, const std::stop_token& stop) {
-        std::list<performance> acts = begin_batch(parts, runner, jobs, sizes.max_size, stop);
+        std::list<performance> acts = begin_batch(parts, runner, jobs, sizes, stop);
         runner.host->block(acts.front().work, acts.front().heeded_stop());
         conclude_batch(parts, acts, jobs);
     };
@@ -273,12 +289,16 @@ asio::awaitable<void> run_batches(const stage& parts, worker& runner, const work
 
 /// Chooses the options that workers on jobs and on messages have in common.
 template <class Options>
-Options choose_options(world& chance, const worker& runner)
+Options choose_options(const stage& parts, const worker& runner)
 {
+    world& chance = parts.surroundings;
+    // A process that meets only the last 100 ms of a lock grants no grace period.
+    const duration shortest_lease = parts.plan.has_slow_card ? 2s : 1s;
     Options options;
     options.concurrency = runner.concurrency;
     options.worker = runner.name;
-    options.visibility = chance.one_of<std::optional<duration>>({1s, 2s, 3s, 10s, std::nullopt});
+    options.visibility =
+        chance.one_of<std::optional<duration>>({shortest_lease, 2s, 3s, 10s, std::nullopt});
     options.backoff = {.initial = first_backoff, .max = longest_backoff};
     options.time_limit = runner.time_limit;
     options.soft_deadline = chance.one_of<duration>({0s, 2s});
@@ -294,7 +314,7 @@ Options choose_options(world& chance, const worker& runner)
 asio::awaitable<void> run_jobs(const stage& parts, worker& runner)
 {
     world& chance = parts.surroundings;
-    auto options = choose_options<worker_options>(chance, runner);
+    auto options = choose_options<worker_options>(parts, runner);
     if (parts.plan.has_batches && runner.queue == plain_queue &&
         !chance.one_in(parts.plan.has_workflows ? 2 : 3)) {
         return run_batches(parts, runner, options);
@@ -334,7 +354,7 @@ asio::awaitable<void> run_jobs(const stage& parts, worker& runner)
 
 asio::awaitable<void> run_messages(const stage& parts, worker& runner)
 {
-    auto options = choose_options<message_worker_options>(parts.surroundings, runner);
+    auto options = choose_options<message_worker_options>(parts, runner);
     options.failures = {.destination = to_dead_letters{dead_message_queue},
                         .max_attempts = max_message_attempts};
     const auto coroutine = [parts, &runner](message& held, const std::stop_token& stop) {

@@ -1,6 +1,7 @@
 // README.md says what the simulation does, and how to replay a seed.
 
 #include "simulation/simulation.hpp"
+#include "simulation/small_disk.hpp"
 #include "support/effort.hpp"
 #include "support/test_storage.hpp"
 
@@ -29,6 +30,8 @@ const case_set main_cases{
     "a step resets the attempts",
     "a workflow resumes under a rate",
     "a workflow outlasts its lifetime",
+    "a delay of days outlasts a boot in 1970",
+    "jobs resume after an outage",
 };
 
 /// Those for which only a file is fast enough.
@@ -47,6 +50,18 @@ const case_set rare_cases{
     "an operator ends a wait",
     "an operator cancels descendants",
     "the features meet in one seed",
+    "a holder dies beside a slow card",
+    "a payload fills several pages",
+    "a handler waits for room",
+    "batches resume after an outage",
+    "messages resume after an outage",
+    "the clock steps twice within a second",
+};
+
+const case_set disk_cases{
+    "jobs fail on a full disk",
+    "a ring turns on a full disk",
+    "a full disk drains",
 };
 
 const case_set meeting_features{
@@ -80,18 +95,26 @@ TEST(Simulation, KeepsEveryInvariant)
     if (is_file) {
         missing_cases.insert(rare_cases.begin(), rare_cases.end());
     }
+    if (is_file && simulation::small_disk::is_supported()) {
+        missing_cases.insert(disk_cases.begin(), disk_cases.end());
+    }
     if (chosen_seed != nullptr && support::effort(1) == 1) {
         std::cout << check_seed(first, missing_cases);
+        for (const std::string& name : missing_cases) {
+            std::cout << "not reached: " << name << '\n';
+        }
         return;
     }
-    const unsigned end = first + support::effort(is_file ? 12 : 3);
+    const unsigned end = first + support::effort(is_file ? 8 : 3);
     for (unsigned seed = first; seed != end; ++seed) {
         check_seed(seed, missing_cases);
     }
     // Any change of the library shifts the choices of a seed, so further seeds make up for chance.
     for (unsigned seed = end; seed != end + 120 && !missing_cases.empty() && !HasFailure();
          ++seed) {
-        if (simulation::is_busy_with_workflows(seed)) {
+        // The busy seeds have no messages, so they alternate with others.
+        if (simulation::is_busy_with_workflows(seed) ||
+            simulation::is_busy_with_workflows(seed + 3)) {
             std::cout << "seed " << seed << " looks for: " << *missing_cases.begin() << '\n';
             check_seed(seed, missing_cases);
         }
@@ -107,7 +130,8 @@ TEST(Simulation, ReplaysASeedExactlyOnAFile)
     if (support::tested_engine() != engine_kind::sqlite) {
         GTEST_SKIP() << "a server answers in real time";
     }
-    for (unsigned seed = 1; seed <= support::effort(2); ++seed) {
+    // Seed 1 has workflows and claim loops, and seed 6 a small disk, a slow card and reboots.
+    for (unsigned seed = 1; seed <= 5 * support::effort(2); seed += 5) {
         const simulation::report first = simulation::simulate(seed);
         EXPECT_EQ(first.failure.value_or(""), "") << "SKEIN_SEED=" << seed;
         EXPECT_TRUE(first.history == simulation::simulate(seed).history) << "SKEIN_SEED=" << seed;

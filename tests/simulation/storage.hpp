@@ -4,6 +4,7 @@
 
 #include <skein/database.hpp>
 
+#include <filesystem>
 #include <memory>
 #include <string>
 
@@ -27,6 +28,9 @@ public:
     virtual void restore(const std::string& process) = 0;
     /// Called before the handlers of a process run.
     virtual void switch_to(const std::string& /*process*/) {}
+
+    /// The folder of the file; empty on a server.
+    [[nodiscard]] virtual std::filesystem::path folder() const { return {}; }
 
     /// Another program takes the write lock. Returns false on a server, which has no such lock.
     virtual bool lock() { return false; }

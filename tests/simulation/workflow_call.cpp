@@ -1,5 +1,6 @@
 #include "simulation/workflow_call.hpp"
 
+#include "simulation/capacities.hpp"
 #include "simulation/orders.hpp"
 #include "simulation/workflow_requests.hpp"
 #include "support/test_storage.hpp"
@@ -220,6 +221,7 @@ asio::awaitable<std::string> workflow_call::enqueue_bounded_child(const scripted
     const std::vector<new_job> jobs(1, new_job("0", options));
     const queue target = host_.db().queue(bounded_queue);
     const std::vector<std::int64_t> ids = co_await held_.enqueue_children(step->name, target, jobs);
+    parts_.bounded.on_child(ids.at(0));
     co_return name_of_job(ids.at(0));
 }
 
@@ -319,8 +321,8 @@ void workflow_call::on_suspension(scripted_step& step)
 {
     world& history = parts_.surroundings;
     is_suspended_ = record_.claims[claim_index_].is_suspended = true;
-    record_.claims[claim_index_].is_closed_in_outage =
-        host_.state() == condition::closing && parts_.plan.is_locked;
+    record_.claims[claim_index_].may_have_dropped_step =
+        (host_.state() == condition::closing && parts_.plan.is_locked) || history.is_disk_full();
     const bool is_certain = !may_be_given_back(step);
     history.note(call_.item, (is_certain ? "waits in " : "may be given back in ") + step.label +
                                  ", " + to_string(step.kind) + " '" + step.name +
@@ -394,7 +396,8 @@ bool workflow_call::may_be_given_back(const scripted_step& step) const
     return call_.runner->stopper.stop_requested() ||
            (step.kind == step_kind::children && step.children.empty()) ||
            (failed_ && failed_->answer.failure != failure_type::standard) ||
-           parts_.plan.is_locked || parts_.surroundings.now() != current_.began_at ||
+           parts_.surroundings.is_disk_full() || parts_.plan.is_locked ||
+           parts_.surroundings.now() != current_.began_at ||
            host_.was_impaired_since(is_server ? instant::zero() : current_.began_at);
 }
 

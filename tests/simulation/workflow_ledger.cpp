@@ -74,22 +74,19 @@ void workflow_ledger::on_wait_called(scripted_step& step, bool is_winding_down)
     if (!step.since_call && step.length) {
         step.length = is_winding_down ? std::min(*step.length, tick) : *step.length;
         step.since_call = countdown::from_now(world_, *step.length);
-        step.was_clock_set = world_.is_clock_set();
     }
 }
 
-/// Unlike a delay, a wait that began in 1970 is over when the clock is set.
 bool workflow_ledger::may_be_over(const scripted_step& wait) const
 {
-    return wait.is_ended_by_operator ||
-           (wait.since_call &&
-            (wait.since_call->may_be_over(world_) || wait.was_clock_set != world_.is_clock_set()));
+    return wait.is_ended_by_operator || (wait.since_call && wait.since_call->may_be_over(world_));
 }
 
-/// If the clock is set back before the job resumes, the wait begins again.
+/// If the clock is set back before the job resumes, or is set after a boot, the wait begins again.
 bool workflow_ledger::is_surely_ended(const scripted_step& wait) const
 {
-    return wait.is_ended_by_operator && !world_.was_set_back();
+    return wait.is_ended_by_operator && !world_.was_set_back() && world_.is_clock_set() &&
+           world_.set_at() < wait.ended_by_operator_at;
 }
 
 void workflow_ledger::on_suspension(const item_record& job, wait_record& wait, instant called_at)
@@ -212,7 +209,8 @@ void workflow_ledger::on_released(item_record& job)
     if (!job.wait) {
         return;
     }
-    const instant rounding{1}; // the observer gets a floating-point number
+    // The observer gets a floating-point number; see also `delay_from_now`.
+    const instant rounding{world_.is_disk_full() ? 1'001 : 1};
     if (job.delay.length - rounding > job.wait->longest_delay.value_or(instant::max())) {
         fail(job.id, "is suspended beyond the end of its wait");
     }
@@ -241,6 +239,7 @@ void workflow_ledger::on_wait_ended(item_record& job)
         return;
     }
     job.latest_wait->is_ended_by_operator = true;
+    job.latest_wait->ended_by_operator_at = world_.now();
     job.delay = {};
 }
 

@@ -124,13 +124,15 @@ private:
     std::uint64_t last_number_ = 0;
 };
 
-world::world(unsigned seed) : clock_(std::make_shared<simulated_clock>()), random_(seed)
+world::world(unsigned seed)
+    : clock_(std::make_shared<simulated_clock>()), random_(seed),
+      true_offset_(true_start.time_since_epoch())
 {
     next_device_seed = seed << 16U;
     clock_->steady_offset = std::chrono::seconds{seed}; // the jitter of pauses follows from it
     is_clock_set_ = !one_in(6);
     if (is_clock_set_) {
-        clock_->wall_offset = true_start.time_since_epoch();
+        clock_->wall_offset = true_offset_;
     }
 }
 
@@ -157,16 +159,27 @@ void world::ring_short_alarms()
 void world::set_wall_clock()
 {
     note("", "the wall clock, which has started in 1970, is set");
-    clock_->wall_offset = true_start.time_since_epoch();
+    clock_->wall_offset = true_offset_;
     is_clock_set_ = true;
+    stepped_at_ = set_at_ = now();
+}
+
+void world::pass_night()
+{
+    note("", "a day later, the device boots in 1970");
+    true_offset_ += std::chrono::days{1};
+    steps_ahead_ += std::chrono::days{1};
+    clock_->wall_offset = -now();
+    is_clock_set_ = false;
     stepped_at_ = now();
 }
 
 void world::step_wall_clock(instant step)
 {
     note("", "the wall clock steps by " + in_seconds(step));
-    clock_->wall_offset = clock_->wall_offset.load() + step;
-    was_set_back_ = was_set_back_ || step < instant::zero();
+    true_offset_ += step;
+    clock_->wall_offset = true_offset_;
+    set_back_at_ = step < instant::zero() ? now() : set_back_at_;
     steps_ahead_ += std::max(step, instant::zero());
     stepped_at_ = now();
 }

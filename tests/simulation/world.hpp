@@ -41,13 +41,24 @@ public:
 
     [[nodiscard]] bool is_clock_set() const { return is_clock_set_; }
     void set_wall_clock();
+    /// Lets a day pass while the device is switched off, and starts the clock in 1970 again.
+    void pass_night();
+    /// When it was last set after a start in 1970.
+    [[nodiscard]] instant set_at() const { return set_at_; }
     /// A negative step sets it back.
     void step_wall_clock(instant step);
     /// When it was last stepped or set.
     [[nodiscard]] instant stepped_at() const { return stepped_at_; }
-    [[nodiscard]] bool was_set_back() const { return was_set_back_; }
+    [[nodiscard]] bool was_set_back() const { return set_back_at_ != long_ago; }
+    [[nodiscard]] instant set_back_at() const { return set_back_at_; }
     /// `now` plus all steps ahead, which nobody can tell from time that has passed.
     [[nodiscard]] instant apparent_now() const { return now() + steps_ahead_; }
+
+    // The disk. It counts as full from the start of a flood until that has drained.
+
+    void note_full_disk() { disk_full_at_ = now(); }
+    [[nodiscard]] bool was_disk_full_since(instant time) const { return disk_full_at_ >= time; }
+    [[nodiscard]] bool is_disk_full() const { return was_disk_full_since(now() - tick); }
 
     // Choices.
 
@@ -92,7 +103,10 @@ private:
     std::shared_ptr<simulated_clock> clock_;
     std::mt19937 random_;
     bool is_clock_set_ = false;
-    bool was_set_back_ = false;
+    instant true_offset_; ///< of the wall clock from `now`, once it is set
+    instant set_at_ = long_ago;
+    instant set_back_at_ = long_ago;
+    instant disk_full_at_ = long_ago;
     instant stepped_at_ = long_ago;
     instant steps_ahead_{};
     std::vector<entry> history_;

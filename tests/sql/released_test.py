@@ -201,7 +201,7 @@ class ReleasedInterface(Fixture):
         self.value("skein_enqueue('q', '1')")
         for function in "skein_release", "skein_ack":
             [(job, _payload, attempt, max_attempts, _headers)] = self.rows("* FROM skein_claim('q', 'w')")
-            self.assertEqual(max_attempts - attempt, 2)
+            self.assertEqual(max_attempts - attempt, 9)
             self.assertTrue(self.value(f"{function}(?, 'w', ?)", job, attempt))
 
 

@@ -39,10 +39,10 @@ asio::awaitable<void> handle(job held, std::minstd_rand& random, job_tally& coun
         break;
     case 1:
         EXPECT_EQ(held.payload(), "null");
-        static_cast<void>(held.retry()); // the handle is dropped before the commit
+        static_cast<void>(held.retry(0s)); // the handle is dropped before the commit
         break;
     case 2: {
-        const skein::retry_outcome outcome = co_await held.retry();
+        const skein::retry_outcome outcome = co_await held.retry(0s);
         EXPECT_EQ(outcome, skein::retry_outcome::waiting);
         break;
     }

@@ -147,7 +147,7 @@ TEST_F(PostgresTransfer, KeepsTheUncountedAttemptsAndTheLapsesOfJobsInEveryState
         for (const std::int64_t id : {1, 2, 3}) {
             const job_info info = sync_wait(db.find_job(id)).value();
             EXPECT_EQ(info.attempts, 2);
-            EXPECT_EQ(info.max_attempts, 3);
+            EXPECT_EQ(info.max_attempts, 10);
             EXPECT_EQ(info.lapses, 1);
         }
     });

@@ -23,6 +23,8 @@ class Browser:
             ["bash", "-c", f'exec "$@" 3<&{commands} 4>&{answers}', "bash", shutil.which("chromium"),
              "--headless", "--disable-gpu", "--disable-background-networking", "--no-first-run",
              "--hide-scrollbars",
+             # Preparing the address bar's popups would take half of the work of a start.
+             "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup",
              "--disable-dev-shm-usage", "--remote-debugging-pipe",
              f"--user-data-dir={self.profile.name}", *as_root, "about:blank"],
             pass_fds=(commands, answers), stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL)

@@ -176,6 +176,7 @@ class Dashboard(unittest.TestCase):
         end = time.monotonic() + 30
         while text not in (found := self.get(page).page.text):
             self.assertLess(time.monotonic(), end, f"no {text!r} in {found}")
+            time.sleep(0.05)
 
     def wait_for_status(self, page, status, **headers):
         """Reads a page until it has this status, and returns that answer."""

@@ -15,7 +15,7 @@ int main()
     const mailer broken{.folder = "no such folder"};
 
     const receipt email{.order = 1, .to = "ann@example.org"};
-    skein::sync_wait(receipts.enqueue(email));
+    skein::sync_wait(receipts.enqueue(email, {.max_attempts = 3}));
 
     skein::testing::drain_report report;
     for (int attempt = 1; attempt <= 3; ++attempt) {

@@ -12,7 +12,7 @@ asio::awaitable<void> place_order(skein::database db, std::string customer)
             tx.execute("INSERT INTO orders (customer) VALUES ($1) RETURNING id", customer).one();
 
         const receipt email{.order = added.get<std::int64_t>("id"), .to = customer};
-        return db.queue("receipts").enqueue(tx, email);
+        return db.queue("receipts").enqueue(tx, email, {.max_attempts = 3});
     };
     const skein::enqueued_job job = co_await db.transaction(write_order);
     std::cout << "job " << job.id << " will send the receipt\n";

@@ -42,6 +42,7 @@ struct handled {
         failed_for_good,
         snoozed,
         released,
+        unavailable,
         suspended,
         suspended_in_race, ///< in one branch of Asio's `||` or `&&`
         kind_unknown
@@ -53,6 +54,7 @@ struct handled {
     duration delay{0};                 ///< how long it is snoozed
     /// What the job waits for instead of a delay, if `throttled` has snoozed it.
     std::shared_ptr<const core::permit_wait> permit_wait;
+    std::exception_ptr damage; ///< the failure, if its code is `errc::damaged`
 };
 
 /// The outcome that a handler's exception stands for.

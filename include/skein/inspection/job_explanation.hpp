@@ -26,6 +26,8 @@ enum class reason_kind {
     queue_at_limit, ///< its queue runs as many jobs as `queue_settings::concurrency` allows
     no_worker,      ///< no live worker is registered for its queue
     unknown_kind,   ///< its queue has live workers, but none of them knows its kind
+    unavailable,    ///< a worker of its queue pauses, because a handler has thrown `unavailable`
+    disk_full,      ///< the disk of the file is full, which can delay its claim and its steps
     queued,         ///< it can be claimed, after the jobs ahead of it
     lease_lapsed,   ///< its worker no longer extends its lease
     crash_suspect,  ///< it has lost a lease, and has one attempt left; see `run`

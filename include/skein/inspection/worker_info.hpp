@@ -46,6 +46,10 @@ struct worker_info {
     /// strings are meant for people, and their wording may change.
     std::vector<std::string> hung_handlers;
 
+    /// While the worker pauses and probes: the message of the latest `unavailable` that its handler
+    /// has thrown, cut after 300 bytes.
+    std::optional<std::string> outage;
+
     clock::wall_time started_at;
     clock::wall_time last_heartbeat; ///< its last report
     /// False after 90 s without a report: its process was killed, or cannot write. The entry is

@@ -22,7 +22,7 @@ struct drain_counts {
     std::size_t finished = 0; ///< the handler returned
     std::size_t retried = 0;  ///< to be tried again
     std::size_t dead = 0;     ///< became dead letters; messages moved or parked as failed
-    std::size_t snoozed = 0;  ///< postponed or suspended by the handler, or of an unknown kind
+    std::size_t snoozed = 0;  ///< postponed, suspended, `unavailable`, or of an unknown kind
     std::size_t settled = 0;  ///< finished by the handler itself, or moved away
     std::size_t lost = 0;     ///< the lease was lost before the handler ended
 
@@ -82,7 +82,8 @@ namespace skein::testing::inline v1_0 {
 /// applies to a schedule that another transaction has locked, such as that of a running scheduler.
 ///
 /// Failed jobs are due again after their pause: advance the clock (see `manual_clock`) and drain
-/// again. A handler that always snoozes its job without a delay is called forever.
+/// again. A handler that always snoozes its job without a delay is called forever. Once a handler
+/// has thrown `unavailable`, the drain claims nothing more.
 ///
 /// A `throttled` job without a permit is held, and counts as `snoozed`. `rate_limit::take` advances
 /// a `manual_clock` to the time of its permit, so jobs that fall due meanwhile run, too. Nothing

@@ -4,7 +4,9 @@
 
 #include <skein/error.hpp>
 
+#include <algorithm>
 #include <cmath>
+#include <limits>
 #include <string>
 
 namespace skein::arguments {
@@ -22,7 +24,13 @@ batch_limits checked_batch_limits(const batch_options& options)
         throw error(errc::invalid_argument, "max_wait: " + std::to_string(seconds) +
                                                 " s is not accepted; expected zero to 24 hours");
     }
-    return {options.max_size, std::chrono::round<std::chrono::nanoseconds>(options.max_wait)};
+    if (options.max_bytes == 0) {
+        throw error(errc::invalid_argument, "max_bytes: 0 is not accepted; expected 1 or more");
+    }
+    const auto max_bytes =
+        std::min<std::uint64_t>(options.max_bytes, std::numeric_limits<std::int64_t>::max());
+    return {options.max_size, std::chrono::round<std::chrono::nanoseconds>(options.max_wait),
+            static_cast<std::int64_t>(max_bytes)};
 }
 
 } // namespace skein::arguments

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 
 namespace skein::arguments {
 
@@ -11,6 +12,7 @@ namespace skein::arguments {
 struct batch_limits {
     std::size_t max_size = 1;
     std::chrono::nanoseconds max_wait{0};
+    std::int64_t max_bytes = 1;
 };
 
 /// Throws `errc::invalid_argument`, naming the option.

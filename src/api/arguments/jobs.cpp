@@ -355,9 +355,14 @@ backend::job_action ack()
     return make_action(action_kind::ack);
 }
 
-backend::job_action retry(duration delay, std::string_view error)
+backend::job_action retry(std::optional<duration> delay, std::string_view error)
 {
-    return make_delayed_action(action_kind::retry, delay, error);
+    backend::job_action action =
+        make_delayed_action(action_kind::retry, delay.value_or(duration::zero()), error);
+    if (!delay) {
+        action.backoff = {backoff(), 1};
+    }
+    return action;
 }
 
 backend::job_action fail(std::string_view error)

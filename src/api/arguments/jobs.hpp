@@ -81,7 +81,7 @@ checked_claim(const runtime::engine& database, std::size_t max_count, const clai
 namespace skein::arguments::job_actions {
 
 [[nodiscard]] backend::job_action ack();
-[[nodiscard]] backend::job_action retry(duration delay, std::string_view error);
+[[nodiscard]] backend::job_action retry(std::optional<duration> delay, std::string_view error);
 [[nodiscard]] backend::job_action fail(std::string_view error);
 [[nodiscard]] backend::job_action extend(duration visibility);
 [[nodiscard]] backend::job_action release();

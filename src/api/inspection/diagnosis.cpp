@@ -2,6 +2,7 @@
 
 #include "api/arguments/common.hpp"
 #include "api/inspection/known_kinds.hpp"
+#include "api/inspection/outages.hpp"
 #include "api/inspection/wording.hpp"
 #include "backend/capacity.hpp"
 #include "runtime/time.hpp"
@@ -152,6 +153,12 @@ private:
                                  "nobody works on " + transport + ", which has " + backlog,
                                  "start a worker for the transport", finding_subject::transport,
                                  prefix});
+        } else if (const auto outage =
+                       find_outage(inventory_.workers, finding_subject::transport, prefix);
+                   outage && counts.waiting != 0) {
+            findings_.push_back({finding_kind::backlog, level,
+                                 transport + " has a backlog of " + backlog + "; " + *outage,
+                                 outage_advice, finding_subject::transport, prefix});
         } else if (level != log_level::info) {
             findings_.push_back({finding_kind::backlog, level,
                                  transport + " has a backlog of " + backlog,
@@ -194,6 +201,11 @@ private:
             age > options_.max_job_age / error_factor) {
             add(finding_kind::no_worker, std::max(level, log_level::warning),
                 "nobody works on " + queue + wait, "start a worker for the queue");
+        } else if (const auto outage =
+                       find_outage(inventory_.workers, finding_subject::queue, name);
+                   outage && counts.pending != 0) {
+            add(finding_kind::backlog, level, queue + " has a backlog" + wait + "; " + *outage,
+                outage_advice);
         } else if (level != log_level::info) {
             check_backlog(name, counts, level, wait);
         }
@@ -316,14 +328,18 @@ private:
 
     void check_schedules()
     {
+        const bool has_full_queue =
+            std::ranges::count(findings_, finding_kind::queue_full, &finding::kind) != 0;
+        const std::string advice =
+            std::string(has_full_queue ? "make room if its queue is full; otherwise " : "") +
+            "run a scheduler, or pause the schedule";
         for (const auto& [name, due_at] : inventory_.overdue_schedules) {
             const log_level level = severity_of(age_of(due_at), options_.max_schedule_delay);
             if (level != log_level::info) {
                 findings_.push_back({finding_kind::overdue_schedule, level,
                                      "the schedule " + in_quotes(name) + " is overdue by " +
                                          format_duration(age_of(due_at)),
-                                     "run a scheduler, or pause the schedule",
-                                     finding_subject::schedule, name});
+                                     advice, finding_subject::schedule, name});
             }
         }
     }

@@ -1,6 +1,7 @@
 // `database::explain_job`: reads the facts about a job, and puts them into words.
 
 #include "api/inspection/known_kinds.hpp"
+#include "api/inspection/outages.hpp"
 #include "api/inspection/wording.hpp"
 #include "backend/driver.hpp"
 #include "backend/events.hpp"
@@ -217,6 +218,16 @@ job_reason reason_for_delay(const job_info& job, const job_surroundings& facts)
     return {reason_kind::not_due, what, "wait, or make it due now"};
 }
 
+void mention_unset_clock(job_reason& reason, const job_info& job, clock::wall_time now)
+{
+    const clock::wall_time stored_at = std::min(job.created_at, job.run_at);
+    if (core::is_untrue_time(runtime::to_seconds(now), runtime::to_seconds(stored_at))) {
+        reason.what += ", by a clock that has not been set";
+        reason.advice =
+            "set the clock; until then, a delay counts from the next claim on its queue";
+    }
+}
+
 /// Returns, for example: job 3 on "a" (its lease ends in 30 s).
 std::string describe_key_holder(const job_info& holder, const job_surroundings& facts)
 {
@@ -310,8 +321,9 @@ std::optional<job_reason> reason_for_suspicion(const job_info& job)
         return std::nullopt;
     }
     return job_reason{reason_kind::crash_suspect,
-                      lapses_of(lapses) + " and has one attempt left, and each process runs only "
-                                          "one such job at a time",
+                      lapses_of(lapses) +
+                          " and has one attempt left, and each process lets "
+                          "one such job run for up to a minute before it starts the next",
                       "wait for the other jobs of that crash, or start more processes"};
 }
 
@@ -342,6 +354,7 @@ std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surround
     }
     if (!is_due) {
         reasons.push_back(reason_for_delay(job, facts));
+        mention_unset_clock(reasons.back(), job, facts.now);
     }
     for (const job_hold& hold : job.holds) {
         if (hold.reason == hold_reason::concurrency_key) {
@@ -357,6 +370,11 @@ std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surround
     if (will_be_held) {
         reasons.push_back(reason_for_key(*facts.standing.concurrency_key, facts));
     }
+    if (!facts.standing.disk_shortage.empty()) {
+        reasons.push_back({reason_kind::disk_full,
+                           "the disk is full, so " + facts.standing.disk_shortage,
+                           "make room on the disk, or cancel jobs or purge dead letters"});
+    }
     if (facts.capacity.workers == 0) {
         reasons.push_back({reason_kind::no_worker, "no live worker is registered for " + queue,
                            "start a worker, unless a program claims from it without registering"});
@@ -366,9 +384,16 @@ std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surround
                            "no live worker of " + queue + " knows its kind " + excerpt_of(job.kind),
                            unknown_kind_advice});
     }
+    const auto outage = find_outage(facts.workers, finding_subject::queue, job.queue);
+    if (outage) {
+        reasons.push_back({reason_kind::unavailable, *outage, outage_advice});
+    }
     if (is_due && !facts.is_paused && !job.is_held && !will_be_held) {
         add_queue_settings(job, facts, reasons);
         reasons.push_back(reason_for_position(facts));
+        if (outage) {
+            reasons.back().advice.clear(); // more workers would not help
+        }
     }
     return reasons;
 }

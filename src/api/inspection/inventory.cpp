@@ -106,7 +106,7 @@ asio::awaitable<std::vector<finding>> run_checks(shared_driver driver, check_opt
             co_await complete(driver, &*check.contents);
         } catch (const error& failure) {
             const bool is_explained =
-                failure.code() == errc::storage_failure &&
+                (failure.code() == errc::storage_failure || failure.code() == errc::damaged) &&
                 std::ranges::count(check.findings, log_level::error, &finding::level) != 0;
             if (!is_explained) {
                 throw;

@@ -72,9 +72,14 @@ private:
 
     [[nodiscard]] bool can_pile_up() const noexcept override { return !has_worker_; }
 
-    /// A worker also repeats an ack that the disk has refused.
+    /// A worker also repeats an ack that the disk has refused. But if the disk stays full, the job
+    /// must give up its slot to those that can finish and make room.
     [[nodiscard]] bool outlasts(const std::exception_ptr& failure) const override
     {
+        constexpr std::int64_t tries_on_full_disk = 5;
+        if (has_worker_ && runtime::is_disk_full(failure)) {
+            return lease_->engine().count_failure_of(subject()) < tries_on_full_disk;
+        }
         return runtime::is_obstacle(failure) || (has_worker_ && runtime::is_disk_failure(failure));
     }
 
@@ -296,7 +301,7 @@ duration step_call::pause_after(const std::exception_ptr& obstacle) const
                               "' keep being given back by a step: " + runtime::text_of(obstacle));
     }
     const auto jitter = static_cast<double>(core::stable_hash(step + std::to_string(count)) % 500);
-    return count > 0 ? pauses.delay(count, 1 - jitter / 1000) : duration::zero();
+    return count > 0 ? pauses.delay(count, 1 - jitter / 500) : duration::zero();
 }
 
 void step_call::end_claim_after(const std::exception_ptr& failure) const
@@ -322,6 +327,10 @@ void step_call::end_claim_after(const std::exception_ptr& failure) const
         std::rethrow_exception(failure);
     } catch (const snooze& request) {
         log.end_claim(arguments::job_actions::snooze(request.delay()), failure);
+    } catch (const unavailable&) {
+        log.end_claim(lease->handler.has_worker ? arguments::job_actions::release()
+                                                : failed_attempt(*lease, runtime::text_of(failure)),
+                      failure);
     } catch (const permanent_failure& reason) {
         log.end_claim(arguments::job_actions::fail(reason.what()), failure);
     } catch (...) {

@@ -102,6 +102,7 @@ bool is_answer(const step_call& call, const detail::step_function& function,
     return !runtime::is_obstacle(failure) && !runtime::is_final_or_corrupt(failure) &&
            !runtime::is_disk_failure(failure) && !runtime::is_caught_as<std::bad_alloc>(failure) &&
            !runtime::is_caught_as<snooze>(failure) && !runtime::is_caught_as<suspension>(failure) &&
+           !runtime::is_caught_as<unavailable>(failure) &&
            !runtime::is_caught_as<unstorable_value>(failure);
 }
 

@@ -7,6 +7,7 @@
 #include "command/subcommands.hpp"
 
 #include <memory>
+#include <optional>
 #include <utility>
 
 namespace skein::command {
@@ -24,6 +25,7 @@ struct settle_arguments {
     std::string claim;
     std::string error;
     duration time{0}; ///< a delay, or the length of a lease
+    std::optional<duration> retry_delay;
 };
 
 void print(const output& out, const skein::job& job, const std::string& claim)
@@ -99,7 +101,8 @@ asio::awaitable<exit_code> retry(session ctx, settle_arguments args)
 {
     const skein::database db = ctx.open(intent::change);
     skein::job job = co_await claimed_job(db, args.claim);
-    const retry_outcome outcome = co_await in_one_attempt(db, job.retry(args.time, args.error));
+    const retry_outcome outcome =
+        co_await in_one_attempt(db, job.retry(args.retry_delay, args.error));
     if (outcome == retry_outcome::dead) {
         ctx.out.print("that was the last attempt: the job is a dead letter");
     }
@@ -171,9 +174,9 @@ void add_claims(const command_group& program)
     claiming.group("Jobs in scripts");
     add_duration(extending, "DURATION", args->time, "The new length of the lease, counted from now")
         .required();
-    for (CLI::App* const command : {&retrying, &releasing}) {
-        add_duration(*command, "--delay", args->time, "How long until it is due again");
-    }
+    add_duration(retrying, "--delay", args->retry_delay,
+                 "How long until it is due again (default: 5s, doubled with each failure)");
+    add_duration(releasing, "--delay", args->time, "How long until it is due again");
     retrying.add_option("--error", args->error, "The error to record");
     failing.add_option("--error", args->error, "The error to record");
 }

@@ -6,7 +6,6 @@
 #include "command/subcommands.hpp"
 #include "text/format.hpp"
 
-#include <array>
 #include <memory>
 #include <utility>
 
@@ -66,10 +65,8 @@ enqueue_batch(skein::queue queue, std::shared_ptr<const enqueue_arguments> args,
     const std::vector<enqueued_job> enqueued = co_await queue.enqueue_many(jobs);
     std::vector<sent_payload> sent;
     for (const enqueued_job& job : enqueued) {
-        constexpr std::array outcomes{"created", "changed", "skipped"};
-        const char* const outcome = outcomes.at(static_cast<std::size_t>(job.outcome));
         json_object object;
-        object.add("id", job.id).add("outcome", outcome);
+        object.add("id", job.id).add("outcome", to_string(job.outcome));
         sent.push_back({std::to_string(job.id), std::move(object)});
     }
     co_return sent;
@@ -166,7 +163,7 @@ void add_enqueue(const command_group& program)
     command.add_option("--priority", args->priority,
                        "Jobs with a higher priority are claimed first (default: 0)");
     command.add_option("--attempts", args->max_attempts,
-                       "How many times the job is tried (default: 3)");
+                       "How many times the job is tried (default: 10)");
     command.add_option("--unique", args->unique_key,
                        "Add nothing while another job with this key is pending or scheduled");
     command.add_flag("--unique-payload", args->has_unique_payload,

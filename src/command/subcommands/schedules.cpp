@@ -206,7 +206,7 @@ void add_schedule_add(const command_group& schedules)
              "The latest time at which the schedule may fire");
     command.add_option("--priority", args->options.priority, "The priority of its jobs");
     command.add_option("--attempts", args->options.max_attempts,
-                       "How many times a job is tried (default: 3)");
+                       "How many times a job is tried (default: 10)");
     add_duration(command, "--expires", args->options.expires_in,
                  "After this long, an unclaimed job becomes a dead letter");
     add_headers(command, args->headers);

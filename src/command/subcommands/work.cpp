@@ -285,7 +285,7 @@ struct group_work_arguments {
     int min_priority = 0;
     std::vector<std::string> routing_keys;
     std::string dead_letters_of;
-    std::int64_t max_attempts = 3;
+    std::int64_t max_attempts = queue_options().max_attempts;
 };
 
 child_options child_for_message(const run_arguments& args, const message& item)
@@ -367,7 +367,7 @@ void add_group_work(const command_group& group)
     command.add_option("--dead", args->dead_letters_of,
                        "After its last attempt, turn a message into a dead letter of this queue");
     command.add_option("--attempts", args->max_attempts,
-                       "With --dead: how many times a message is tried (default: 3)");
+                       "With --dead: how many times a message is tried (default: 10)");
     command.footer(
         R"(The exit code of the command decides: 0 means done; 75 means try again later; any other
 is a failure. A message that has failed is tried again, and its group waits for it. With

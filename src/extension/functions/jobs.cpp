@@ -32,8 +32,14 @@ void enqueue(function_call& call)
     core::require_job(job);
     host_connection& host = call.host();
     const auto add_job = [&] {
-        return host.add(job.payload.size(),
-                        [&] { return store::enqueue_job(host.tables(), job, call.now()); });
+        return host.with_write_lock([&] {
+            host.require_room_for_job(job.queue, job.payload.size());
+
+            // The contract fixes `run_at`, even if the clock has gone back.
+            const std::int64_t now = call.now();
+            job.run_at = job.run_at.value_or(now);
+            return store::enqueue_job(host.tables(), job, now);
+        });
     };
     // A due time takes a second statement. A job without one does not pay for a savepoint.
     call.result(job.run_at || job.delay ? host.atomically_anywhere(add_job) : add_job());

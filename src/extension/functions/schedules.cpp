@@ -186,6 +186,7 @@ constexpr std::array schedule_options{"priority",
 void read_options(const json_options& options, core::new_schedule& schedule)
 {
     options.read_number("priority", schedule.priority);
+    schedule.max_attempts = core::default_max_attempts;
     options.read_number("max_attempts", schedule.max_attempts);
     schedule.grace = rounded_up(options.nonnegative_seconds("grace_s")).value_or(schedule.grace);
     schedule.expires_in = rounded_up(options.seconds("expires_s"));

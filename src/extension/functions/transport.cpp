@@ -47,7 +47,7 @@ sqlite::session& transport_to_write(host_connection& host, std::string_view pref
     if (!plan.empty()) {
         file.upgrade(transport, host.read_clock());
     }
-    return file.to_write(transport);
+    return host.with_limits(file.to_write(transport));
 }
 
 std::vector<function> transport_functions()

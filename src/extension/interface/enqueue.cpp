@@ -7,6 +7,7 @@
 #include "extension/interface/arguments.hpp"
 #include "extension/job_keys.hpp"
 #include "sqlite/sql/schedule/jobs.hpp"
+#include "sqlite/store/queue/capacity.hpp"
 #include "sqlite/store/queue/control.hpp"
 #include "sqlite/store/queue/enqueue.hpp"
 #include "sqlite/store/queue/results.hpp"
@@ -50,6 +51,7 @@ public:
         job_.run_at = options_.seconds("run_at");
         job_.delay = options_.seconds("delay_s");
         options_.read_number("priority", job_.priority);
+        job_.max_attempts = core::default_max_attempts;
         options_.read_number("max_attempts", job_.max_attempts);
         core::require_max_attempts(job_.max_attempts);
 
@@ -63,6 +65,8 @@ public:
     enqueue_request(const enqueue_request&) = delete;
     enqueue_request& operator=(const enqueue_request&) = delete;
 
+    [[nodiscard]] std::string_view queue() const noexcept { return job_.queue; }
+
     /// Call it under the write lock.
     enqueued_job add(std::string_view payload)
     {
@@ -74,7 +78,7 @@ public:
         if (const auto period = options_.seconds("unique_period_s"); period && keys_.unique) {
             keys_.unique->period = whole_seconds_from(now, *period);
         }
-        call_.host().require_room(payload.size());
+        call_.host().require_room_for_job(job_.queue, payload.size());
         sqlite::session& db = call_.host().tables();
         return keys_.any() ? store::enqueue_job(db, job_, keys_, now)
                            : enqueued_job{store::enqueue_job(db, job_, now)};
@@ -141,6 +145,8 @@ std::string outcome_name(enqueue_outcome outcome)
         return "skipped";
     case enqueue_outcome::changed:
         return "changed";
+    case enqueue_outcome::dropped:
+        return "dropped";
     }
     return "created";
 }
@@ -154,9 +160,14 @@ result_rows enqueue_many(function_call& call)
     const std::vector<std::string_view> payloads = elements_of(array);
     enqueue_request request(call);
     return call.host().atomically(call, [&] {
-        result_rows rows;
+        std::vector<enqueued_job> jobs;
+        jobs.reserve(payloads.size());
         for (const std::string_view payload : payloads) {
-            const enqueued_job job = request.add(payload);
+            jobs.push_back(request.add(payload));
+        }
+        store::mark_dropped_jobs(call.host().tables(), request.queue(), jobs);
+        result_rows rows;
+        for (const enqueued_job& job : jobs) {
             rows.push_back({job.id, outcome_name(job.outcome)});
         }
         return rows;
@@ -181,8 +192,14 @@ void send_signal(function_call& call)
         throw core::invalid_argument("name: empty; 1 to 1000 bytes are accepted");
     }
     host_connection& host = call.host();
-    call.result(host.atomically_anywhere(
-        [&] { return store::send_signal(host.tables(), signal, call.exact_now()).is_stored; }));
+    call.result(host.atomically_anywhere([&] {
+        const store::signal_outcome outcome =
+            store::send_signal(host.tables(), signal, call.exact_now());
+        if (outcome.is_stored && !outcome.has_woken_jobs) {
+            host.require_room(0);
+        }
+        return outcome.is_stored;
+    }));
 }
 
 std::string outcome_name(job_outcome outcome)

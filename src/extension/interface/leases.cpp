@@ -105,7 +105,7 @@ void ack(function_call& call)
     });
 }
 
-/// A pause with the defaults of `skein::backoff`: it is random, up to a limit that doubles.
+/// A pause with the defaults of `skein::backoff`: between half and all of a limit that doubles.
 core::exact_length default_backoff(sqlite::session& db, const core::job_fence& fence)
 {
     constexpr double initial_seconds = 5;
@@ -116,7 +116,8 @@ core::exact_length default_backoff(sqlite::session& db, const core::job_fence& f
     const double limit = initial_seconds * std::exp2(static_cast<double>(failures) - 1);
     std::uint32_t random = 0;
     sqlite3_randomness(sizeof random, &random);
-    return core::length_of_seconds(std::min(limit, max_seconds) * std::ldexp(random, -32));
+    return core::length_of_seconds(std::min(limit, max_seconds) * (1 + std::ldexp(random, -32)) /
+                                   2);
 }
 
 void retry(function_call& call)

@@ -6,6 +6,7 @@
 
 #include <memory>
 #include <span>
+#include <string>
 #include <utility>
 
 namespace skein::postgres {
@@ -19,12 +20,12 @@ public:
 protected:
     /// Returns whether the call for `waiters`, of which this is the first, may take a crash
     /// suspect. They share the pass, because any of them may get that suspect.
-    [[nodiscard]] bool reserve_pass(runtime::engine& database,
+    [[nodiscard]] bool reserve_pass(runtime::engine& database, const std::string& claimant,
                                     std::span<const std::shared_ptr<waiter>> waiters) const
     {
         // A call that is repeated keeps the pass that it has.
         const runtime::suspect_gate::pass pass =
-            pass_ ? pass_ : database.suspects().try_reserve(wait_key(), database.steady_now());
+            pass_ ? pass_ : database.suspects().try_reserve(claimant, database.steady_now());
         for (const std::shared_ptr<waiter>& member : waiters) {
             static_cast<const claim_waiter&>(*member).pass_ = pass;
         }

@@ -26,6 +26,7 @@
 #include <exception>
 #include <functional>
 #include <iterator>
+#include <set>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -217,12 +218,31 @@ bool is_locked(const run_row& row) noexcept
     return row.outcome == "locked";
 }
 
+bool is_waiting(const run_row& row) noexcept
+{
+    return row.outcome == "waiting";
+}
+
+std::vector<core::waiting_schedule> waiting_schedules_in(const std::vector<run_row>& fired)
+{
+    std::vector<core::waiting_schedule> waiting;
+    std::set<std::string_view> served_queues;
+    for (const run_row& row : fired) {
+        if (is_waiting(row)) {
+            waiting.push_back({row.queue, served_queues.contains(row.queue)});
+        } else if (!is_locked(row)) {
+            served_queues.insert(row.queue);
+        }
+    }
+    return waiting;
+}
+
 /// Converts the result of `fire` or `run_now`.
 std::vector<scheduled_run> to_runs(std::vector<run_row> fired)
 {
     std::vector<scheduled_run> runs;
     for (run_row& row : fired) {
-        if (!is_locked(row)) {
+        if (!is_locked(row) && !is_waiting(row)) {
             runs.push_back({std::move(row.queue), to_enqueued_job(row.id, row.outcome),
                             std::move(row.headers), std::move(row.payload)});
         }
@@ -288,6 +308,7 @@ public:
         if (!due_.empty()) {
             std::vector<run_row> fired = sql::scheduler::fire.read(std::move(row));
             has_locked_schedules_ = std::ranges::any_of(fired, is_locked);
+            back_off(waiting_schedules_in(fired));
             runs_ = to_runs(std::move(fired));
             due_.clear();
             return !has_locked_schedules_;
@@ -297,6 +318,9 @@ public:
             return false;
         }
         plan(std::move(found));
+        if (due_.empty()) {
+            back_off({});
+        }
         return due_.empty(); // if no schedule changes, the tick ends without firing
     }
 
@@ -315,7 +339,7 @@ private:
     struct due_schedule {
         std::string name;
         std::int64_t version = 0;
-        std::int64_t job_count = 0;
+        std::string resume_times; ///< one for each job, separated by commas
         std::optional<std::int64_t> next_time;
     };
 
@@ -338,11 +362,13 @@ private:
         if (!checked_at || now < *checked_at || now - *checked_at > core::max_clock_skew) {
             checked_at = now; // the condition is that of `find_due`
         }
-        std::vector<core::schedule_refusal> refusals;
+        planned_at_ = now;
+        refusals_.clear();
         for (polled_row& row : found) {
             core::schedule stored = take_schedule(row);
-            if (core::correct_next_occurrence(stored, core::cron_grammar::extended, now)) {
-                due_.push_back({stored.name, row.version, 0, stored.next_fire_at});
+            if (core::correct_next_occurrence(stored, core::cron_grammar::extended, now,
+                                              row.true_next)) {
+                due_.push_back({stored.name, row.version, "", stored.next_fire_at});
                 continue;
             }
             if (stored.next_fire_at > now) {
@@ -351,14 +377,24 @@ private:
             try {
                 const core::due_occurrences due =
                     core::find_due_occurrences(stored, core::cron_grammar::extended, now);
-                due_.push_back({stored.name, row.version, std::ssize(due.occurrences), due.next});
+                std::string times;
+                for (const std::int64_t time : core::resume_times(
+                         stored, core::cron_grammar::extended, due.occurrences, now)) {
+                    times += (times.empty() ? "" : ",") + std::to_string(time);
+                }
+                due_.push_back({stored.name, row.version, std::move(times), due.next});
             } catch (const core::invalid_argument& refusal) {
-                refusals.push_back({stored.name, core::storable_error_text(refusal.what())});
+                refusals_.push_back({stored.name, core::storable_error_text(refusal.what())});
             }
         }
-        result = failures_.after_refusals(refusals, now, [this](const std::string& line) {
-            scheduler_->engine()->log(log_level::warning, line);
-        });
+    }
+
+    void back_off(const std::vector<core::waiting_schedule>& waiting)
+    {
+        result = failures_.after_refusals(refusals_, waiting, planned_at_,
+                                          [this](const std::string& line) {
+                                              scheduler_->engine()->log(log_level::warning, line);
+                                          });
     }
 
     [[nodiscard]] call fire_call() const
@@ -368,7 +404,7 @@ private:
         for (const due_schedule& due : due_) {
             firing.names.add(due.name);
             firing.versions.add(due.version);
-            firing.job_counts.add(due.job_count);
+            firing.resume_times.add(due.resume_times);
             firing.next_times.add_optional(due.next_time);
         }
         firing.is_observed = scheduler_->engine()->has_observer();
@@ -379,6 +415,8 @@ private:
     const backend::tick_failures failures_;
     const std::string wait_key_ = unique_wait_key();
     std::vector<due_schedule> due_; ///< not empty while the next call is the one that fires
+    std::vector<core::schedule_refusal> refusals_;
+    std::int64_t planned_at_ = 0;
     std::vector<scheduled_run> runs_;
     bool has_locked_schedules_ = false; ///< they are still due
 };

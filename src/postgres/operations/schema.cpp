@@ -91,8 +91,10 @@ void append_statements(std::string& block, std::vector<std::string> statements)
 call encode_job_renewal(const schema_module& /*self*/, std::optional<double> clock,
                         const runtime::lease_renewal& renewal)
 {
-    return sql::queue::finish::renew_lapsed.unprepared(
-        {.clock = clock, .look_back = renewal.look_back.count(), .length = renewal_seconds});
+    return sql::queue::finish::renew_lapsed.unprepared({.clock = clock,
+                                                        .look_back = renewal.look_back.count(),
+                                                        .length = renewal_seconds,
+                                                        .step = renewal.step.count()});
 }
 
 call encode_lock_renewal(const schema_module& /*self*/, std::optional<double> clock,
@@ -101,15 +103,17 @@ call encode_lock_renewal(const schema_module& /*self*/, std::optional<double> cl
     return sql::lock::renew_lapsed.unprepared({.clock = clock,
                                                .look_back = renewal.look_back.count(),
                                                .length = renewal_seconds,
-                                               .follows_step = renewal.follows_step});
+                                               .step = renewal.step.count()});
 }
 
 call encode_message_renewal(const schema_module& self, std::optional<double> clock,
                             const runtime::lease_renewal& renewal)
 {
-    return prefixed_call(
-        sql::transport::renew_lapsed, self.prefix,
-        {.clock = clock, .look_back = renewal.look_back.count(), .length = renewal_seconds});
+    return prefixed_call(sql::transport::renew_lapsed, self.prefix,
+                         {.clock = clock,
+                          .look_back = renewal.look_back.count(),
+                          .length = renewal_seconds,
+                          .step = renewal.step.count()});
 }
 
 } // namespace

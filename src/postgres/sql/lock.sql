@@ -23,17 +23,21 @@ SELECT r.number, _skein_wake('lock ' || r.name) FROM released r ORDER BY r.numbe
 SELECT owner, expires_at, fence FROM skein_locks
 WHERE name = :name AND expires_at > _skein_now(:clock);
 
--- name: renew_lapsed(clock: real?, look_back: real, length: real, follows_step: bool) -> one real
+-- name: renew_lapsed(clock: real?, look_back: real, length: real, step: real) -> one real
 -- Gives the holders of locks `length` seconds to notice a step of the clock; see
 -- runtime/lease_grace.hpp. Returns the new end.
 WITH moment AS MATERIALIZED (
     SELECT _skein_instant(:clock) AS now
+), graces AS MATERIALIZED (
+    SELECT l.name, m.now, _skein_grace_end(l.expires_at,
+        CASE WHEN l.grace_end = l.expires_at THEN l.lapsed_before_grace END,
+        floor(m.now), ceil(m.now + :length), round(:step::float8)) AS ends_at
+    FROM skein_locks l, moment m
+    WHERE :step > 0 AND l.expires_at > m.now - :look_back AND l.expires_at < m.now + :length
+    FOR NO KEY UPDATE OF l SKIP LOCKED
 ), renewed AS (
-    UPDATE skein_locks
-    SET (renewed_at, expires_at) = (SELECT ceil(now), ceil(now + :length) FROM moment)
-    WHERE name = ANY (ARRAY(
-        SELECT l.name FROM skein_locks l, moment m
-        WHERE :follows_step AND l.expires_at > m.now - :look_back AND l.expires_at < m.now + :length
-        FOR NO KEY UPDATE OF l SKIP LOCKED))
+    UPDATE skein_locks l SET renewed_at = ceil(g.now), expires_at = g.ends_at,
+        grace_end = g.ends_at, lapsed_before_grace = l.expires_at < floor(g.now)
+    FROM graces g WHERE l.name = ANY (ARRAY[g.name]) AND g.ends_at IS NOT NULL
 )
 SELECT now + :length AS new_end FROM moment;

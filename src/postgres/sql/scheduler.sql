@@ -5,8 +5,8 @@
 --     priority: int, expires_in: int?, max_attempts: int, is_enabled: bool, next_at: int?,
 --     ends_at: int?, runs_left: int?, missed: text, grace: int, overlap: text, unique_key: text?,
 --     is_unique_running: bool, unique_period: int?, on_conflict: text, limit_key: text?,
---     slots: int, headers: text?, last_job: int?, last_job_at: int?, is_last_job_running: bool,
---     outcome: int?, result: text?, last_error: text?, died_at: int?)
+--     slots: int, headers: text?, last_job: int?, last_job_at: int?, true_next: int?,
+--     is_last_job_running: bool, outcome: int?, result: text?, last_error: text?, died_at: int?)
 -- A schedule with the state of its last job.
 
 -- row: polled_row(number: int, pause: real?, now: int, is_found: bool, name: text, version: int,
@@ -14,7 +14,7 @@
 --     max_attempts: int, is_enabled: bool, next_at: int?, ends_at: int?, runs_left: int?,
 --     missed: text, grace: int, overlap: text, unique_key: text?, is_unique_running: bool,
 --     unique_period: int?, on_conflict: text, limit_key: text?, slots: int, headers: text?,
---     last_job: int?, last_job_at: int?)
+--     last_job: int?, last_job_at: int?, true_next: int?)
 -- The time and a schedule, as a waiter reads them. Unless `is_found`, the later columns are NULL.
 
 -- row: run_row(number: int, queue: text, id: int, outcome: text, headers: text?, payload: text)
@@ -23,7 +23,8 @@
 s.name, s.version, s.queue, s.expression, s.payload, s.priority, s.expires_in, s.max_attempts,
     s.is_enabled, s.next_at, s.ends_at, s.runs_left, s.missed, s.grace, s.overlap, s.unique_key,
     s.is_unique_running, s.unique_period, s.on_conflict, s.limit_key, s.slot_count AS slots,
-    s.headers, s.last_job, s.last_job_at
+    s.headers, s.last_job, s.last_job_at,
+    CASE WHEN s.provisional_at = s.next_at THEN s.true_next_at END AS true_next
 
 -- fragment: written_columns
 name, queue, expression, payload, priority, expires_in, max_attempts, is_enabled, next_at, ends_at,
@@ -103,13 +104,14 @@ WHERE name = :name AND NOT is_enabled RETURNING _skein_wake('schedules');
 --     -> many polled_row
 -- Returns the schedules that are due, or else one row with the seconds until the next one is.
 --
--- If the previous tick refused schedules as invalid, it ran at `:last_tick` and refused
+-- If the previous tick left invalid or waiting schedules due, it ran at `:last_tick` and left
 -- `:refused_count` of them. While they are the only ones due by that time, they cause no new tick.
 --
 -- Unless the caller has checked them recently, at `:checked_at`, it also returns the schedules that
 -- are so far ahead that a wrong clock may have computed their time.
 --
--- The concatenation in the ORDER BY keeps the plan from reading the whole primary key.
+-- The schedules of bounded queues come last, the most overdue first, so that one of them cannot
+-- take all the room.
 SELECT (s.name IS NOT NULL)::int::bigint AS number,
     CASE WHEN s.name IS NULL THEN tick.due_at - tick.now END AS pause,
     floor(tick.now)::bigint AS now, s.name IS NOT NULL AS is_found, {{schedule_columns}}
@@ -130,17 +132,17 @@ LEFT JOIN LATERAL (
     WHERE {{needs_check}} AND is_enabled
         AND next_at > floor(tick.now)::bigint + _skein_max_clock_skew()
 ) AS s ON true
-ORDER BY s.name || '';
+ORDER BY (SELECT s.next_at FROM skein_capacities c WHERE c.queue = s.queue) NULLS FIRST, s.name;
 
--- name: fire(clock: real?, names: text[], versions: int[], job_counts: int[], next_times: int[],
+-- name: fire(clock: real?, names: text[], versions: int[], resume_times: text[], next_times: int[],
 --     is_observed: bool) -> many run_row
--- The rows of the function do not name their schedule, so it is called once for each.
-SELECT f.*, CASE WHEN :is_observed::bool
+-- Each element of `:resume_times` lists the times of one schedule, separated by commas.
+SELECT 1::bigint AS number, f.*, CASE WHEN :is_observed::bool
     THEN (SELECT s.payload FROM skein_schedules s WHERE s.name = due.name) END AS payload
-FROM unnest(:names::text[], :versions::bigint[], :job_counts::bigint[], :next_times::bigint[])
-    AS due (name, version, job_count, next_time)
-CROSS JOIN LATERAL _skein_fire_schedules(:clock, ARRAY[due.name], ARRAY[due.version],
-    ARRAY[due.job_count], ARRAY[due.next_time]) AS f;
+FROM unnest(:names::text[], :versions::bigint[], :resume_times::text[], :next_times::bigint[])
+    AS due (name, version, resume_times, next_time)
+CROSS JOIN LATERAL _skein_fire_schedule(:clock, due.name, due.version,
+    string_to_array(due.resume_times, ',')::bigint[], due.next_time) AS f;
 
 -- name: run_now(clock: real?, name: text, is_observed: bool) -> many run_row
 SELECT 1::bigint AS number, s.queue, e.id, e.outcome, s.headers,

@@ -157,6 +157,6 @@ WHERE m.relnamespace = (SELECT oid FROM pg_namespace WHERE nspname = current_sch
         OR EXISTS (SELECT FROM pg_attribute WHERE attrelid = g.oid AND attname = 'turn'))
 ORDER BY t.prefix;
 
--- name: renew_lapsed(clock: real?, look_back: real, length: real)
+-- name: renew_lapsed(clock: real?, look_back: real, length: real, step: real)
 --     -> one real
-SELECT _skein_harel_renew_lapsed(:clock, :look_back, :length) AS new_end;
+SELECT _skein_harel_renew_lapsed(:clock, :look_back, :length, :step) AS new_end;

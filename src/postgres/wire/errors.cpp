@@ -71,6 +71,9 @@ errc code_of(std::string_view state) noexcept
     if (state == "53100") { // disk_full
         return errc::disk_full;
     }
+    if (state == "XX001" || state == "XX002") { // data_corrupted, index_corrupted
+        return errc::damaged;
+    }
     if (state == "SK100") { // see sql/functions/queues/capacity.sql
         return errc::queue_full;
     }

@@ -81,10 +81,15 @@ bool has_deleted_index(connection owner)
     return platform::is_mapped_file_deleted(index);
 }
 
-bool is_immutable(connection owner) noexcept
+bool is_unlocked(connection owner) noexcept
 {
     const char* const name = sqlite3_db_filename(owner.handle(), "main");
-    return name != nullptr && *name != '\0' && sqlite3_uri_boolean(name, "immutable", 0) != 0;
+    if (name == nullptr || *name == '\0') {
+        return false;
+    }
+    const char* const vfs = sqlite3_uri_parameter(name, "vfs");
+    return sqlite3_uri_boolean(name, "immutable", 0) != 0 ||
+           (vfs != nullptr && std::string_view(vfs).ends_with("-none"));
 }
 
 bool has_moved(connection owner) noexcept

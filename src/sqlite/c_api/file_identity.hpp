@@ -57,7 +57,7 @@ private:
 /// Whether the database's path no longer leads to the file that SQLite has open.
 [[nodiscard]] bool has_moved(connection owner) noexcept;
 
-/// Whether the database was opened as immutable, in which case SQLite takes no locks.
-[[nodiscard]] bool is_immutable(connection owner) noexcept;
+/// Whether the database was opened as immutable, or with a VFS that takes no locks.
+[[nodiscard]] bool is_unlocked(connection owner) noexcept;
 
 } // namespace skein::sqlite

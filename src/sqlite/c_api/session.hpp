@@ -7,7 +7,9 @@
 
 #include <array>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
+#include <limits>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -15,6 +17,16 @@
 #include <utility>
 
 namespace skein::sqlite {
+
+/// How writes save space on a disk that is nearly full. The defaults save none.
+struct write_limits {
+    static constexpr std::int64_t unlimited = std::numeric_limits<std::int64_t>::max();
+
+    std::int64_t max_rows = unlimited; ///< of one claim, or of one slice of other work
+    /// Whether to store what no job needs in order to finish, such as the errors of its attempts.
+    bool keeps_details = true;
+    bool keeps_last_errors = true; ///< of dead letters
+};
 
 /// A connection, and the generated queries that have been prepared on it. A query is prepared at
 /// its first use and then kept, because preparing costs ten times as much as running a small one.
@@ -58,6 +70,8 @@ public:
     {
         return adapt_ ? adapt_(std::string(text)) : std::string(text);
     }
+
+    write_limits limits; ///< set by whoever hands out the session for writing
 
 private:
     sqlite::connection connection_;

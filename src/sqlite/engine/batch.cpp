@@ -99,14 +99,21 @@ sqlite::connection batch::connection() const noexcept
 session& batch::tables(const store::schema& target)
 {
     store::file_tables& file = owner_.tables();
-    if (session* const settled = file.if_settled(target)) {
-        return *settled;
+    session* db = file.if_settled(target);
+    if (db == nullptr) {
+        if (owner_.options().create_schema && !file.is_current(target)) {
+            owner_.require_writable("an upgrade of the schema");
+            upgrade(target);
+        }
+        db = &file.to_write(target);
     }
-    if (owner_.options().create_schema && !file.is_current(target)) {
-        owner_.require_writable("an upgrade of the schema");
-        upgrade(target);
-    }
-    return file.to_write(target);
+    db->limits = limits_;
+    return *db;
+}
+
+store::disk_space& batch::space() const noexcept
+{
+    return owner_.space();
 }
 
 session& batch::tables_to_read(const store::schema& target)

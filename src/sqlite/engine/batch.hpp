@@ -6,6 +6,7 @@
 #include "sqlite/c_api/session.hpp"
 #include "sqlite/c_api/transaction.hpp"
 #include "sqlite/engine/registry.hpp"
+#include "sqlite/store/disk_space.hpp"
 #include "sqlite/store/schema/schema.hpp"
 
 #include <skein/clock.hpp>
@@ -154,9 +155,9 @@ public:
         }
     }
 
-    /// Notes that the current operation adds jobs, messages or events. It fails at its end if
-    /// the disk has only the room that is reserved for finishing others.
-    void note_addition() noexcept { has_added_ = true; }
+    /// Where the current operation notes what it writes. It fails at its end if it has taken room
+    /// that is reserved for more urgent writes.
+    [[nodiscard]] store::disk_space& space() const noexcept;
 
     /// Whether there is an observer. Call `record_event` only if there is.
     [[nodiscard]] bool is_observed() const noexcept { return events_.is_enabled(); }
@@ -170,12 +171,8 @@ public:
     void discard_actions_from(std::size_t first) { actions_.resize(first); }
     void run_actions() noexcept;
     void run_checks();
-    [[nodiscard]] bool has_added() const noexcept { return has_added_; }
-    void discard_checks() noexcept
-    {
-        checks_.clear();
-        has_added_ = false;
-    }
+    void discard_checks() noexcept { checks_.clear(); }
+    void set_limits(const write_limits& limits) noexcept { limits_ = limits; }
 
 private:
     void upgrade(const store::schema& target);
@@ -189,7 +186,7 @@ private:
     event_log& events_;
     sqlite::savepoint& op_savepoint_;           ///< for `run_atomically`
     std::vector<std::function<void()>> checks_; ///< of the current operation
-    bool has_added_ = false;                    ///< of the current operation
+    write_limits limits_;                       ///< of the current operation
     std::vector<std::function<void()>> actions_;
 };
 

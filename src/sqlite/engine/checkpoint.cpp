@@ -57,6 +57,14 @@ checkpointer::checkpointer(file_engine& owner, sqlite::connection connection,
 checkpointer::~checkpointer()
 {
     sqlite3_wal_hook(connection_.handle(), nullptr, nullptr);
+    // Without the files of the log and its index, nobody could open the database on a full disk.
+    space_.measure();
+    if (space_.is_nearly_full() && !owner_.options().read_only) {
+        int keeps_files = 1;
+        sqlite3_file_control(connection_.handle(), "main", SQLITE_FCNTL_PERSIST_WAL, &keeps_files);
+        sqlite3_exec(connection_.handle(), "PRAGMA journal_size_limit = -1", nullptr, nullptr,
+                     nullptr);
+    }
 }
 
 void checkpointer::run_if_due()
@@ -72,6 +80,15 @@ void checkpointer::run_if_due()
         copy_log();
     } else if (space_.is_log_file_wasteful()) {
         make_room();
+    } else {
+        copy_growth();
+    }
+}
+
+void checkpointer::copy_growth()
+{
+    if (!owner_.options().read_only && space_.has_growth_at_risk()) {
+        static_cast<void>(run(checkpoint_guard::mode::with_write_lock));
     }
 }
 
@@ -132,7 +149,7 @@ void checkpointer::shorten_files()
         return;
     }
     space_.measure();
-    if (space_.can_spare_log_file() && run(mode::truncating).code == SQLITE_OK) {
+    if (!space_.is_nearly_full() && run(mode::truncating).code == SQLITE_OK) {
         pages_ = 0;
         on_log_restart();
     }
@@ -164,7 +181,7 @@ checkpoint_guard::outcome checkpointer::run(checkpoint_guard::mode how)
 /// SQLite shortens the log's file to this limit when the log restarts.
 void checkpointer::limit_log_file()
 {
-    const std::uint64_t limit = 2 * space_.log_size();
+    const std::uint64_t limit = space_.log_file_limit();
     if (limit != log_file_limit_) {
         connection_.execute("PRAGMA journal_size_limit = " + std::to_string(limit));
         log_file_limit_ = limit;

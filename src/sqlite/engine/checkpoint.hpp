@@ -30,6 +30,11 @@ public:
     /// Runs a checkpoint if the log has grown enough. Call it after each batch.
     void run_if_due();
 
+    /// On a small disk, copies new pages into the file while it has room for them. Otherwise the
+    /// log could not start again once the disk is full. Also call it before a batch, for the pages
+    /// of other connections.
+    void copy_growth();
+
     /// Runs a checkpoint at once, so that the next write can use the log from its beginning. Call
     /// it after a write has failed for lack of space.
     void make_room();

@@ -48,7 +48,7 @@ std::string begin_statement(sqlite::connection connection)
 
 committer::committer(file_engine& owner, SQLite::Database& database, store::disk_space& space)
     : owner_(owner), database_(database), connection_(database.getHandle()), time_(owner.time()),
-      file_(owner.name()), sink_(owner.events()), space_(space),
+      file_(owner.name()), sink_(owner.events()), space_(space), throttle_(space),
       guard_(owner_, connection_, savepoint_name), events_(sink_, connection_),
       begin_(connection_, begin_statement(connection_)), commit_(connection_, "COMMIT"),
       rollback_(connection_), savepoint_(connection_, savepoint_name),
@@ -72,10 +72,13 @@ bool committer::run(std::deque<std::shared_ptr<write_op>>& writes, wait_list& wa
 bool committer::run_transaction(std::deque<std::shared_ptr<write_op>>& writes, wait_list& waiters)
 {
     started_ = time_.steady_now();
-    space_.begin_write();
+    space_.begin_transaction();
     batch current(owner_, database_, time_, waiters, events_, op_savepoint_);
     renew_lapsed_leases(current);
-    if (!owner_.queue_overdue_heartbeats() && waiters_go_first_) {
+    // On a full disk, heartbeats may need several batches, and must not start over in each of them.
+    const bool is_catching_up =
+        !space_.is_ample() && throttle_.max_rows() != write_limits::unlimited && !writes.empty();
+    if ((is_catching_up || !owner_.queue_overdue_heartbeats()) && waiters_go_first_) {
         serve_queues(waiters, current);
     }
     // Operations that arrive meanwhile share this commit. Otherwise the callers resumed by the
@@ -93,7 +96,7 @@ bool committer::run_transaction(std::deque<std::shared_ptr<write_op>>& writes, w
         return false;
     }
     waiters_go_first_ = !waiters_go_first_ && !has_room() && waiters.has_dirty();
-    end(current, waiters);
+    end(current, writes, waiters);
     return true;
 }
 
@@ -135,7 +138,9 @@ bool committer::begin()
 void committer::renew_lapsed_leases(batch& batch)
 {
     runtime::lease_grace& grace = owner_.grace();
-    if (!grace.look() || owner_.options().read_only) {
+    // A renewal cannot be made smaller, so it waits while only the smallest batch fits on the disk.
+    if (!grace.look() || owner_.options().read_only ||
+        (is_repeating_ && throttle_.max_rows() == 1)) {
         return;
     }
     for (const store::schema* const target : owner_.renewer().schemas()) {
@@ -144,8 +149,10 @@ void committer::renew_lapsed_leases(batch& batch)
         if (!renewal || batch_error_ || has_lost_lock_) {
             continue;
         }
-        const std::exception_ptr failure = run_undoable(
-            batch, false, [&] { lease_renewer::renew(*target, *renewal, grace, batch); });
+        const std::exception_ptr failure = run_undoable(batch, false, [&] {
+            space_.note(store::write_purpose::finishing);
+            lease_renewer::renew(*target, *renewal, grace, batch);
+        });
         if (failure && grace.note_failure(*renewal)) {
             owner_.log(log_level::info,
                        "lapsed leases were not renewed: " + runtime::text_of(failure));
@@ -199,6 +206,9 @@ void committer::run_groups(std::deque<std::shared_ptr<write_op>>& writes, batch&
         } else if (!group_.empty()) {
             group_.front()->run_together(group_, batch);
         }
+        if (!space_.is_ample()) {
+            return; // each kind of write may use another part of the room
+        }
     }
 }
 
@@ -207,7 +217,7 @@ void committer::run_groups(std::deque<std::shared_ptr<write_op>>& writes, batch&
 void committer::take_group(std::deque<std::shared_ptr<write_op>>& writes)
 {
     group_.clear();
-    while (!writes.empty() && group_.size() < max_group_size && members_.size() < max_batch_size) {
+    while (!writes.empty() && group_.size() < max_group_size && !is_full()) {
         write_op& next = *writes.front();
         if (!group_.empty() && (next.kind() == nullptr || next.kind() != group_.front()->kind())) {
             return;
@@ -239,6 +249,7 @@ void committer::run_one_by_one(std::size_t first, batch& batch)
 void committer::run_write(write_op& op, batch& batch)
 {
     if (op.is_callback()) {
+        space_.note(store::write_purpose::other); // even if the callback also finishes a job
         const callback_guard::scope guarded(guard_, callback_guard::mode::writing);
         events_.run_callback([&] { op.run_for_caller([&] { op.run(batch); }); });
     } else {
@@ -268,6 +279,7 @@ void committer::correct_times(wait_source& source, batch& batch)
     }
     const std::exception_ptr failure = run_undoable(batch, false, [&] {
         if (source.needs_correction(owner_.tables(), now)) {
+            space_.note(store::write_purpose::exchange);
             source.correct_times(batch);
             batch.notify_waiters(source);
         }
@@ -292,7 +304,11 @@ void committer::serve_queue(wait_queue& queue, wait_list& waiters, batch& batch)
         const clock::wall_time polled_at = time_.wall_now();
         serve_result result;
         const std::exception_ptr failure =
-            run_undoable(batch, false, [&] { result = tried.front()->serve(tried, &batch); });
+            run_undoable(batch, false, [&] { result = serve(tried, batch); });
+        if (failure && !batch_error_ && tried.front()->is_claim() && may_lack_space(failure) &&
+            throttle_.shrink()) {
+            continue;
+        }
         if (failure && !batch_error_ && tried.size() > 1) {
             limit = 1; // retry one by one
             continue;
@@ -311,6 +327,17 @@ void committer::serve_queue(wait_queue& queue, wait_list& waiters, batch& batch)
             return;
         }
     }
+}
+
+serve_result committer::serve(const std::vector<waiter*>& waiters, batch& batch)
+{
+    const bool is_claim = waiters.front()->is_claim();
+    space_.note(is_claim ? store::write_purpose::finishing : store::write_purpose::exchange);
+    const serve_result result = waiters.front()->serve(waiters, &batch);
+    if (is_claim) {
+        throttle_.check_claim(batch);
+    }
+    return result;
 }
 
 /// Returns the waiters at the front of the queue, and cancels the abandoned ones among them.
@@ -342,6 +369,7 @@ std::exception_ptr committer::run_undoable(batch& batch, bool is_callback, Work 
             savepoint_.begin();
         }
         has_worked_ = true;
+        throttle_.begin_step(batch);
         work();
         if (connection_.in_transaction()) {
             check_step(batch);
@@ -372,10 +400,7 @@ void committer::check_step(batch& batch)
     if (connection_.has_violated_foreign_keys()) { // a deferred violation would fail the commit
         throw sqlite::api_error(SQLITE_CONSTRAINT_FOREIGNKEY, "FOREIGN KEY constraint failed");
     }
-    if (batch.has_added()) {
-        space_.require_room_to_add();
-    }
-    space_.require_room_for_growth();
+    space_.check_write();
 }
 
 void committer::undo(bool has_savepoint, const std::exception_ptr& failure)
@@ -409,102 +434,19 @@ void committer::requeue(std::deque<std::shared_ptr<write_op>>& writes)
     reset();
 }
 
-void committer::end(batch& batch, wait_list& waiters)
-{
-    if (!batch_error_) {
-        commit();
-    }
-    if (batch_error_) {
-        rollback_.run();
-        waiters.set_all_dirty(); // what the wait queues found was rolled back
-        lacks_space_ = lacks_space_ || may_lack_space(*batch_error_);
-    }
-    complete_members(batch);
-    last_ = {batch_error_, !members_.empty() || !unserved_.empty()};
-    reset();
-}
-
-void committer::commit()
-{
-    if (sink_.has_observer()) {
-        commit_begun_ = time_.steady_now();
-    }
-    try {
-        commit_.run();
-    } catch (const sqlite::api_error& failure) {
-        batch_error_ = to_error(failure, file_);
-    }
-    committed_ = time_.steady_now();
-    if (!batch_error_) {
-        owner_.grace().note_access(started_, committed_);
-    }
-}
-
-void committer::reset() noexcept
-{
-    members_.clear();
-    unserved_.clear();
-    events_.discard_from(0);
-    batch_error_.reset();
-    has_worked_ = false;
-    has_lost_lock_ = false;
-}
-
-/// Must not fail: everything that it needs was allocated before the commit.
-void committer::complete_members(batch& batch) noexcept
-{
-    if (!batch_error_) {
-        batch.run_actions();
-    }
-    if (sink_.has_observer()) {
-        emit_batch_finished();
-    }
-    runtime::caller_group callers;
-    for (member& entry : members_) {
-        if (entry.failure) {
-            entry.op->complete(std::move(entry.failure), callers);
-        } else if (batch_error_) {
-            entry.op->complete(std::make_exception_ptr(*batch_error_), callers);
-        } else {
-            entry.op->committed();
-            entry.op->complete(nullptr, callers);
-        }
-    }
-    for (const std::shared_ptr<waiter>& unserved : unserved_) {
-        unserved->complete(batch_error_ ? std::make_exception_ptr(*batch_error_) : nullptr,
-                           callers);
-    }
-}
-
-/// Called before any caller is resumed, so that the observer's counts never lag behind what a
-/// caller knows.
-void committer::emit_batch_finished() noexcept
-{
-    if (batch_error_) {
-        sink_.emit_storage(storage_event::commit_failed{members_.size(), *batch_error_});
-        return;
-    }
-    try {
-        events_.flush();
-    } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): drops the other events
-    }
-    const auto failed = std::ranges::count_if(members_, &member::has_failed);
-    sink_.emit_storage(storage_event::commit_finished{
-        .duration = committed_ - started_,
-        .operations = unreported_failures_ + members_.size(),
-        .failed = unreported_failures_ + static_cast<std::size_t>(failed),
-        .commit = committed_ - commit_begun_});
-    unreported_failures_ = 0;
-}
-
 bool committer::can_continue() const
 {
     return !batch_error_ && !has_lost_lock_ && has_room();
 }
 
+bool committer::is_full() const noexcept
+{
+    return members_.size() >= max_batch_size || std::ssize(members_) >= throttle_.max_rows();
+}
+
 bool committer::has_room() const
 {
-    return members_.size() < max_batch_size && time_.steady_now() - started_ < max_batch_duration;
+    return !is_full() && time_.steady_now() - started_ < max_batch_duration;
 }
 
 } // namespace skein::sqlite::engine

@@ -6,6 +6,7 @@
 #include "sqlite/engine/callback_guard.hpp"
 #include "sqlite/engine/operation.hpp"
 #include "sqlite/engine/wait_queue.hpp"
+#include "sqlite/engine/write_throttle.hpp"
 #include "sqlite/store/disk_space.hpp"
 
 #include <skein/clock.hpp>
@@ -44,6 +45,8 @@ namespace skein::sqlite::engine {
 /// step (a run of writes, one callback, or the front of a wait queue) shares one. If a step fails,
 /// it is undone and its operations are repeated one by one. The first step needs no savepoint: it
 /// is undone by restarting the transaction, at which point another process may take the lock.
+///
+/// A batch that does not fit on the disk is repeated in smaller parts; see `write_throttle`.
 class committer {
 public:
     committer(file_engine& owner, SQLite::Database& database, store::disk_space& space);
@@ -62,6 +65,7 @@ public:
     /// Whether a write has failed for lack of space since the last call.
     [[nodiscard]] bool take_lack_of_space() noexcept { return std::exchange(lacks_space_, false); }
 
+    [[nodiscard]] write_throttle& throttle() noexcept { return throttle_; }
     [[nodiscard]] callback_guard& guard() noexcept { return guard_; }
 
 private:
@@ -86,19 +90,22 @@ private:
     void serve_queues(wait_list& waiters, batch& batch);
     void correct_times(wait_source& source, batch& batch);
     void serve_queue(wait_queue& queue, wait_list& waiters, batch& batch);
+    serve_result serve(const std::vector<waiter*>& waiters, batch& batch);
     std::vector<waiter*> front_waiters(wait_queue& queue, std::size_t limit, wait_list& waiters);
     template <class Work>
     std::exception_ptr run_undoable(batch& batch, bool is_callback, Work work);
     void check_step(batch& batch);
     void undo(bool has_savepoint, const std::exception_ptr& failure);
     void requeue(std::deque<std::shared_ptr<write_op>>& writes);
-    void end(batch& batch, wait_list& waiters);
+    void end(batch& batch, std::deque<std::shared_ptr<write_op>>& writes, wait_list& waiters);
+    void repeat_later(std::deque<std::shared_ptr<write_op>>& writes, wait_list& waiters);
     void commit();
     void complete_members(batch& batch) noexcept;
     void emit_batch_finished() noexcept;
     void reset() noexcept;
     [[nodiscard]] bool can_continue() const;
     [[nodiscard]] bool has_room() const;
+    [[nodiscard]] bool is_full() const noexcept;
 
     file_engine& owner_;
     SQLite::Database& database_;
@@ -107,6 +114,7 @@ private:
     std::string file_;
     runtime::event_sink& sink_;
     store::disk_space& space_;
+    write_throttle throttle_;
     callback_guard guard_;
     event_log events_;
     sqlite::statement begin_;
@@ -116,6 +124,7 @@ private:
     sqlite::savepoint op_savepoint_; ///< around an operation inside a user's callback
     bool waiters_go_first_ = false;  ///< the last batch was full before it served them
     bool lacks_space_ = false;
+    bool is_repeating_ = false; ///< the last batch did not fit, and its operations wait again
     outcome last_;
 
     // The state of the running batch.

@@ -280,10 +280,14 @@ bool file_engine::write_batch()
         file_->lock.pause();
         return true;
     }
+    if (!is_disowned()) {
+        file_->checkpoints.copy_growth();
+    }
     is_lock_taken_ = true;
     const bool has_run = file_->commits.run(file_->pending_writes, file_->waiters);
     is_lock_taken_ = !has_run;
-    if (file_->commits.take_lack_of_space() && !is_disowned()) {
+    const bool lacks_space = file_->commits.take_lack_of_space();
+    if (lacks_space && !is_disowned()) {
         file_->checkpoints.make_room();
     }
     if (!has_run) {
@@ -303,7 +307,10 @@ bool file_engine::write_batch()
     if (!is_disowned()) { // a checkpoint may call the user's `on_open`
         file_->checkpoints.run_if_due();
     }
-    handle_outcome();
+    // A batch that will be repeated has not failed yet, but it must not end a streak of failures.
+    if (!lacks_space || file_->commits.last().failure) {
+        handle_outcome();
+    }
     return true;
 }
 
@@ -448,7 +455,7 @@ void file_engine::release() noexcept
 bool file_engine::can_use_read_threads(sqlite::connection connection) const
 {
     return has_system_clock() && journal_of(connection) == "wal" &&
-           !sqlite::is_immutable(connection) && !is_locked_exclusively(connection);
+           !sqlite::is_unlocked(connection) && !is_locked_exclusively(connection);
 }
 
 configured_hint file_engine::make_hint(sqlite::connection connection) const

@@ -81,6 +81,8 @@ public:
     using runtime::engine::time;
 
     [[nodiscard]] store::file_tables& tables() noexcept { return file_->tables; }
+    [[nodiscard]] store::disk_space& space() noexcept { return file_->space; }
+    [[nodiscard]] write_throttle& throttle() noexcept { return file_->commits.throttle(); }
     [[nodiscard]] checkpointer& checkpoints() noexcept { return file_->checkpoints; }
 
     /// Queues the operations submitted since the batch began. Returns whether the batch has more to

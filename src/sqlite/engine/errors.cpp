@@ -4,6 +4,10 @@
 #include "sqlite/store/queue/capacity.hpp"
 #include "sqlite/store/schema/file_tables.hpp"
 
+#include <SQLiteCpp/Exception.h>
+
+#include <algorithm>
+
 namespace skein::sqlite::engine {
 
 error to_error(const sqlite::api_error& failure, const std::string& file)
@@ -14,6 +18,9 @@ error to_error(const sqlite::api_error& failure, const std::string& file)
     errc code = errc::storage_failure;
     if (failure.primary_code() == SQLITE_FULL || failure.extended_code() == SQLITE_IOERR_SHMSIZE) {
         code = errc::disk_full;
+    } else if (failure.primary_code() == SQLITE_CORRUPT ||
+               failure.primary_code() == SQLITE_NOTADB) {
+        code = errc::damaged;
     } else if (failure.primary_code() == SQLITE_TOOBIG) {
         code = errc::payload_too_large;
     } else if (failure.extended_code() == SQLITE_READONLY_DBMOVED) {
@@ -23,6 +30,14 @@ error to_error(const sqlite::api_error& failure, const std::string& file)
             file + ": " + failure.what() + " (SQLite " + std::to_string(failure.extended_code()) +
                 ")",
             failure.extended_code()};
+}
+
+error to_error(const SQLite::Exception& failure, const std::string& file)
+{
+    // A code that SQLiteCpp does not know is -1.
+    const int code =
+        std::max({failure.getExtendedErrorCode(), failure.getErrorCode(), SQLITE_ERROR});
+    return to_error(sqlite::api_error(code, failure.what()), file);
 }
 
 std::exception_ptr translate(const std::exception_ptr& thrown, const std::string& file) noexcept

@@ -7,10 +7,15 @@
 #include <exception>
 #include <string>
 
+namespace SQLite {
+class Exception;
+}
+
 namespace skein::sqlite::engine {
 
 /// Converts an error of SQLite to the public error, with the name of the file.
 [[nodiscard]] error to_error(const sqlite::api_error& failure, const std::string& file);
+[[nodiscard]] error to_error(const SQLite::Exception& failure, const std::string& file);
 
 /// Converts errors of the store and of SQLite to public errors. Returns other exceptions, such as a
 /// callback's own, unchanged, and `std::bad_alloc` if the conversion runs out of memory.

@@ -24,7 +24,7 @@ std::vector<sqlite::file_identity> files_of(sqlite::connection connection)
     files.emplace(files.begin(), database);
     // A `-wal` file may also exist next to a database that does not use it. In exclusive locking
     // mode, SQLite keeps the index on the heap, and would never close one that the check maps.
-    const bool has_index = journal_of(connection) == "wal" && !sqlite::is_immutable(connection) &&
+    const bool has_index = journal_of(connection) == "wal" && !sqlite::is_unlocked(connection) &&
                            !is_locked_exclusively(connection);
     if (sqlite::has_moved(connection) || (has_index && sqlite::has_deleted_index(connection))) {
         throw file_replaced_error(database);
@@ -38,11 +38,14 @@ std::filesystem::file_time_type version_of(const sqlite::file_identity& file) no
 {
     std::error_code ignored;
     try {
-        const std::uintmax_t log_size =
-            std::filesystem::file_size(platform::from_utf8(file.path() + "-wal"), ignored);
-        return ignored || log_size == 0
-                   ? std::filesystem::last_write_time(platform::from_utf8(file.path()), ignored)
-                   : std::filesystem::file_time_type::max();
+        const std::filesystem::path log = platform::from_utf8(file.path() + "-wal");
+        const bool has_commits = std::filesystem::file_size(log, ignored) != 0 && !ignored;
+        if (has_commits &&
+            std::filesystem::exists(platform::from_utf8(file.path() + "-shm"), ignored)) {
+            return std::filesystem::file_time_type::max();
+        }
+        return std::filesystem::last_write_time(
+            has_commits ? log : platform::from_utf8(file.path()), ignored);
     } catch (const std::bad_alloc&) {
         return std::filesystem::file_time_type::max();
     }
@@ -55,7 +58,7 @@ file_guard::file_guard(sqlite::connection connection, std::unique_ptr<alarm> tim
     : connection_(connection), files_(files_of(connection)), timer_(std::move(timer)),
       on_lost_(std::move(on_lost))
 {
-    if (sqlite::is_immutable(connection)) {
+    if (sqlite::is_unlocked(connection)) {
         unlocked_version_ = version_of(files_.front());
     }
 }

@@ -172,14 +172,20 @@ bool file_exists(const std::string& name)
     return std::filesystem::exists(platform::from_utf8(name), ignored);
 }
 
+sqlite3_file* main_file_of(sqlite::connection connection)
+{
+    sqlite3_file* file = nullptr;
+    sqlite3_file_control(connection.handle(), "main", SQLITE_FCNTL_FILE_POINTER,
+                         static_cast<void*>(&file));
+    return file;
+}
+
 /// Reads the header through SQLite: closing a descriptor of our own would drop the locks that other
 /// connections of this process have on the file.
 bool is_in_wal_mode(sqlite::connection connection)
 {
     constexpr int read_version_at = 19; // see "The Database Header" in SQLite's file format
-    sqlite3_file* file = nullptr;
-    sqlite3_file_control(connection.handle(), "main", SQLITE_FCNTL_FILE_POINTER,
-                         static_cast<void*>(&file));
+    sqlite3_file* const file = main_file_of(connection);
     char version = 0;
     return file != nullptr && file->pMethods != nullptr &&
            file->pMethods->xRead(file, &version, 1, read_version_at) == SQLITE_OK && version == 2;
@@ -196,30 +202,62 @@ std::unique_ptr<SQLite::Database> open_read_write(const std::string& file)
     return database;
 }
 
-/// To read a file in WAL mode, SQLite creates the log and its index, and only a connection that may
-/// write removes them again. Left behind by another user, they could keep the owner from writing.
-/// Without write access, such a file is therefore opened as immutable.
-std::unique_ptr<SQLite::Database> open_read_only(const std::string& file)
+/// Whether this process can create a log and its index that the file's owner can write.
+bool may_create_log(sqlite::connection connection, const std::string& file)
+{
+    const std::string folder = platform::to_utf8(platform::from_utf8(file).parent_path());
+    int is_writable = 0;
+    sqlite3_vfs* const files = sqlite3_vfs_find(nullptr);
+    files->xAccess(files, folder.c_str(), SQLITE_ACCESS_READWRITE, &is_writable);
+    return is_writable != 0 && sqlite3_db_readonly(connection.handle(), "main") == 0 &&
+           platform::can_create_files_for_owner_of(file);
+}
+
+/// Takes the lock of a first read, which keeps the last other connection from removing the log.
+void lock_for_reading(sqlite::connection connection)
+{
+    sqlite3_file* const file = main_file_of(connection);
+    if (file->pMethods->xLock(file, SQLITE_LOCK_SHARED) == SQLITE_BUSY) {
+        throw sqlite::api_error(SQLITE_BUSY, sqlite3_errstr(SQLITE_BUSY));
+    }
+}
+
+/// An immutable database ignores its log. So one that has a log is opened in exclusive locking
+/// mode, in which SQLite keeps the index on the heap, with locks that do nothing.
+std::unique_ptr<SQLite::Database> open_unlocked(const std::string& file)
+{
+    const int flags = SQLite::OPEN_READONLY | SQLite::OPEN_URI | private_flags;
+    if (!file_exists(file + "-wal")) {
+        return std::make_unique<SQLite::Database>(uri_of(file, "immutable=1"), flags);
+    }
+    const bool is_unix = sqlite3_vfs_find("unix-none") != nullptr;
+    auto database = std::make_unique<SQLite::Database>(
+        uri_of(file, is_unix ? "vfs=unix-none" : "vfs=win32-none"), flags);
+    const sqlite::connection connection(database->getHandle());
+    connection.skip_checkpoint_on_close();
+    connection.execute("PRAGMA main.locking_mode = EXCLUSIVE");
+    return database;
+}
+
+/// To read a file in WAL mode, SQLite creates the log and its index if they are missing. Those of
+/// another user could keep the owner from writing, so such a user then reads without locks.
+std::unique_ptr<SQLite::Database> open_read_only(const std::string& file, duration busy_timeout)
 {
     const int flags = SQLite::OPEN_READWRITE | private_flags; // SQLite falls back to read-only
     auto database = std::make_unique<SQLite::Database>(
         file, is_shared_memory(file) ? flags | SQLite::OPEN_URI : flags);
     const sqlite::connection connection(database->getHandle());
+    const bool uses_log = is_in_wal_mode(connection) || file_exists(file + "-wal");
+    if (uses_log && !may_create_log(connection, file)) {
+        retry_while_busy(busy_timeout, [&] { lock_for_reading(connection); });
+        if (!file_exists(file + "-wal") || !file_exists(file + "-shm")) {
+            return open_unlocked(file);
+        }
+    }
     if (file_exists(file + "-wal")) {
         connection.skip_checkpoint_on_close(); // a checkpoint would change the file
-        return database;
     }
-    const std::string folder = platform::to_utf8(platform::from_utf8(file).parent_path());
-    int may_create_log = 0;
-    sqlite3_vfs* const files = sqlite3_vfs_find(nullptr);
-    files->xAccess(files, folder.c_str(), SQLITE_ACCESS_READWRITE, &may_create_log);
-    const bool may_write =
-        may_create_log != 0 && sqlite3_db_readonly(connection.handle(), "main") == 0;
-    if (may_write || !is_in_wal_mode(connection)) {
-        return database;
-    }
-    return std::make_unique<SQLite::Database>(
-        uri_of(file, "immutable=1"), SQLite::OPEN_READONLY | SQLite::OPEN_URI | private_flags);
+    return database;
 }
 
 void require_free_name(const std::string& argument, const std::string& name,
@@ -324,12 +362,10 @@ std::unique_ptr<SQLite::Database> open_secondary(const std::filesystem::path& pa
     } catch (const sqlite::api_error& failure) {
         throw to_error(failure, file);
     } catch (const SQLite::Exception& failure) {
-        throw error(errc::storage_failure,
-                    file + ": opening the connection for " +
-                        (is_reader ? "long reads, which is read-only," : "checkpoints") +
-                        (options.sqlite.on_open ? " or calling on_open for it" : "") +
-                        " failed: " + failure.what(),
-                    failure.getExtendedErrorCode());
+        throw to_error(
+            failure, file + ": opening the connection for " +
+                         (is_reader ? "long reads, which is read-only," : "checkpoints") +
+                         (options.sqlite.on_open ? " or calling on_open for it" : "") + " failed");
     }
 }
 
@@ -338,7 +374,8 @@ std::unique_ptr<SQLite::Database> open_database(const std::filesystem::path& pat
 {
     const std::string file = platform::to_utf8(path);
     try {
-        auto database = options.read_only ? open_read_only(file) : open_read_write(file);
+        auto database = options.read_only ? open_read_only(file, options.sqlite.busy_timeout)
+                                          : open_read_write(file);
         const sqlite::connection connection(database->getHandle());
         sqlite3_extended_result_codes(connection.handle(), 1);
         // Debian's SQLite fills freed pages with zeros, so each claim and each ack would write a
@@ -353,8 +390,7 @@ std::unique_ptr<SQLite::Database> open_database(const std::filesystem::path& pat
         }
         throw to_error(failure, file);
     } catch (const SQLite::Exception& failure) {
-        throw error(errc::storage_failure, file + ": " + failure.what(),
-                    failure.getExtendedErrorCode());
+        throw to_error(failure, file);
     }
 }
 

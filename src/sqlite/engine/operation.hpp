@@ -190,6 +190,10 @@ public:
     /// If it throws for several waiters, it is undone and called for each of them alone.
     [[nodiscard]] virtual serve_result serve(std::span<waiter* const> waiters, batch* tx) = 0;
 
+    /// Whether it claims jobs or messages. Such a waiter has no result before the commit, so it can
+    /// wait again if its batch does not fit on the disk.
+    [[nodiscard]] virtual bool is_claim() const noexcept { return false; }
+
     /// Called if it does not wait and gets nothing, with the time until its queue's next poll.
     virtual void on_refused(duration /*pause*/) noexcept {}
 

@@ -12,6 +12,7 @@
 
 #include <SQLiteCpp/Database.h>
 
+#include <algorithm>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -33,9 +34,12 @@ public:
           handle_(database_.getHandle())
     {
         if (options.sqlite.on_open) {
+            // It may attach a file that others write.
+            database_.setBusyTimeout(
+                static_cast<int>(std::min(options.sqlite.busy_timeout.count() * 1000, 2e9)));
             options.sqlite.on_open(database_, connection_role::backup);
         }
-        database_.exec("PRAGMA journal_mode = OFF"); // a copy that fails is removed
+        database_.exec("PRAGMA main.journal_mode = OFF"); // a copy that fails is removed
     }
     backup_writer(const backup_writer&) = delete;
     backup_writer& operator=(const backup_writer&) = delete;
@@ -122,8 +126,12 @@ void backup::run(const engine::read_context& context)
     std::error_code failure;
     const auto written_at = std::filesystem::last_write_time(source, failure);
     const platform::temporary_file partial = make_partial_file(target_);
-    copy(context, partial.name());
-    if (sqlite::is_immutable(connection) &&
+    try {
+        copy(context, partial.name());
+    } catch (const SQLite::Exception& refusal) {
+        throw engine::to_error(refusal, platform::to_utf8(target_));
+    }
+    if (sqlite::is_unlocked(connection) &&
         written_at != std::filesystem::last_write_time(source, failure)) {
         // Without locks, the copy may be torn.
         throw engine::file_replaced_error(platform::to_utf8(source));
@@ -131,8 +139,10 @@ void backup::run(const engine::read_context& context)
     const std::filesystem::file_status source_status = std::filesystem::status(source, failure);
     if (!failure) {
         // The copy must not be more widely readable than the original.
-        std::filesystem::permissions(platform::from_utf8(partial.name()),
-                                     source_status.permissions());
+        for_target(target_, [&] {
+            std::filesystem::permissions(platform::from_utf8(partial.name()),
+                                         source_status.permissions());
+        });
     }
     engine::require_free_target("to", target_); // the target may be in use by now
     for_target(target_, [&] { partial.rename_to(target_); });

@@ -87,11 +87,15 @@ public:
 };
 
 /// Makes a step whose slices are `work(batch, range)`. A slice may run again after a rollback.
+/// It counts as a removal, unless `work` notes another purpose.
 template <class Work>
 [[nodiscard]] backend::bulk_step make_bulk_step(Work work)
 {
     return {.run_slice = [work = std::move(work)](const backend::slice_range& range) {
-        return make_write_op([work, range](engine::batch& batch) { return work(batch, range); });
+        return make_write_op([work, range](engine::batch& batch) {
+            batch.space().note(store::write_purpose::finishing);
+            return work(batch, range);
+        });
     }};
 }
 

@@ -180,32 +180,22 @@ finding damage_finding(const std::string& text)
             "\".recover\" of sqlite3 saves what can still be read"};
 }
 
-/// Asks for the room of a small batch, since a producer is refused before the last byte is used.
-bool refuses_new_work(sqlite::connection connection)
-{
-    constexpr std::uint64_t batch_bytes = 128'000;
-    try {
-        store::disk_space(connection).require_room_to_add(batch_bytes);
-    } catch (const sqlite::api_error& refusal) {
-        return refusal.primary_code() == SQLITE_FULL;
-    }
-    return false;
-}
-
-void check_disk_space(sqlite::connection connection, const std::filesystem::path& file,
+void check_disk_space(sqlite::connection connection, const engine::file_engine& engine,
                       std::vector<finding>& findings)
 {
     std::error_code failure;
-    const std::filesystem::space_info space = std::filesystem::space(file, failure);
-    if (failure || space.available >= std::min(low_space_threshold, space.capacity / 4)) {
+    const std::filesystem::space_info space = std::filesystem::space(engine.path(), failure);
+    if (failure) {
         return;
     }
     const std::string rest = text::size_in_words(space.available);
-    if (refuses_new_work(connection)) {
+    const std::string shortage =
+        store::disk_space(connection, engine.options().sqlite.log_size).describe_shortage();
+    if (!shortage.empty()) {
         findings.push_back({finding_kind::disk_full, log_level::error,
-                            "the disk is full, with " + rest + " left, so new work is refused",
+                            "the disk is full, with " + rest + " left, so " + shortage,
                             "make room on the disk, or finish or remove jobs"});
-    } else {
+    } else if (space.available < std::min(low_space_threshold, space.capacity / 4)) {
         findings.push_back({finding_kind::low_disk, log_level::warning,
                             "the disk has only " + rest + " left for the file",
                             "make room, since new jobs are refused when the disk is nearly full"});
@@ -298,8 +288,8 @@ backend::storage_check run_checks(engine::file_engine& engine, const engine::rea
     const sqlite::connection connection(context.database.getHandle());
     backend::storage_check check{engine::opening_warnings(connection), std::nullopt};
     check_sqlite_version(connection, check.findings);
-    check_disk_space(connection, engine.path(), check.findings);
     try {
+        check_disk_space(connection, engine, check.findings);
         check_pages(connection, check.findings);
         check_schema(connection, runtime::to_seconds(engine.wall_now()), check.findings);
         check.contents = inventory_reader(engine, context).read();

@@ -10,6 +10,7 @@
 #include "sqlite/sql/file.hpp"
 #include "sqlite/store/disk_space.hpp"
 #include "sqlite/store/log.hpp"
+#include "sqlite/store/queue/capacity.hpp"
 #include "sqlite/store/queue/enqueue.hpp"
 #include "sqlite/store/schema/file_tables.hpp"
 #include "sqlite/store/transport/messages.hpp"
@@ -47,17 +48,21 @@ public:
 
     [[nodiscard]] std::size_t length_limit() const noexcept { return connection_.length_limit(); }
     [[nodiscard]] clock::wall_time wall_now() const noexcept { return clock_->wall_now(); }
+    [[nodiscard]] store::disk_space& space() noexcept { return space_; }
     [[nodiscard]] bool fair_turns() const noexcept { return fair_turns_; }
 
     /// Runs `work(db, now)` atomically, with `now` in epoch seconds, and returns its
     /// result. Calls it again if the tables turn out to have vanished. Throws `skein::error`.
     template <class Work>
-    auto write(outbox_schema& tables, Work work)
+    auto write(outbox_schema& tables, Work work,
+               store::write_purpose purpose = store::write_purpose::addition)
     {
         const sqlite::last_rowid_guard users_rowid(connection_);
         const auto add = [&](session& db, std::int64_t now) {
+            space_.begin_write();
+            space_.note(purpose);
             auto result = work(db, now);
-            space_.require_room_to_add();
+            space_.check_write();
             return result;
         };
         try {
@@ -185,17 +190,24 @@ backend::job_request checked_request(const sqlite::operations::outbox_state& sta
 std::vector<enqueued_job> write_jobs(sqlite::operations::outbox_state& state,
                                      std::span<backend::job_request> checked)
 {
-    return state.write(state.main_tables, [&](sqlite::session& db, std::int64_t /*now*/) {
+    const auto enqueue = [&](sqlite::session& db, std::int64_t /*now*/) {
         const clock::wall_time now = state.wall_now();
         std::vector<enqueued_job> enqueued;
         enqueued.reserve(checked.size());
+        const std::int64_t changes_before = db.connection().total_changes();
         for (backend::job_request& request : checked) {
+            state.space().note_job(db, request.job.queue, request.job.payload.size());
             request.count_from(now);
             enqueued.push_back(sqlite::store::enqueue_job(db, request.job, request.keys(),
                                                           runtime::to_exact_time(now)));
         }
+        // Without a capacity, a plain job changes one row, and so needs no further statement.
+        if (db.connection().total_changes() - changes_before != std::ssize(checked)) {
+            sqlite::store::mark_dropped_jobs(db, checked.front().job.queue, enqueued);
+        }
         return enqueued;
-    });
+    };
+    return state.write(state.main_tables, enqueue, sqlite::store::write_purpose::exchange);
 }
 
 void write_messages(sqlite::operations::outbox_state& state, const backend::new_messages& messages)
@@ -203,6 +215,7 @@ void write_messages(sqlite::operations::outbox_state& state, const backend::new_
     state.write(state.transport_tables, [&](sqlite::session& db, std::int64_t /*now*/) {
         const double now = runtime::to_epoch(state.wall_now());
         for (const backend::new_message& message : messages) {
+            state.space().note_payload(message.payload.size());
             sqlite::store::publish_message(db,
                                            {message.group, message.payload, message.priority,
                                             message.routing_key, message.takes_last_turn,

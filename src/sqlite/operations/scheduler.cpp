@@ -133,19 +133,21 @@ engine::serve_result schedule_ticker::serve(std::span<waiter* const> /*waiters*/
     if (!is_due(db, batch.now())) {
         return {.served = 0, .next_poll = next_poll_};
     }
-    batch.note_addition();
     const std::int64_t now = runtime::to_seconds(batch.now());
     const store::tick_outcome outcome = store::tick_schedules(db, now, now);
     for (const store::schedule_fire& fire : outcome.fires) {
+        batch.space().note_job(db, fire.queue, 0);
         announce_scheduled_job(batch, fire.queue, {fire.job, fire.outcome});
     }
     for (const std::string& queue : outcome.bounded_queues) {
         announce_drops(batch, queue);
     }
-    result = failures_.after_refusals(outcome.refusals, now, [&](const std::string& text) {
-        batch.after_commit(
-            [owner = scheduler_, text] { owner->engine()->log(log_level::warning, text); });
-    });
+    result = failures_.after_refusals(outcome.refusals, outcome.waiting, now,
+                                      [&](const std::string& text) {
+                                          batch.after_commit([owner = scheduler_, text] {
+                                              owner->engine()->log(log_level::warning, text);
+                                          });
+                                      });
     return {.served = 1, .next_poll = next_occurrence_of_any(db)};
 }
 
@@ -180,7 +182,7 @@ std::optional<enqueued_job> run_now_in(engine::batch& batch, std::string_view na
     if (!started) {
         return std::nullopt;
     }
-    batch.note_addition();
+    batch.space().note_job(batch.tables(), started->queue, 0);
     announce_scheduled_job(batch, started->queue, started->job);
     announce_drops(batch, started->queue);
     return started->job;

@@ -145,6 +145,10 @@ template <class Work>
 auto make_step_op(std::shared_ptr<backend::job_lease> lease, Work work)
 {
     return make_write_op([lease = std::move(lease), work = std::move(work)](engine::batch& batch) {
+        const bool is_first =
+            !batch.space().is_ample() && !store::has_job_begun(batch.tables(), lease->fence.id);
+        batch.space().note(is_first ? store::write_purpose::first_step
+                                    : store::write_purpose::later_step);
         auto result = work(batch.tables(), lease->fence, runtime::to_exact_time(batch.now()));
         if (!result) {
             emit_lease_lost(batch, *lease, "step");
@@ -217,6 +221,7 @@ public:
     runtime::request<bool> end_wait(std::int64_t job_id) const override
     {
         return make_write_op([job_id](engine::batch& batch) {
+            batch.space().note(store::write_purpose::exchange);
             const bool has_ended =
                 store::end_wait(batch.tables(), job_id, runtime::to_exact_time(batch.now()));
             if (has_ended) {
@@ -240,7 +245,8 @@ public:
             const store::signal_outcome outcome =
                 store::send_signal(batch.tables(), signal, runtime::to_exact_time(batch.now()));
             if (outcome.is_stored) {
-                batch.note_addition();
+                batch.space().note(outcome.has_woken_jobs ? store::write_purpose::later_step
+                                                          : store::write_purpose::addition);
             }
             if (outcome.has_woken_jobs) {
                 batch.notify_all_waiters();

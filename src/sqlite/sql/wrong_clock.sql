@@ -31,11 +31,38 @@ WHERE blocked_until > iif(
     AND blocked_until < 9e999 AND blocked_at > :now + :MAX_CLOCK_SKEW
     AND blocked_at <= blocked_until
 
--- name: list_future_blocks(now: real, limit: int) -> many (rowid: int, length: real)
-SELECT rowid, blocked_until - blocked_at AS length FROM {{future_blocks}} LIMIT :limit;
+-- row: block_row(rowid: int, blocked_at: real, length: real, true_start: real?, is_parked: bool)
 
--- name: restart_group_block(rowid: int, now: real, new_end: real)
-UPDATE harel_transport_groups SET blocked_at = :now, blocked_until = :new_end WHERE rowid = :rowid;
+-- fragment: is_parked
+(SELECT locked_by FROM harel_transport_messages m
+    WHERE m.group_id = harel_transport_groups.group_id ORDER BY seq LIMIT 1) IS :parked
+
+-- fragment: block
+rowid, blocked_at, blocked_until - blocked_at AS length, true_start, {{is_parked}} AS is_parked
+
+-- name: list_future_blocks(now: real, parked: text, limit: int) -> many block_row
+SELECT {{block}} FROM {{future_blocks}} LIMIT :limit;
+
+-- name: list_outdated_parks like list_future_blocks
+-- The parks whose true start the clock has reached, and those that began before it was set.
+SELECT {{block}} FROM harel_transport_groups INDEXED BY _skein_harel_restarted_parks
+WHERE true_start <= :now
+UNION ALL
+SELECT {{block}} FROM harel_transport_groups INDEXED BY _skein_harel_blocked_by_time
+WHERE blocked_until < {{first_true_time}} AND blocked_at < blocked_until AND {{is_parked}}
+    AND (true_start <= :now) IS NOT TRUE
+LIMIT :limit;
+
+-- name: forget_true_start(rowid: int)
+UPDATE harel_transport_groups SET true_start = NULL WHERE rowid = :rowid;
+
+-- name: restart_group_block(rowid: int, start: real, new_end: real, true_start: real?)
+-- A stamp from before the clock was set would hide the group from the search for future blocks.
+UPDATE harel_transport_groups
+SET blocked_at = :start, blocked_until = :new_end, true_start = :true_start,
+    last_claimed_at = iif(last_claimed_at < :EARLIEST_TRUE_TIME, max(last_claimed_at, :start),
+        last_claimed_at)
+WHERE rowid = :rowid;
 
 -- name: restart_message_block(group_rowid: int, new_end: real)
 UPDATE harel_transport_messages SET lock_expiry = :new_end

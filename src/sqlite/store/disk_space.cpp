@@ -1,9 +1,12 @@
 #include "sqlite/store/disk_space.hpp"
 
+#include "core/capacity.hpp"
 #include "platform/files.hpp"
 #include "platform/paths.hpp"
 #include "sqlite/c_api/file_identity.hpp"
 #include "sqlite/c_api/statement.hpp"
+#include "sqlite/sql/disk_space.hpp"
+#include "sqlite/sql/queue/capacity.hpp"
 
 #include <algorithm>
 #include <string>
@@ -22,6 +25,9 @@ constexpr std::uint64_t largest_default_log = 16'000 * kilobyte;
 
 // Room for a few small transactions.
 constexpr std::uint64_t smallest_log = 128 * kilobyte;
+
+// Another program can take this much between two commits.
+constexpr std::uint64_t small_disk = 512'000 * kilobyte;
 
 // Between two measurements, a connection writes at most this many pages, and holds as many changed
 // pages in its cache as fit there. The margin covers both, for several connections.
@@ -42,6 +48,50 @@ std::uint64_t default_log_size(const std::optional<std::filesystem::space_info>&
 {
     return disk ? std::clamp<std::uint64_t>(disk->capacity / 16, smallest_log, largest_default_log)
                 : largest_default_log;
+}
+
+std::uint64_t excess_of(std::uint64_t bytes, std::uint64_t limit) noexcept
+{
+    return bytes - std::min(bytes, limit);
+}
+
+/// Asks SQLite to preallocate the log's file, which it does only while the file has a chunk size.
+/// Needs the write lock. A failure only leaves the file shorter.
+void preallocate_log(sqlite::connection connection, std::uint64_t bytes)
+{
+    sqlite::statement journal_mode(connection, "PRAGMA main.journal_mode");
+    sqlite3_file* log = nullptr;
+    if (sqlite::execution row = journal_mode.start(); row.step() && row.text(0) == "wal") {
+        sqlite3_file_control(connection.handle(), "main", SQLITE_FCNTL_JOURNAL_POINTER,
+                             static_cast<void*>(&log));
+    }
+    if (log == nullptr || log->pMethods == nullptr) {
+        return;
+    }
+    int chunk_size = 4096;
+    int no_chunks = 0;
+    auto size = static_cast<sqlite3_int64>(bytes);
+    log->pMethods->xFileControl(log, SQLITE_FCNTL_CHUNK_SIZE, &chunk_size);
+    log->pMethods->xFileControl(log, SQLITE_FCNTL_SIZE_HINT, &size);
+    log->pMethods->xFileControl(log, SQLITE_FCNTL_CHUNK_SIZE, &no_chunks);
+}
+
+/// A ring has a limit of its own. While it is nearly full or nearly empty, it cannot take much more
+/// room. In between, its limit may be more than the disk can hold.
+write_purpose purpose_of_enqueue(session& db, std::string_view queue, std::uint64_t bytes)
+{
+    constexpr std::int64_t small_load = 64'000;
+    constexpr std::int64_t row_overhead = 100;
+    const auto row = sql::queue::capacity::find(db, {.queue = queue});
+    const core::capacity limits = row ? core::capacity_in(*row) : core::capacity();
+    if (!row || limits.when_full != overflow_policy::drop_oldest ||
+        (!limits.max_jobs && !limits.max_bytes)) {
+        return write_purpose::addition;
+    }
+    const core::job_load load{row->jobs * 4 / 3 + 1,
+                              row->bytes * 4 / 3 + static_cast<std::int64_t>(bytes)};
+    const bool is_nearly_empty = row->bytes + row_overhead * row->jobs < small_load;
+    return is_nearly_empty || !limits.holds(load) ? write_purpose::exchange : write_purpose::other;
 }
 
 std::string in_kilobytes(std::uint64_t bytes)
@@ -78,6 +128,202 @@ void disk_space::measure() noexcept
     is_ample_ = !disk_ || disk_->available >= reserve() + 2 * log_file_size_ + unmeasured_margin;
 }
 
+std::string disk_space::describe_shortage()
+{
+    // The room of a small batch, since a producer is refused before the last byte is used.
+    constexpr std::uint64_t batch_bytes = 128'000;
+    begin_write();
+    const usage& now = write_.before;
+    if (is_ample_) {
+        return {};
+    }
+    if (now.growth > usable_bytes() || now.room < smallest_log + largest_payload_) {
+        return "new work is refused, and workers may be unable to claim or finish jobs";
+    }
+    if (now.room < room_to_leave(write_purpose::other)) {
+        return "new work is refused, errors are not recorded, and claims, steps and results that "
+               "would enlarge the file are delayed or refused";
+    }
+    return admits(write_purpose::addition, now, batch_bytes)
+               ? ""
+               : "new work is refused, and the errors of attempts may not be recorded";
+}
+
+// ---- One write ----------------------------------------------------------------------------------
+
+write_limits disk_space::begin_write()
+{
+    write_ = {};
+    if (refresh()) {
+        return {};
+    }
+    write_.before = read_usage();
+    largest_payload_ = read_largest_payload();
+    const std::uint64_t room = write_.before.room;
+    const std::uint64_t rows =
+        (usable_bytes() + log_file_size_) / (2 * std::max(smallest_log, largest_payload_));
+    return {.max_rows = std::max<std::int64_t>(static_cast<std::int64_t>(rows), 1),
+            .keeps_details = room >= room_to_leave(write_purpose::addition),
+            .keeps_last_errors = room >= room_to_leave(write_purpose::other)};
+}
+
+void disk_space::note_job(session& db, std::string_view queue, std::uint64_t bytes)
+{
+    note_payload(bytes);
+    const bool needs_look = !is_ample_ && write_.purpose < write_purpose::addition &&
+                            connection_.has_table("_skein_capacities");
+    note(needs_look ? purpose_of_enqueue(db, queue, bytes) : write_purpose::addition);
+}
+
+void disk_space::check_write(std::uint64_t bytes_to_come)
+{
+    const write_purpose purpose = write_.purpose.value_or(write_purpose::other);
+    const bool is_huge = disk_ && bytes_to_come >= unmeasured_margin / 4;
+    if (purpose != write_purpose::finishing && (!refresh() || is_huge) && disk_ &&
+        !admits(purpose, read_usage(), bytes_to_come)) {
+        throw sqlite::api_error(
+            SQLITE_FULL, "the disk is full: the last " + in_kilobytes(room_to_leave(purpose)) +
+                             " are reserved for finishing jobs. This is accepted again once jobs "
+                             "have ended or were removed, or the disk has more room");
+    }
+    record_largest_payload();
+}
+
+bool disk_space::admits(write_purpose purpose, const usage& now,
+                        std::uint64_t bytes_to_come) const noexcept
+{
+    if (purpose == write_purpose::addition) {
+        // New pages also need room in the log. What a reader has added to the log is not room.
+        // Nor are the blocks that the file system keeps for its administrator.
+        const std::uint64_t excluded =
+            excess_of(log_file_size_, std::max(usual_log_size(), kept_log_size())) +
+            excess_of(usable_bytes(), disk_->available);
+        return now.room >= room_to_leave(purpose) + now.growth + 2 * bytes_to_come + excluded;
+    }
+    const bool takes_pages = now.used() + bytes_to_come > write_.before.used();
+    const std::uint64_t kept_for_claims =
+        purpose == write_purpose::exchange ? 0 : 4 * now.page_size + largest_payload_;
+    const bool fits_into_file =
+        now.size <= write_.before.size && now.free >= bytes_to_come + kept_for_claims;
+    return !takes_pages || fits_into_file || now.room >= room_to_leave(purpose) + bytes_to_come;
+}
+
+std::uint64_t disk_space::room_to_leave(write_purpose purpose) const noexcept
+{
+    // To change a row, SQLite writes its payload to new pages, first in the log and then in the
+    // file.
+    const std::uint64_t payload = 2 * std::max(largest_payload_, write_.largest_payload);
+    switch (purpose) {
+    case write_purpose::addition:
+        return payload + reserve();
+    case write_purpose::other:
+        return payload + inner_reserve();
+    case write_purpose::first_step:
+        return payload + inner_reserve() * 7 / 8;
+    case write_purpose::later_step:
+        return payload + inner_reserve() / 2;
+    case write_purpose::exchange:
+        return payload + std::min(3 * smallest_log, inner_reserve() * 7 / 8);
+    case write_purpose::finishing:
+        break;
+    }
+    return 0;
+}
+
+std::optional<disk_space::scarce_growth> disk_space::find_scarce_growth() const
+{
+    if (is_ample_) {
+        return std::nullopt;
+    }
+    const usage now = read_usage();
+    if (now.size <= write_.before.size || now.room >= room_to_leave(write_purpose::other)) {
+        return std::nullopt;
+    }
+    return scarce_growth{now.used(), static_cast<double>(now.page_size) /
+                                         static_cast<double>(std::max(now.room, smallest_log))};
+}
+
+std::uint64_t disk_space::read_largest_payload() const
+{
+    if (!connection_.has_table("_skein_meta")) {
+        return 0;
+    }
+    session db(connection_);
+    return static_cast<std::uint64_t>(sql::disk_space::find_largest_payload(db).value_or(0));
+}
+
+/// The reserve has room for smaller payloads anyway. A record ends once the database is too small
+/// to hold its payload, and it is bounded because that may never happen.
+void disk_space::record_largest_payload()
+{
+    const bool is_outdated = write_.before.size != 0 && write_.before.used() < largest_payload_;
+    const bool is_large = disk_ && write_.largest_payload > inner_reserve() / 8;
+    if ((!is_outdated && !is_large) || !connection_.has_table("_skein_meta")) {
+        return;
+    }
+    const sqlite::last_rowid_guard users_rowid(connection_);
+    session db(connection_);
+    if (is_outdated) {
+        sql::disk_space::forget_largest_payload(db);
+    }
+    if (is_large) {
+        const std::uint64_t bytes = std::min(write_.largest_payload, unmeasured_margin / 4);
+        largest_payload_ = std::max(largest_payload_, bytes);
+        sql::disk_space::raise_largest_payload(db, {.bytes = static_cast<std::int64_t>(bytes)});
+    }
+}
+
+// ---- Transactions, and the write-ahead log ------------------------------------------------------
+
+void disk_space::begin_transaction()
+{
+    size_at_begin_ = refresh() ? 0 : read_usage().size;
+    if (!is_small()) {
+        return;
+    }
+    largest_payload_ = read_largest_payload();
+    // The other half is for the pages that the file gains.
+    const std::uint64_t size = std::min(kept_log_size(), (usable_bytes() + log_file_size_) / 2);
+    if (size_on_disk(log_file_) < size) {
+        preallocate_log(connection_, size);
+        measure();
+    }
+}
+
+void disk_space::check_transaction()
+{
+    constexpr std::uint64_t room_for_commit = 16 * kilobyte;
+    const usage now = refresh() ? usage() : read_usage();
+    if (now.size <= size_at_begin_ || now.growth == 0 || log_file_size_ == 0) {
+        return;
+    }
+    // Only writing the changed pages shows how much of the disk the log takes.
+    const int code = sqlite3_db_cacheflush(connection_.handle());
+    if (code != SQLITE_OK && code != SQLITE_BUSY) {
+        throw sqlite::api_error(code, sqlite3_errstr(code));
+    }
+    measure();
+    if (disk_ && usable_bytes() < now.growth + room_for_commit) {
+        has_refused_growth_ = true;
+        throw sqlite::api_error(SQLITE_FULL, "the disk is full: " + in_kilobytes(usable_bytes()) +
+                                                 " are left, so the database cannot grow");
+    }
+}
+
+bool disk_space::take_refused_growth() noexcept
+{
+    return std::exchange(has_refused_growth_, false);
+}
+
+bool disk_space::has_growth_at_risk() const noexcept
+{
+    try {
+        return is_small() && read_usage().growth != 0;
+    } catch (const std::exception&) {
+        return false; // the next write reports the trouble
+    }
+}
+
 std::uint64_t disk_space::log_size() const noexcept
 {
     if (!disk_) {
@@ -88,69 +334,37 @@ std::uint64_t disk_space::log_size() const noexcept
     return std::min(std::max(share, smallest_log), usual_log_size());
 }
 
-// New pages need room twice: in the log, and then in the file.
-
-void disk_space::require_room_to_add(std::uint64_t bytes)
+std::uint64_t disk_space::log_file_limit() const noexcept
 {
-    if (is_ample() && (!disk_ || bytes < unmeasured_margin / 4)) {
-        return;
-    }
-    const std::uint64_t size = bytes_in("PRAGMA page_count");
-    const std::uint64_t growth = growth_to(size);
-    const std::uint64_t in_file = bytes_in("PRAGMA freelist_count") + shrinkage_to(size);
-    const std::uint64_t on_disk = disk_->available + std::min(log_file_size_, usual_log_size());
-    if (on_disk + in_file < reserve() + 2 * (growth + bytes)) {
-        throw sqlite::api_error(
-            SQLITE_FULL, "the disk is full: the last " + in_kilobytes(reserve()) +
-                             " are reserved for finishing jobs. New jobs, messages and events are "
-                             "accepted again once others have ended or were removed, or the disk "
-                             "has more room");
-    }
-}
-
-void disk_space::begin_write()
-{
-    size_at_begin_ = is_ample() ? 0 : bytes_in("PRAGMA page_count");
-}
-
-void disk_space::require_room_for_growth()
-{
-    if (is_ample()) {
-        return;
-    }
-    const std::uint64_t size = bytes_in("PRAGMA page_count");
-    const std::uint64_t usable =
-        platform::may_use_reserved_blocks() ? disk_->free : disk_->available;
-    if (size > size_at_begin_ && usable < 2 * growth_to(size) + 2 * smallest_log) {
-        has_refused_growth_ = true;
-        throw sqlite::api_error(SQLITE_FULL, "the disk is full: " + in_kilobytes(usable) +
-                                                 " are left, so the database cannot grow");
-    }
-}
-
-bool disk_space::take_refused_growth() noexcept
-{
-    return std::exchange(has_refused_growth_, false);
+    return std::max(is_ample_ ? 2 * log_size() : log_size() * 5 / 4, kept_log_size());
 }
 
 bool disk_space::is_log_file_wasteful() const noexcept
 {
-    return !is_ample_ && log_file_size_ > 2 * usual_log_size();
+    return !is_ample_ && log_file_size_ > 2 * std::max(usual_log_size(), kept_log_size());
 }
 
 std::uint64_t disk_space::returnable_bytes() const
 {
-    return size_on_disk(log_file_) + shrinkage_to(bytes_in("PRAGMA page_count"));
+    return size_on_disk(log_file_) + excess_of(size_on_disk(file_), read_usage().size);
 }
 
-bool disk_space::can_spare_log_file() const noexcept
+bool disk_space::is_small() const noexcept
 {
-    return !disk_ || disk_->available >= reserve();
+    return disk_ && disk_->available < small_disk;
 }
 
-bool disk_space::is_ample() noexcept
+bool disk_space::is_nearly_full() const noexcept
 {
-    if (!is_ample_ || pages_written() - pages_written_then_ >= pages_between_measurements ||
+    return disk_ && disk_->available < reserve();
+}
+
+// ---- Measurements -------------------------------------------------------------------------------
+
+bool disk_space::refresh() noexcept
+{
+    if (!is_ample_ || is_small() ||
+        pages_written() - pages_written_then_ >= pages_between_measurements ||
         std::chrono::steady_clock::now() - measured_at_ >= time_between_measurements) {
         measure();
     }
@@ -166,23 +380,33 @@ std::uint32_t disk_space::pages_written() const noexcept
     return static_cast<std::uint32_t>(pages);
 }
 
-std::uint64_t disk_space::bytes_in(const char* page_count_pragma) const
+disk_space::usage disk_space::read_usage() const
 {
-    const std::int64_t pages = sqlite::query_integer(connection_, page_count_pragma).value_or(0);
-    const std::int64_t size = sqlite::query_integer(connection_, "PRAGMA page_size").value_or(0);
-    return static_cast<std::uint64_t>(pages * size);
+    const auto read = [this](const char* pragma) {
+        return static_cast<std::uint64_t>(sqlite::query_integer(connection_, pragma).value_or(0));
+    };
+    const std::uint64_t file_size = size_on_disk(file_);
+    usage now;
+    now.page_size = read("PRAGMA page_size");
+    now.size = read("PRAGMA page_count") * now.page_size;
+    now.free = read("PRAGMA freelist_count") * now.page_size;
+    now.growth = excess_of(now.size, file_size);
+    now.room = excess_of(usable_bytes() + log_file_size_ + file_size, now.used());
+    return now;
 }
 
-/// How much the file grows when the log is copied into it.
-std::uint64_t disk_space::growth_to(std::uint64_t database_size) const noexcept
+std::uint64_t disk_space::usable_bytes() const noexcept
 {
-    return database_size - std::min(database_size, size_on_disk(file_));
+    if (!disk_) {
+        return 0;
+    }
+    return platform::may_use_reserved_blocks() ? disk_->free : disk_->available;
 }
 
-/// How much the file shrinks when the log is copied into it, because free pages were removed.
-std::uint64_t disk_space::shrinkage_to(std::uint64_t database_size) const noexcept
+/// Enough for a worker to go on when the disk has no byte left.
+std::uint64_t disk_space::kept_log_size() const noexcept
 {
-    return std::max(database_size, size_on_disk(file_)) - database_size;
+    return std::min(8 * smallest_log, usual_log_size()) + 2 * largest_payload_;
 }
 
 std::uint64_t disk_space::usual_log_size() const noexcept
@@ -190,10 +414,16 @@ std::uint64_t disk_space::usual_log_size() const noexcept
     return configured_log_size_.value_or(default_log_size(disk_));
 }
 
-/// One half is for the log, and the other for what finishing jobs adds: errors, results and so on.
+/// One half is for the log, and the other for what jobs add until they end.
 std::uint64_t disk_space::reserve() const noexcept
 {
     return 2 * std::max(usual_log_size(), default_log_size(disk_));
+}
+
+/// The part of the reserve that only accepted work may use.
+std::uint64_t disk_space::inner_reserve() const noexcept
+{
+    return std::min(default_log_size(disk_) * 3 / 2, 4000 * kilobyte);
 }
 
 } // namespace skein::sqlite::store

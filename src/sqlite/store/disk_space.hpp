@@ -1,26 +1,36 @@
 #pragma once
 
 #include "sqlite/c_api/connection.hpp"
+#include "sqlite/c_api/session.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
 #include <optional>
+#include <string>
+#include <string_view>
 
 namespace skein::sqlite::store {
 
+/// What a write is for, which decides how much room it must leave. Of several, the last one counts.
+enum class write_purpose : std::uint8_t {
+    finishing,  ///< claims, acks and removals, which are the way out of a full disk
+    exchange,   ///< replaces a row with a similar one: a snooze, a dead letter, a full ring's job
+    other,      ///< results, settings, the application's rows, and so on
+    addition,   ///< new jobs, messages and events
+    first_step, ///< of a workflow, with all that the step adds
+    later_step,
+};
+
 /// Keeps a full disk from becoming a trap. Finishing, cancelling and purging jobs are writes too,
-/// so the way out of a full disk needs some of that disk. Three rules leave room for it:
+/// so the way out of a full disk needs some of that disk. The rule is that each write leaves room
+/// for those that are more urgent; sqlite/README.md has the table. *Room* is the free space of the
+/// disk, the log's file, and the free pages of the database.
 ///
-/// - The write-ahead log may use only a part of what is left.
-/// - New jobs, messages and events are refused while less than a reserve is left. Free pages in the
-///   file count as room, so they are accepted again once enough jobs have ended.
-/// - No write may add more pages than a checkpoint can copy into the file. Otherwise the log could
-///   never start again, and every later write would fail.
-///
-/// While the disk has ample room, this class asks the system once a second and runs no statement.
-/// The functions that refuse a write throw `sqlite::api_error` with the code SQLITE_FULL. Call them
-/// under the write lock.
+/// While the disk has ample room, this class asks the system once a second and runs no statement,
+/// except to record a very large payload. The functions that refuse a write throw
+/// `sqlite::api_error` with the code SQLITE_FULL. Call them under the write lock.
 class disk_space {
 public:
     /// For `log_size`, see `sqlite_options::log_size`.
@@ -29,21 +39,62 @@ public:
     /// Asks the system again.
     void measure() noexcept;
 
+    /// As of the last measurement.
+    [[nodiscard]] bool is_ample() const noexcept { return is_ample_; }
+
+    /// What the lack of room prevents, in words. Empty if new work is accepted.
+    [[nodiscard]] std::string describe_shortage();
+
+    // ---- One write: begin it, note what it does, and check it -----------------------------------
+
+    /// Returns what the write should leave out, and how many rows surely fit.
+    write_limits begin_write();
+
+    void note(write_purpose purpose) noexcept
+    {
+        write_.purpose = std::max(purpose, write_.purpose.value_or(purpose));
+    }
+
+    /// Notes the payload of a job or message, which each claim will write again.
+    void note_payload(std::uint64_t bytes) noexcept
+    {
+        write_.largest_payload = std::max(write_.largest_payload, bytes);
+    }
+
+    /// Notes the purpose and the payload of an enqueue that is about to happen.
+    void note_job(session& db, std::string_view queue, std::uint64_t bytes);
+
+    /// Refuses a write that leaves too little room for its purpose, which is `other` unless one was
+    /// noted. Call it after the write, and undo that if it throws; or before, with its size.
+    void check_write(std::uint64_t bytes_to_come = 0);
+
+    /// How a write has enlarged the file while little room is left.
+    struct scarce_growth {
+        std::uint64_t used_bytes = 0; ///< of the database
+        double share_of_room = 0;     ///< that one more page takes
+    };
+    [[nodiscard]] std::optional<scarce_growth> find_scarce_growth() const;
+
+    // ---- Transactions, and the write-ahead log --------------------------------------------------
+
+    /// On a small disk, this lengthens the log's file, since no other program can take that space.
+    void begin_transaction();
+
+    /// Refuses a transaction after which a checkpoint could not copy the new pages into the file.
+    /// Otherwise the log could never start again, and every later write would fail.
+    void check_transaction();
+
+    /// Whether `check_transaction` has refused one since the last call.
+    [[nodiscard]] bool take_refused_growth() noexcept;
+
+    /// Whether the log has new pages, on a disk so small that their room could be gone at any time.
+    [[nodiscard]] bool has_growth_at_risk() const noexcept;
+
     /// The size in bytes at which the log should be checkpointed, as of the last measurement.
     [[nodiscard]] std::uint64_t log_size() const noexcept;
 
-    /// Refuses to add jobs, messages or events. Call it after they were written, and undo them if
-    /// it throws; or before, with the number of bytes that they will take.
-    void require_room_to_add(std::uint64_t bytes = 0);
-
-    /// Notes the size of the database at the beginning of a transaction.
-    void begin_write();
-
-    /// Refuses any other write, but only if the database has grown since `begin_write`.
-    void require_room_for_growth();
-
-    /// Whether `require_room_for_growth` has refused a write since the last call.
-    [[nodiscard]] bool take_refused_growth() noexcept;
+    /// The size in bytes to which the log's file is cut when the log restarts.
+    [[nodiscard]] std::uint64_t log_file_limit() const noexcept;
 
     /// Whether room is scarce, and the log's file is much larger than the log should be. A large
     /// transaction of any connection leaves it so, even if it is rolled back.
@@ -52,19 +103,37 @@ public:
     /// The size of the log's file, and of the end of the file that the database no longer uses.
     [[nodiscard]] std::uint64_t returnable_bytes() const;
 
-    /// Whether the reserve was free at the last measurement. Otherwise the log must keep its file,
-    /// since the program that fills the disk would take that space too.
-    [[nodiscard]] bool can_spare_log_file() const noexcept;
+    /// Whether less than the reserve was free at the last measurement. The log must then keep its
+    /// file, since the program that fills the disk would take that space too.
+    [[nodiscard]] bool is_nearly_full() const noexcept;
 
 private:
+    /// The database as this connection sees it, in bytes.
+    struct usage {
+        std::uint64_t page_size = 0;
+        std::uint64_t size = 0;
+        std::uint64_t free = 0;
+        std::uint64_t growth = 0; ///< of the file, once the log is copied into it
+        std::uint64_t room = 0;   ///< after that
+
+        [[nodiscard]] std::uint64_t used() const noexcept { return size - free; }
+    };
+
     /// Measures if the last result may be out of date. Returns whether the room is ample.
-    [[nodiscard]] bool is_ample() noexcept;
+    [[nodiscard]] bool refresh() noexcept;
+    [[nodiscard]] bool is_small() const noexcept;
     [[nodiscard]] std::uint32_t pages_written() const noexcept;
-    [[nodiscard]] std::uint64_t bytes_in(const char* page_count_pragma) const;
-    [[nodiscard]] std::uint64_t growth_to(std::uint64_t database_size) const noexcept;
-    [[nodiscard]] std::uint64_t shrinkage_to(std::uint64_t database_size) const noexcept;
-    [[nodiscard]] std::uint64_t usual_log_size() const noexcept;
+    [[nodiscard]] usage read_usage() const;
+    [[nodiscard]] std::uint64_t read_largest_payload() const;
+    void record_largest_payload();
+    [[nodiscard]] bool admits(write_purpose purpose, const usage& now,
+                              std::uint64_t bytes_to_come) const noexcept;
+    [[nodiscard]] std::uint64_t room_to_leave(write_purpose purpose) const noexcept;
     [[nodiscard]] std::uint64_t reserve() const noexcept;
+    [[nodiscard]] std::uint64_t inner_reserve() const noexcept;
+    [[nodiscard]] std::uint64_t usable_bytes() const noexcept;
+    [[nodiscard]] std::uint64_t usual_log_size() const noexcept;
+    [[nodiscard]] std::uint64_t kept_log_size() const noexcept;
 
     sqlite::connection connection_;
     std::filesystem::path file_; ///< empty for a database in memory
@@ -78,7 +147,13 @@ private:
     std::chrono::steady_clock::time_point measured_at_;
     std::uint32_t pages_written_then_ = 0;
 
-    std::uint64_t size_at_begin_ = 0; ///< zero if the room was ample then
+    struct {
+        usage before; ///< zero if the room was ample then
+        std::optional<write_purpose> purpose;
+        std::uint64_t largest_payload = 0;
+    } write_;
+    std::uint64_t largest_payload_ = 0; ///< as the file had recorded it at the last look
+    std::uint64_t size_at_begin_ = 0;   ///< of the transaction; zero if the room was ample then
     bool has_refused_growth_ = false;
 };
 

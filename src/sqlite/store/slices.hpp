@@ -1,6 +1,7 @@
 #pragma once
 
 #include "sqlite/c_api/connection.hpp"
+#include "sqlite/c_api/session.hpp"
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -80,6 +81,13 @@ slice_outcome run_slice(sqlite::connection connection, std::int64_t limit, Step 
         slice = {slice.rows + step_rows, step_rows >= step_size};
     }
     return slice;
+}
+
+/// The same, and on fewer rows if the disk is short of room.
+template <class Step>
+slice_outcome run_slice(session& db, std::int64_t limit, Step step)
+{
+    return run_slice(db.connection(), std::min(limit, db.limits.max_rows), std::move(step));
 }
 
 } // namespace skein::sqlite::store

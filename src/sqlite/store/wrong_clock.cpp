@@ -1,5 +1,7 @@
 #include "sqlite/store/wrong_clock.hpp"
 
+#include "core/message.hpp"
+#include "core/true_time.hpp"
 #include "sqlite/sql/wrong_clock.hpp"
 #include "sqlite/store/slices.hpp"
 
@@ -8,6 +10,19 @@ namespace skein::sqlite::store {
 namespace {
 
 constexpr std::int64_t max_restarts_per_slice = 1000;
+
+/// A lease needs no true start, because its holder renews it.
+void correct_block(session& db, const sql::wrong_clock::block_row& block, double now)
+{
+    const auto [start, true_start] =
+        block.is_parked ? core::corrected_start<double>({block.blocked_at, block.true_start}, now,
+                                                        double{core::earliest_true_time})
+                        : core::delay_start<double>{now, std::nullopt};
+    const double end = start + block.length;
+    sql::wrong_clock::restart_group_block(
+        db, {.rowid = block.rowid, .start = start, .new_end = end, .true_start = true_start});
+    sql::wrong_clock::restart_message_block(db, {.group_rowid = block.rowid, .new_end = end});
+}
 
 } // namespace
 
@@ -18,26 +33,38 @@ bool has_future_job_leases(session& db, std::string_view queue, std::int64_t now
 
 void restart_future_job_leases(session& db, std::string_view queue, std::int64_t now)
 {
-    run_slice(db.connection(), max_restarts_per_slice, [&](std::int64_t limit) {
+    run_slice(db, max_restarts_per_slice, [&](std::int64_t limit) {
         return sql::wrong_clock::restart_future_leases(
             db, {.queue = queue, .now = now, .limit = limit});
     });
 }
 
-bool has_future_blocks(session& db, double now)
+bool has_misdated_blocks(session& db, double now)
 {
-    return !sql::wrong_clock::list_future_blocks(db, {.now = now, .limit = 1}).empty();
+    // The caller has rounded the time down.
+    const auto finds = [&](const auto& list, double time) {
+        return !list(db, {.now = time, .parked = core::parked_marker, .limit = 1}).empty();
+    };
+    return finds(sql::wrong_clock::list_future_blocks, now + 1) ||
+           finds(sql::wrong_clock::list_outdated_parks, now);
 }
 
-void restart_future_blocks(session& db, double now)
+void correct_misdated_blocks(session& db, double now)
 {
-    const auto blocks =
-        sql::wrong_clock::list_future_blocks(db, {.now = now, .limit = max_restarts_per_slice});
+    const auto blocks = sql::wrong_clock::list_future_blocks(
+        db, {.now = now, .parked = core::parked_marker, .limit = max_restarts_per_slice});
     for (const auto& block : blocks) {
-        const double end = now + block.length;
-        sql::wrong_clock::restart_group_block(db,
-                                              {.rowid = block.rowid, .now = now, .new_end = end});
-        sql::wrong_clock::restart_message_block(db, {.group_rowid = block.rowid, .new_end = end});
+        correct_block(db, block, now);
+    }
+    // These have no limit, because the claim that follows would take the rest for due.
+    const auto parks = sql::wrong_clock::list_outdated_parks(
+        db, {.now = now, .parked = core::parked_marker, .limit = -1});
+    for (const auto& park : parks) {
+        if (park.is_parked && park.length > 0) {
+            correct_block(db, park, now);
+        } else {
+            sql::wrong_clock::forget_true_start(db, {.rowid = park.rowid});
+        }
     }
 }
 

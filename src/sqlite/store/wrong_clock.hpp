@@ -15,8 +15,9 @@ namespace skein::sqlite::store {
 /// Restarts one slice of them. Needs a write transaction.
 void restart_future_job_leases(session& db, std::string_view queue, std::int64_t now);
 
-/// The same for the groups of a transport that are leased or parked.
-[[nodiscard]] bool has_future_blocks(session& db, double now);
-void restart_future_blocks(session& db, double now);
+/// The same for the groups of a transport that are leased or parked. Parks follow
+/// `core::corrected_start`, so they are also corrected after the clock has been set forward.
+[[nodiscard]] bool has_misdated_blocks(session& db, double now);
+void correct_misdated_blocks(session& db, double now);
 
 } // namespace skein::sqlite::store

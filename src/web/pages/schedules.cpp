@@ -89,7 +89,7 @@ asio::awaitable<bool> resume(scheduler schedules, std::string name)
 }
 
 constexpr std::array<schedule_command, 3> schedule_commands{{
-    {"run", "Run now", "job", "enqueued", "has not ended yet", run},
+    {"run", "Run now", "job", "enqueued", "has not ended yet, or found no room", run},
     {"pause", "Pause", "schedule", "paused", "already was", pause},
     {"resume", "Resume", "schedule", "resumed", "not paused", resume},
 }};

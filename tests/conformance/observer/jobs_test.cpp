@@ -109,7 +109,7 @@ TEST_F(ObservedJobs, AreReportedWhenTheyAreRetried)
     db_.advance(3s);
     job last = claim({.worker = "w"});
     EXPECT_THAT(take_deeds(), ElementsAre("claimed q#1 attempt 2/2 by w after 1 s"));
-    EXPECT_EQ(db_.run(last.retry()), retry_outcome::dead);
+    EXPECT_EQ(db_.run(last.retry(0s)), retry_outcome::dead);
     EXPECT_THAT(take_deeds(),
                 ElementsAre("died q#1 attempt 2 held 0 ms exhausted: max attempts exceeded"));
 }

@@ -72,7 +72,7 @@ TEST_F(BulkCounts, FindTheJobsThatAreBeingRetried)
     }
     db_.run(claim().retry(1h, "no"));
     db_.run(claim().snooze(1h));
-    db_.run(claim().retry());
+    db_.run(claim().retry(0s));
     const std::vector<job> running = db_.run(queue_.claim_many(2));
     EXPECT_THAT(conformance::ids_of(db_.run(queue_.list({.is_retrying = true}))),
                 ElementsAre(1, 3));

@@ -127,7 +127,7 @@ TEST_F(Incidents, WorkThatRunsForUnusuallyLongIsNamed)
 
 TEST_F(Incidents, AJobThatCrashesItsWorkersIsNamedAlsoAsADeadLetter)
 {
-    db_.run(mails_.enqueue("1"));
+    db_.run(mails_.enqueue("1", {.max_attempts = 3}));
     for (int attempt = 0; attempt != 2; ++attempt) {
         claim_job_for(10s);
         EXPECT_THAT(warnings(), IsEmpty());

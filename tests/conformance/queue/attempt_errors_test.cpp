@@ -23,7 +23,7 @@ TEST_F(AttemptErrors, AreKnownWhileTheJobLivesAndWhenItIsDead)
     EXPECT_THAT(db_.run(queue_.list({.state = live_state::pending})).at(0).errors.at(0).text,
                 "no answer");
     retry("refused");
-    EXPECT_EQ(db_.run(claim().retry({}, "gone")), retry_outcome::dead);
+    EXPECT_EQ(db_.run(claim().retry(0s, "gone")), retry_outcome::dead);
     EXPECT_THAT(errors(id),
                 ElementsAre("1 at 100: no answer", "2 at 101: refused", "3 at 102: gone"));
     EXPECT_EQ(db_.run(letters_.list()).at(0).errors.size(), 3U);
@@ -81,7 +81,7 @@ TEST_F(AttemptErrors, AreKeptSeparatelyForEachJob)
     const std::int64_t first = enqueue("1");
     const std::int64_t second = enqueue("2");
     std::vector<job> both = db_.run(queue_.claim_many_within(0s, 2));
-    support::run_together(db_, both, [](job& one) { return one.retry({}, "both"); });
+    support::run_together(db_, both, [](job& one) { return one.retry(0s, "both"); });
     EXPECT_THAT(errors(first), ElementsAre("1 at 100: both"));
     EXPECT_THAT(errors(second), ElementsAre("1 at 100: both"));
 }
@@ -96,7 +96,7 @@ TEST_F(AttemptErrors, AreUndoneWithTheRetry)
     };
     EXPECT_THROW(db_.run(db_.database().transaction(retry_and_fail)), std::runtime_error);
     EXPECT_THAT(errors(id), IsEmpty());
-    EXPECT_EQ(db_.run(held.retry({}, "again")), retry_outcome::waiting);
+    EXPECT_EQ(db_.run(held.retry(0s, "again")), retry_outcome::waiting);
     EXPECT_THAT(errors(id), ElementsAre("1 at 100: again"));
 }
 

@@ -56,7 +56,7 @@ TEST_F(Capacity, CountsLiveJobsInEveryStateAndNeverRefusesARetry)
     job running = claim();
     expect_no_room();
     db_.run(db_.database().queue("other").enqueue("5"));
-    EXPECT_EQ(db_.run(running.retry()), retry_outcome::waiting);
+    EXPECT_EQ(db_.run(running.retry(0s)), retry_outcome::waiting);
     EXPECT_EQ(usage(), (queue_usage{4, 4}));
 
     db_.run(queue_.cancel(delayed));
@@ -129,7 +129,7 @@ TEST_F(Capacity, RedrivesOnlyWhatFitsAndKeepsTheOtherDeadLetters)
 
 TEST_F(Capacity, SkipsAndCountsAnOccurrenceWhileOtherSchedulesFire)
 {
-    replace_settings({.max_jobs = 1});
+    replace_settings({.max_jobs = 1, .when_full = refuse});
     const scheduler schedules = db_.database().scheduler();
     db_.run(schedules.add("a", "q", "@every 10s", "1", {.concurrency = {.key = "k"}}));
     db_.run(schedules.add("b", "other", "@every 10s", "2"));
@@ -141,6 +141,92 @@ TEST_F(Capacity, SkipsAndCountsAnOccurrenceWhileOtherSchedulesFire)
     EXPECT_EQ(db_.launch(schedules.run_now("a")).error(), errc::queue_full);
     ticking.cancel();
     db_.settle();
+}
+
+TEST_F(Capacity, MakesAScheduleWaitWhileOthersFire)
+{
+    replace_settings({.max_jobs = 1});
+    const scheduler schedules = db_.database().scheduler();
+    db_.run(schedules.add("a", "q", "@every 20s", "1", {.runs = 4}));
+    db_.run(schedules.add("b", "q", "@every 50s", "2", {.runs = 1}));
+    db_.run(schedules.add("c", "other", "@every 10s", "3"));
+    auto ticking = db_.launch(schedules.run());
+    db_.pass(150s, 10s);
+    EXPECT_EQ(db_.run(db_.database().queue("other").counts()).pending, 15U);
+    EXPECT_THAT(db_.warnings(), ElementsAre(HasSubstr("wait, because the queue 'q' is full")));
+
+    std::string order;
+    for (const auto pause : {10s, 1s, 1s, 1s, 1s}) {
+        order += serve().at(0);
+        db_.advance(pause);
+    }
+    EXPECT_EQ(order, "11211");
+    EXPECT_EQ(usage(), queue_usage());
+    ticking.cancel();
+    db_.settle();
+}
+
+TEST_F(Capacity, LetsAWaitingScheduleCatchUpOnAtMost64Occurrences)
+{
+    replace_settings({.max_jobs = 40});
+    const scheduler schedules = db_.database().scheduler();
+    db_.run(schedules.add("a", "q", "@every 1h", "1"));
+    db_.advance(1000h);
+    auto ticking = db_.launch(schedules.run());
+    EXPECT_EQ(db_.run(queue_.cancel_many({.all = true})), 40U);
+    db_.advance(1s);
+    EXPECT_EQ(usage(), (queue_usage{24, 24}));
+    ticking.cancel();
+    db_.settle();
+}
+
+TEST_F(Capacity, DropsJobsWhoseLeasesHaveLapsed)
+{
+    replace_settings({.max_bytes = 3, .when_full = drop_oldest});
+    enqueue("1");
+    enqueue("2", {.concurrency = {.key = "k"}});
+    enqueue("3");
+    std::vector<job> claimed = db_.run(queue_.claim_many(3));
+    EXPECT_TRUE(db_.run(claimed[0].extend(2h)));
+    EXPECT_EQ(db_.run(queue_.enqueue("4")).outcome, enqueue_outcome::dropped);
+    db_.advance(1h);
+    const std::int64_t newest = enqueue("5", {.concurrency = {.key = "k"}});
+    EXPECT_EQ(end_of(claimed[1].id()), "dropped");
+    EXPECT_TRUE(db_.run(queue_.change(newest, {.payload = "55"})));
+    EXPECT_FALSE(db_.run(claimed[2].ack()));
+    EXPECT_TRUE(db_.run(claimed[0].ack()));
+    EXPECT_THAT(serve(), ElementsAre("55"));
+}
+
+TEST_F(Capacity, NeverDropsTheJobThatGetsALargerPayload)
+{
+    replace_settings({.max_bytes = 4, .when_full = drop_oldest});
+    const enqueue_options latest{.unique = {.key = "u", .replaces_payload = true}};
+    const std::int64_t oldest = enqueue("1", latest);
+    enqueue("2");
+    enqueue("3");
+    enqueue("4", {.priority = 1});
+    EXPECT_EQ(db_.run(queue_.enqueue("11", latest)).outcome, enqueue_outcome::changed);
+    expect_no_room("1111", latest);
+    EXPECT_EQ(db_.launch(queue_.change(oldest, {.payload = "1111"})).error(), errc::queue_full);
+    EXPECT_THAT(serve(), ElementsAre("4", "11", "3"));
+}
+
+TEST_F(Capacity, ReportsTheJobsThatACallHasDroppedItself)
+{
+    replace_settings({.max_jobs = 1, .when_full = drop_oldest});
+    const enqueue_options latest{.unique = {.key = "u", .replaces_payload = true}};
+    enqueue("1", latest);
+    const std::vector<new_job> jobs{{"2", latest}, {"3"}, {"4"}};
+    const std::vector<enqueued_job> added = db_.run(queue_.enqueue_many(jobs));
+    EXPECT_EQ(to_string(added[0].outcome), "dropped");
+    EXPECT_EQ(added[1].outcome, enqueue_outcome::dropped);
+    EXPECT_TRUE(added[2].is_created());
+
+    const scheduler schedules = db_.database().scheduler();
+    db_.run(schedules.add("a", "q", "@daily", "5", {.priority = -1}));
+    EXPECT_EQ(db_.run(schedules.run_now("a"))->outcome, enqueue_outcome::dropped);
+    EXPECT_EQ(db_.run(schedules.find("a"))->last_job_end.value().outcome, job_outcome::dropped);
 }
 
 TEST_F(Capacity, DropsTheOldestWaitingJobOfTheLowestPriority)

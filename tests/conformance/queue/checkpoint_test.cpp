@@ -25,7 +25,7 @@ TEST_F(Checkpoints, AreGivenToTheNextAttemptHoweverThisOneEnds)
     EXPECT_TRUE(save(first, "1"));
     EXPECT_TRUE(save(first, R"({"page": 2})"));
     EXPECT_EQ(first.checkpoint(), std::nullopt) << "it is for the next one";
-    EXPECT_EQ(db_.run(first.retry()), retry_outcome::waiting);
+    EXPECT_EQ(db_.run(first.retry(0s)), retry_outcome::waiting);
 
     job second = claim();
     EXPECT_EQ(second.checkpoint(), R"({"page": 2})");
@@ -55,7 +55,7 @@ TEST_F(Checkpoints, CanOnlyBeSavedByTheHolderOfTheLease)
     EXPECT_FALSE(save(late, "2"));
     EXPECT_TRUE(save(holder, "3"));
     EXPECT_FALSE(save(late, "4"));
-    EXPECT_EQ(db_.run(holder.retry()), retry_outcome::waiting);
+    EXPECT_EQ(db_.run(holder.retry(0s)), retry_outcome::waiting);
     EXPECT_FALSE(save(holder, "5"));
     job next = claim();
     EXPECT_EQ(next.checkpoint(), "3");
@@ -74,7 +74,7 @@ TEST_F(Checkpoints, AreSavedWithTheTransactionOrNotAtAll)
     EXPECT_THROW(db_.run(db_.database().transaction(save_and_fail)), std::runtime_error);
     const auto save_inside = [&](transaction& tx) { return held.save_checkpoint(tx, 2); };
     EXPECT_TRUE(db_.run(db_.database().transaction(save_inside)));
-    EXPECT_EQ(db_.run(held.retry()), retry_outcome::waiting);
+    EXPECT_EQ(db_.run(held.retry(0s)), retry_outcome::waiting);
     EXPECT_EQ(claim().checkpoint(), "2");
 }
 
@@ -103,7 +103,7 @@ TEST_F(Checkpoints, AreNotSavedIfCancelledBeforeTheirBatch)
     saving.cancel();
     db_.settle();
     EXPECT_EQ(saving.error(), support::operation_aborted);
-    EXPECT_EQ(db_.run(held.retry()), retry_outcome::waiting);
+    EXPECT_EQ(db_.run(held.retry(0s)), retry_outcome::waiting);
     EXPECT_EQ(claim().checkpoint(), std::nullopt);
 }
 

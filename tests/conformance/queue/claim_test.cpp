@@ -123,7 +123,7 @@ TEST_F(JobClaim, TakesAJobAgainWhenItsLeaseHasLapsed)
     EXPECT_EQ(next.id(), id);
     EXPECT_EQ(next.attempt(), 2);
     EXPECT_FALSE(db_.run(late.ack()));
-    EXPECT_EQ(db_.run(late.retry()), retry_outcome::stale);
+    EXPECT_EQ(db_.run(late.retry(0s)), retry_outcome::stale);
     EXPECT_TRUE(db_.run(next.ack()));
 }
 

@@ -73,7 +73,7 @@ TEST_F(Concurrency, AckFailLastRetryAndCancelFreeTheKeyForTheNextJob)
     EXPECT_THAT(claim_payloads(), ElementsAre("2"));
     EXPECT_TRUE(db_.run(held_.back().fail("no")));
     EXPECT_THAT(claim_payloads(), ElementsAre("3"));
-    EXPECT_EQ(db_.run(held_.back().retry()), retry_outcome::dead);
+    EXPECT_EQ(db_.run(held_.back().retry(0s)), retry_outcome::dead);
     EXPECT_THAT(claim_payloads(), ElementsAre("4"));
     EXPECT_TRUE(db_.run(queue_.cancel(held_.back().id())));
     EXPECT_THAT(claim_payloads(), ElementsAre("5"));

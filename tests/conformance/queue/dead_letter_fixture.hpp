@@ -70,7 +70,7 @@ protected:
 
     void retry(std::string_view text)
     {
-        EXPECT_EQ(db_.run(claim().retry({}, text)), retry_outcome::waiting);
+        EXPECT_EQ(db_.run(claim().retry(std::chrono::seconds{0}, text)), retry_outcome::waiting);
         db_.advance(std::chrono::seconds{1});
     }
 };

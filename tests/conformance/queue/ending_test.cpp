@@ -62,10 +62,10 @@ TEST_F(JobEnding, RetryRequeuesTheJobWithItsError)
 TEST_F(JobEnding, LastRetryMakesADeadLetter)
 {
     const std::int64_t one = enqueue("1", {.max_attempts = 1});
-    EXPECT_EQ(db_.run(claim().retry({}, "no luck")), retry_outcome::dead);
+    EXPECT_EQ(db_.run(claim().retry(0s, "no luck")), retry_outcome::dead);
     EXPECT_EQ(info_of(one).last_error, "no luck");
     const std::int64_t other = enqueue("1", {.max_attempts = 1});
-    EXPECT_EQ(db_.run(claim().retry()), retry_outcome::dead);
+    EXPECT_EQ(db_.run(claim().retry(0s)), retry_outcome::dead);
     EXPECT_EQ(info_of(other).last_error, "max attempts exceeded");
 }
 
@@ -115,7 +115,7 @@ TEST_F(JobEnding, OnlyTheFirstOfTwoConcurrentSettlesWinsBesideAHeartbeat)
     job held = claim();
     support::operation beat(db_.context(), held.extend(1h));
     db_.poll(1); // submits the heartbeat
-    support::operation first(db_.context(), held.retry());
+    support::operation first(db_.context(), held.retry(0s));
     support::operation second(db_.context(), held.fail("late"));
     db_.settle();
     EXPECT_TRUE(beat.result());
@@ -138,9 +138,9 @@ TEST_F(JobEnding, RetryGivesTheJobBack)
 {
     const std::int64_t id = enqueue();
     job claimed = claim();
-    EXPECT_EQ(db_.run(claimed.retry()), retry_outcome::waiting);
+    EXPECT_EQ(db_.run(claimed.retry(0s)), retry_outcome::waiting);
     EXPECT_EQ(state_of(id), "pending");
-    EXPECT_EQ(db_.run(claimed.retry()), retry_outcome::stale);
+    EXPECT_EQ(db_.run(claimed.retry(0s)), retry_outcome::stale);
     EXPECT_EQ(claim().attempt(), 2);
 }
 
@@ -187,7 +187,7 @@ TEST_F(JobEnding, LapsedLeaseWorksUntilTheJobIsReclaimed)
     db_.advance(1h);
     job second = claim();
     EXPECT_FALSE(db_.run(first.ack()));
-    EXPECT_EQ(db_.run(first.retry()), retry_outcome::stale);
+    EXPECT_EQ(db_.run(first.retry(0s)), retry_outcome::stale);
     EXPECT_FALSE(db_.run(first.fail("x")));
     EXPECT_FALSE(db_.run(first.extend(1s)));
     EXPECT_FALSE(db_.run(first.release()));
@@ -215,7 +215,7 @@ TEST_F(JobEnding, EveryVerbWorksOnAnAttachedJob)
     EXPECT_TRUE(db_.run(attached().snooze(0s)));
     held = attached();
     EXPECT_EQ(db_.run(held.retry(0s, "why")), retry_outcome::dead);
-    EXPECT_EQ(db_.run(held.retry()), retry_outcome::stale);
+    EXPECT_EQ(db_.run(held.retry(0s)), retry_outcome::stale);
     const std::int64_t id = enqueue();
     EXPECT_TRUE(db_.run(attached().fail("why")));
     EXPECT_EQ(state_of(id), "dead: why");
@@ -229,7 +229,7 @@ TEST_F(JobEnding, EveryVerbWorksInAGroupCommit)
     EXPECT_THAT(support::run_together(db_, jobs, [](job& one) { return one.extend(1h); }),
                 Each(true));
     EXPECT_EQ(jobs[1].leased_until(), db_.now() + 1h);
-    EXPECT_THAT(support::run_together(db_, jobs, [](job& one) { return one.retry(); }),
+    EXPECT_THAT(support::run_together(db_, jobs, [](job& one) { return one.retry(0s); }),
                 Each(retry_outcome::waiting));
     jobs = db_.run(queue_.claim_many(2));
     EXPECT_THAT(support::run_together(db_, jobs, [](job& one) { return one.release(); }),
@@ -310,7 +310,7 @@ TEST_F(JobEnding, CancellationWithdrawsAnExtensionButNoDecision)
     EXPECT_EQ(state_after(held[0], held[0].extend(1h)), "processing");
     EXPECT_EQ(held[0].leased_until(), db_.now() + 5min);
     EXPECT_EQ(state_after(held[0], held[0].ack()), "gone");
-    EXPECT_EQ(state_after(held[1], held[1].retry()), "pending");
+    EXPECT_EQ(state_after(held[1], held[1].retry(0s)), "pending");
     EXPECT_EQ(state_after(held[2], held[2].fail("x")), "dead: x");
     EXPECT_EQ(state_after(held[3], held[3].release()), "pending");
     EXPECT_EQ(state_after(held[4], held[4].snooze(1h)), "scheduled");

@@ -31,7 +31,7 @@ protected:
 TEST_F(FinishedJobs, AreFoundByIdWithTheirFieldsIntact)
 {
     const std::int64_t id = enqueue("[1]", {.priority = 7, .max_attempts = 5});
-    EXPECT_EQ(db_.run(claim().retry()), retry_outcome::waiting);
+    EXPECT_EQ(db_.run(claim().retry(0s)), retry_outcome::waiting);
     db_.advance(2s);
     job held = claim();
     db_.advance(3s);
@@ -59,7 +59,7 @@ TEST_F(FinishedJobs, KeepTheirHeadersAndErrors)
 {
     const headers about{{"trace", "7"}};
     const std::int64_t id = enqueue("1", {.headers = &about});
-    EXPECT_EQ(db_.run(claim().retry({}, "not yet")), retry_outcome::waiting);
+    EXPECT_EQ(db_.run(claim().retry(0s, "not yet")), retry_outcome::waiting);
     EXPECT_TRUE(db_.run(claim().ack()));
     const auto found = db_.run(queue_.find(id));
     ASSERT_TRUE(found);

@@ -96,7 +96,7 @@ TEST_F(QueueInspection, ReportsSinceWhenAJobHasBeenRunningWhileItsLeaseHolds)
 TEST_F(QueueInspection, ReportsNoWorkerOnceTheJobWasGivenBack)
 {
     const std::int64_t id = enqueue();
-    EXPECT_EQ(db_.run(claim().retry()), retry_outcome::waiting);
+    EXPECT_EQ(db_.run(claim().retry(0s)), retry_outcome::waiting);
     const job_info job = find(id).value();
     EXPECT_EQ(job.state, job_state::pending);
     EXPECT_EQ(job.worker, std::nullopt);

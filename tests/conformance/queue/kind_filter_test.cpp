@@ -170,7 +170,7 @@ TEST_F(ObservedKind, IsInTheEventsOfAWorker)
     job last = claim({.worker = "w"});
     EXPECT_FALSE(db_.run(slow.save_checkpoint("1")));
     EXPECT_FALSE(db_.run(slow.ack()));
-    EXPECT_EQ(db_.run(last.retry()), retry_outcome::dead);
+    EXPECT_EQ(db_.run(last.retry(0s)), retry_outcome::dead);
     const std::vector<std::string> events = take_deeds();
     EXPECT_THAT(events, SizeIs(7));
     EXPECT_THAT(events, Each(HasSubstr("q#1<mail>")));

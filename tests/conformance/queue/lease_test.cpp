@@ -181,7 +181,7 @@ TEST_F(AttachedJob, HasTheFieldsOfTheOriginalClaim)
     enqueue("1", {.headers = &about});
     job first = claim();
     EXPECT_TRUE(db_.run(first.save_checkpoint("2")));
-    EXPECT_EQ(db_.run(first.retry()), retry_outcome::waiting);
+    EXPECT_EQ(db_.run(first.retry(0s)), retry_outcome::waiting);
 
     const clock::wall_time claimed_at = db_.now();
     const job_fence fence = claim({.worker = "w", .visibility = 10s}).detach();

@@ -87,7 +87,7 @@ TEST_F(Pausing, JobsThatAreClaimedGoOn)
 
     EXPECT_TRUE(db_.run(first.extend(60s)));
     EXPECT_TRUE(db_.run(first.ack()));
-    EXPECT_EQ(db_.run(second.retry()), retry_outcome::waiting);
+    EXPECT_EQ(db_.run(second.retry(0s)), retry_outcome::waiting);
     EXPECT_FALSE(db_.run(queue_.try_claim()));
 
     EXPECT_TRUE(db_.run(queue_.resume()));

@@ -39,8 +39,8 @@ TEST_F(RedrivenJobs, HaveOnlyTheAttemptsThatWereAskedFor)
     const std::int64_t id = enqueue("1", {.max_attempts = 2});
     for (int round = 0; round != 2; ++round) {
         EXPECT_TRUE(db_.run(claim().snooze(0s)));
-        EXPECT_EQ(db_.run(claim().retry({}, "first")), retry_outcome::waiting);
-        EXPECT_EQ(db_.run(claim().retry({}, "second")), retry_outcome::dead);
+        EXPECT_EQ(db_.run(claim().retry(0s, "first")), retry_outcome::waiting);
+        EXPECT_EQ(db_.run(claim().retry(0s, "second")), retry_outcome::dead);
         redrive(id);
         EXPECT_EQ(db_.run(queue_.find(id))->max_attempts, 2);
     }
@@ -166,10 +166,10 @@ TEST_F(RedrivenJobs, KeepTheirConcurrencyLimit)
 TEST_F(RedrivenJobs, KeepTheirErrors)
 {
     const std::int64_t id = enqueue("1");
-    EXPECT_EQ(db_.run(claim().retry({}, "first")), retry_outcome::waiting);
+    EXPECT_EQ(db_.run(claim().retry(0s, "first")), retry_outcome::waiting);
     EXPECT_TRUE(db_.run(claim().fail("second")));
     const std::int64_t again = redrive(id);
-    EXPECT_EQ(db_.run(claim().retry({}, "third")), retry_outcome::waiting);
+    EXPECT_EQ(db_.run(claim().retry(0s, "third")), retry_outcome::waiting);
 
     const auto errors = db_.run(queue_.find(again))->errors;
     ASSERT_EQ(errors.size(), 3U);

@@ -45,7 +45,7 @@ TEST_F(StopRequests, ApplyOnlyToTheCurrentClaim)
     const std::int64_t id = enqueue("1");
     job first = claim();
     EXPECT_TRUE(db_.run(queue_.request_stop(id)));
-    EXPECT_EQ(db_.run(first.retry()), retry_outcome::waiting);
+    EXPECT_EQ(db_.run(first.retry(0s)), retry_outcome::waiting);
 
     job second = claim();
     EXPECT_TRUE(db_.run(second.extend(30s)));
@@ -102,7 +102,7 @@ TEST_F(StopRequests, ReachAWorkerByItsNextHeartbeat)
     EXPECT_FALSE(held.stop_requested());
     EXPECT_TRUE(db_.run(held.extend(1min)));
     EXPECT_TRUE(held.stop_requested());
-    EXPECT_EQ(db_.run(held.retry()), retry_outcome::waiting);
+    EXPECT_EQ(db_.run(held.retry(0s)), retry_outcome::waiting);
     job next = claim();
     EXPECT_TRUE(db_.run(next.extend(1min)));
     EXPECT_FALSE(next.stop_requested()) << "it was for that claim alone";

@@ -97,7 +97,7 @@ TEST_F(SetsOfJobs, BatchExtendRetryAndFailReportAnOutcomePerJob)
     db_.run(queue_.cancel(claimed[2].id()));
     EXPECT_THAT(support::run_together(db_, claimed, [](job& one) { return one.extend(1h); }),
                 ElementsAre(true, true, false));
-    EXPECT_THAT(support::run_together(db_, claimed, [](job& one) { return one.retry(); }),
+    EXPECT_THAT(support::run_together(db_, claimed, [](job& one) { return one.retry(0s); }),
                 ElementsAre(retry_outcome::waiting, retry_outcome::dead, retry_outcome::stale));
     EXPECT_THAT(support::run_together(db_, claimed, [](job& one) { return one.fail("late"); }),
                 ::testing::Each(false));

@@ -217,7 +217,7 @@ TEST_F(UniqueJobs, AJobThatWaitsAgainHoldsItsKeyAgain)
     const enqueued_job first = add("1", {.key = "k"});
     job running = claim();
     const enqueued_job second = add("2", {.key = "k"});
-    EXPECT_EQ(db_.run(running.retry()), retry_outcome::waiting);
+    EXPECT_EQ(db_.run(running.retry(0s)), retry_outcome::waiting);
     EXPECT_EQ(add("3", {.key = "k"}).id, second.id);
     EXPECT_TRUE(db_.run(queue_.cancel(second.id)));
     EXPECT_EQ(add("4", {.key = "k"}).id, first.id);

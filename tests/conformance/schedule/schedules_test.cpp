@@ -105,7 +105,7 @@ TEST_F(Schedules, HaveDefaults)
     const schedule found = find("s");
     EXPECT_EQ(found.priority, 0);
     EXPECT_EQ(found.expires_in, std::nullopt);
-    EXPECT_EQ(found.max_attempts, 3);
+    EXPECT_EQ(found.max_attempts, 10);
     EXPECT_EQ(found.next_at, at(130));
     EXPECT_EQ(found.ends_at, std::nullopt);
     EXPECT_EQ(found.runs_left, std::nullopt);

@@ -46,6 +46,16 @@ protected:
     bool is_broker_away_ = false;
 };
 
+TEST_F(BatchRelay, KeepsEachBatchWithinItsBytes)
+{
+    for (const char* const payload : {"10", "20", "30", "123456", "1", "2"}) {
+        db_.run(stream_.publish(payload));
+    }
+    const auto relay = start_relay({.max_wait = 1h, .max_bytes = 5});
+    EXPECT_THAT(batches_, ElementsAre("1 2", "3", "4", "5 6"));
+    EXPECT_EQ(saved("r"), 6);
+}
+
 TEST_F(BatchRelay, DeliversABatchWhenItIsFullOrOverdue)
 {
     publish_many(4);

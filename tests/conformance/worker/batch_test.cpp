@@ -254,4 +254,35 @@ TEST_F(BatchWorker, RefusesInvalidOptions)
     expect_invalid("prefetch: 5", {}, 5);
 }
 
+/// Batches of jobs whose payloads differ in size.
+class BatchBytes : public conformance::batch_fixture {
+protected:
+    BatchBytes()
+    {
+        for (const char* const payload : {"10", "20", "30", "123456", "1", "2345"}) {
+            enqueue(payload);
+        }
+    }
+};
+
+TEST_F(BatchBytes, LimitTheClaimAndLetALargerJobRunAlone)
+{
+    action_ = [](batch<int>& jobs) { EXPECT_EQ(jobs[0].job().fence().claim_number(), 1); };
+    drain_batches({.max_bytes = 5});
+    EXPECT_THAT(batches_, ElementsAre("10 20", "30", "123456", "1 2345"));
+}
+
+TEST_F(BatchBytes, EndTheWaitForMoreJobs)
+{
+    auto run = start_batches({.max_wait = 1h, .max_bytes = 5});
+    EXPECT_THAT(batches_, ElementsAre("10 20", "30", "123456", "1 2345"));
+    stop(run);
+}
+
+TEST_F(BatchBytes, MustNotBeZero)
+{
+    EXPECT_THAT([&] { drain_batches({.max_bytes = 0}); },
+                ::testing::ThrowsMessage<error>(::testing::HasSubstr("max_bytes: 0")));
+}
+
 } // namespace

@@ -135,7 +135,7 @@ TEST_F(Heartbeat, WritesNoProgressOfAnAttemptThatHasLostItsJob)
     db_.advance(5s);
     const job successor = claim();
     late.set_progress(0.5, "stale");
-    EXPECT_EQ(db_.run(late.retry()), retry_outcome::stale);
+    EXPECT_EQ(db_.run(late.retry(0s)), retry_outcome::stale);
     EXPECT_EQ(info_of(id).progress, std::nullopt);
 }
 

@@ -56,7 +56,7 @@ protected:
 TEST_F(Prefetch, StopsOnceThePayloadsReachSixteenMebibytes)
 {
     add(1);
-    const std::string payload = '"' + std::string(std::size_t{8} * 1024 * 1024, 'x') + '"';
+    const std::string payload = '"' + std::string(std::size_t{8} * 1024 * 1024 - 2, 'x') + '"';
     for (int count = 0; count != 3; ++count) {
         enqueue(payload);
     }
@@ -147,6 +147,17 @@ TEST_F(Prefetch, SkipsJobsInTheirLastAttemptWhileAnotherJobRuns)
     auto run = start(handler, {.concurrency = 1, .prefetch = 10});
     EXPECT_THAT(claims_, SizeIs(20));
     EXPECT_THAT(claims_, Each(1));
+    stop(run);
+}
+
+TEST_F(Prefetch, StopsAtAJobThatACrashWouldMakeASuspect)
+{
+    add(3);
+    add(5, {.max_attempts = 2});
+    auto run = start_prefetching(10);
+    EXPECT_EQ(counts().processing, 3U);
+    open_gate();
+    EXPECT_THAT(claims_, ::testing::AllOf(SizeIs(8), Each(1)));
     stop(run);
 }
 

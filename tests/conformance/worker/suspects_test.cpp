@@ -130,6 +130,34 @@ TEST_F(WorkerAfterACrash, SharesItsOneSuspectWithTheOtherRunsOfItsDatabaseObject
     stop(second);
 }
 
+TEST_F(WorkerAfterACrash, GoesOnIfASuspectWaitsForRoomInAQueueThatIsFullOfSuspects)
+{
+    const queue next = db_.database().queue("next");
+    db_.run(next.replace_settings({.max_jobs = 1}));
+    db_.run(next.enqueue("0", {.max_attempts = 2}));
+    static_cast<void>(db_.run(next.claim({.visibility = 10s})).detach());
+    enqueue_suspects(3);
+    auto first = start([&](job& /*held*/) -> asio::awaitable<void> { co_await next.enqueue("0"); });
+    auto second = db_.launch(skein::run(next, handler()));
+    db_.pass(15s, 1s);
+    EXPECT_EQ(seen_.size(), 4U);
+    EXPECT_EQ(live_jobs(), 0U);
+    stop(first);
+    stop(second);
+}
+
+TEST_F(WorkerAfterACrash, StartsTheNextSuspectOfAQueueAfterAMinute)
+{
+    enqueue_suspects(3);
+    auto run = start(handler());
+    db_.pass(55s, 5s);
+    EXPECT_THAT(seen_, ElementsAre("1"));
+    db_.pass(10s, 5s);
+    EXPECT_THAT(seen_, ElementsAre("1", "2"));
+    gate_.open();
+    stop(run);
+}
+
 TEST_F(WorkerAfterACrash, DoesNotKeepManualClaimsFromTakingSuspects)
 {
     enqueue_suspects(3);

@@ -35,7 +35,7 @@ TEST_F(AfterOtherJobs, AJobIsHeldUntilAllHaveFinished)
     EXPECT_THAT(workflow_of(both_[0]).dependents, ElementsAre(id));
     finish_other();
     job second = claim_other();
-    EXPECT_EQ(db_.run(second.retry()), retry_outcome::waiting);
+    EXPECT_EQ(db_.run(second.retry(0s)), retry_outcome::waiting);
     EXPECT_TRUE(is_empty());
     auto waiting = db_.launch(queue_.claim());
     finish_other();

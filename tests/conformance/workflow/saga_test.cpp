@@ -165,7 +165,7 @@ TEST_F(Sagas, DoNotCompensateForTroubleThatIsNotTheStepsAnswer)
     for (const std::exception_ptr& trouble :
          {std::make_exception_ptr(error(errc::unavailable, "down")),
           std::make_exception_ptr(error(errc::disk_full, "full")),
-          std::make_exception_ptr(snooze(1s))}) {
+          std::make_exception_ptr(unavailable("offline")), std::make_exception_ptr(snooze(1s))}) {
         failure_ = trouble;
         effects_.clear();
         enqueue();

@@ -23,7 +23,7 @@ protected:
 
     job retry_and_claim(job held)
     {
-        EXPECT_EQ(db_.run(held.retry()), retry_outcome::waiting);
+        EXPECT_EQ(db_.run(held.retry(0s)), retry_outcome::waiting);
         return claim();
     }
 
@@ -181,7 +181,7 @@ TEST_F(Steps, DoNotRunAgainForAStaleHolderAfterTheJobHasFinished)
     enqueue();
     job first = claim();
     EXPECT_EQ(count_in(first, "charge"), 1);
-    EXPECT_EQ(db_.run(first.retry()), retry_outcome::waiting);
+    EXPECT_EQ(db_.run(first.retry(0s)), retry_outcome::waiting);
     job stale = claim({.visibility = 1s});
     db_.advance(3s);
     job late = claim({.visibility = 1s});

@@ -101,6 +101,24 @@ TEST_F(Sleeps, SleepBegunWithAClockFarAheadEndsSoonAfterTheCorrection)
     EXPECT_EQ(finished, 1U);
 }
 
+TEST_F(Sleeps, KeepTheirEndThroughABootIn1970AndEndIfTheClockIsNeverSet)
+{
+    const clock::wall_time boot_time = db_.now();
+    const clock::wall_time true_time = boot_time + std::chrono::years{60};
+    db_.clock().set_wall(true_time);
+    const std::int64_t id = enqueue();
+    EXPECT_EQ(work(), one_suspended);
+    const auto reason_at = [&](clock::wall_time time) {
+        db_.clock().set_wall(time);
+        EXPECT_EQ(work(), nothing);
+        return reason_of(id, reason_kind::sleeping);
+    };
+    EXPECT_THAT(reason_at(boot_time), HasSubstr("another 60 min"));
+    EXPECT_THAT(reason_at(true_time + 40min), HasSubstr("another 20 min"));
+    EXPECT_THAT(reason_at(boot_time), HasSubstr("another 60 min"));
+    EXPECT_EQ(work_after(1h), one_finished);
+}
+
 TEST_F(Sleeps, FreeThePlaceInAConcurrencyKeyButKeepAUniqueKeyThatHoldsWhileRunning)
 {
     const enqueue_options options{.unique = {.key = "order", .holds_while_running = true},
@@ -176,7 +194,7 @@ TEST_F(Suspensions, CaughtSuspensionRunsNoStepAndIsNeverASuccess)
         } else if (has_failed && held.payload() == "4") {
             co_await held.ack();
         } else if (has_failed && held.payload() == "5") {
-            co_await held.retry();
+            co_await held.retry(0s);
         } else if (has_failed && held.payload() == "6") {
             co_await held.fail("something went wrong");
         }

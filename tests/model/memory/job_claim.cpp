@@ -31,7 +31,7 @@ tried job_claim::attempt(plain_engine& engine)
             engine.try_again_at(runtime::from_exact_time(*next));
         }
     }
-    if (wish_.has_heartbeats && !engine.suspects().is_open()) {
+    if (wish_.has_heartbeats && engine.suspects().is_in_use()) {
         engine.try_again_at(engine.wall_now() + runtime::suspect_gate::poll_interval);
     }
     return has_buried ? tried::changed : tried::waits;
@@ -43,11 +43,11 @@ bool job_claim::claim_from(const std::shared_ptr<const plain_queue>& queue)
     const std::int64_t length =
         wish_.visibility.value_or(queue->settings().lease_length(wish_.has_heartbeats));
     runtime::suspect_gate& gate = queue->engine()->suspects();
-    const bool skips_suspects = wish_.has_heartbeats && !gate.is_open();
+    const runtime::steady_time now = queue->engine()->steady_now();
+    const bool skips_suspects = wish_.has_heartbeats && !gate.is_open(from_.front()->name(), now);
     while (result.size() < wish_.max_count) {
-        if (wish_.is_prefetch &&
-            (payload_bytes_ >= core::max_prefetched_bytes ||
-             queue->jobs().stops_prefetch(queue->name(), queue->now(), skips_suspects))) {
+        if (prefetch_ &&
+            queue->jobs().stops_prefetch(queue->name(), queue->now(), skips_suspects, *prefetch_)) {
             return false;
         }
         std::optional<core::claimed_job> claimed =
@@ -55,12 +55,14 @@ bool job_claim::claim_from(const std::shared_ptr<const plain_queue>& queue)
         if (!claimed) {
             break;
         }
-        payload_bytes_ += claimed->payload.size();
+        if (prefetch_) {
+            prefetch_->max_bytes -= std::ssize(claimed->payload);
+        }
         result.push_back(backend::job_lease::make_job(
             std::make_shared<backend::job_lease>(queue, *std::move(claimed), length)));
         backend::job_lease& lease = *backend::job_lease::of(result.back());
         if (wish_.has_heartbeats && lease.is_crash_suspect()) {
-            lease.suspect_pass = gate.enter();
+            lease.suspect_pass = gate.enter(from_.front()->name(), now);
             return false;
         }
     }

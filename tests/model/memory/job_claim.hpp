@@ -29,7 +29,7 @@ private:
 
     const queue_handles from_;
     const backend::job_claim_request wish_;
-    std::size_t payload_bytes_ = 0; ///< of `result`
+    std::optional<core::prefetch_limits> prefetch_ = wish_.prefetch; ///< less `result`
 };
 
 /// A claim from several queues.

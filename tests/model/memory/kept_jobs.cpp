@@ -285,11 +285,13 @@ kept_job* kept_jobs::first_claimable(std::string_view queue, std::int64_t now, b
     return next;
 }
 
-bool kept_jobs::stops_prefetch(std::string_view queue, std::int64_t now, bool skips_suspects)
+bool kept_jobs::stops_prefetch(std::string_view queue, std::int64_t now, bool skips_suspects,
+                               const core::prefetch_limits& limits)
 {
     const kept_job* const next = first_claimable(queue, now, skips_suspects);
-    return next != nullptr && !core::can_be_prefetched(next->attempts + 1, next->max_attempts,
-                                                       next->state == job_state::processing);
+    return next != nullptr && (std::ssize(next->payload) > limits.max_bytes ||
+                               !limits.admits(next->attempts + 1, next->max_attempts,
+                                              next->state == job_state::processing));
 }
 
 std::optional<core::claimed_job> kept_jobs::claim(std::string_view queue, const std::string& worker,

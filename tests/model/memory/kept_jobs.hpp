@@ -43,8 +43,8 @@ public:
                                                          std::int64_t visibility, std::int64_t now,
                                                          bool skips_suspects);
     /// Whether the next job is one that cannot be prefetched.
-    [[nodiscard]] bool stops_prefetch(std::string_view queue, std::int64_t now,
-                                      bool skips_suspects);
+    [[nodiscard]] bool stops_prefetch(std::string_view queue, std::int64_t now, bool skips_suspects,
+                                      const core::prefetch_limits& limits);
     /// When time alone next changes what can be claimed.
     [[nodiscard]] std::optional<core::exact_time> next_change(std::string_view queue) const;
     /// When a claim can next succeed if nothing else happens.

@@ -39,8 +39,8 @@ public:
         const double now = from_->now();
         runtime::suspect_gate& gate = engine.suspects();
         while (result.size() < wish_.max_count) {
-            std::optional<core::claimed_message> claimed =
-                from_->groups().claim(wish_, now, !gate.is_open());
+            std::optional<core::claimed_message> claimed = from_->groups().claim(
+                wish_, now, !gate.is_open(from_->prefix(), engine.steady_now()));
             if (!claimed) {
                 break;
             }
@@ -49,7 +49,7 @@ public:
                     from_, *std::move(claimed), wish_.visibility, wish_.counts_attempt)));
             backend::message_lease& lease = *backend::message_lease::of(result.back());
             if (lease.is_crash_suspect(wish_.max_attempts)) {
-                lease.suspect_pass = gate.enter();
+                lease.suspect_pass = gate.enter(from_->prefix(), engine.steady_now());
             }
         }
         if (!result.empty()) {
@@ -58,7 +58,7 @@ public:
         if (const std::optional<double> end = from_->groups().next_lapse(now)) {
             engine.try_again_at(runtime::from_epoch(*end + after_end));
         }
-        if (!gate.is_open()) {
+        if (gate.is_in_use()) {
             engine.try_again_at(engine.wall_now() + runtime::suspect_gate::poll_interval);
         }
         return tried::waits;

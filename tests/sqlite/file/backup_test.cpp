@@ -54,6 +54,19 @@ protected:
     const skein::queue mails_ = db_.queue("mails");
 };
 
+TEST_F(Backup, LeavesAnAttachedFileAloneAndThrowsOnlyOurErrors)
+{
+    std::string statement = "ATTACH '" + (folder_ / "other.db").string() + "' AS other";
+    database_options options = manual_database::quick();
+    options.sqlite.on_open = [&](SQLite::Database& file, connection_role) { file.exec(statement); };
+    const skein::database attaching(folder_ / "new.db", options);
+    sync_wait(attaching.queue("mails").enqueue("1"));
+    sync_wait(attaching.backup(copy_));
+    EXPECT_EQ(plain_connection(copy_).value("SELECT count(*) FROM _honker_live"), "1");
+    statement = "nonsense";
+    EXPECT_THROW(sync_wait(attaching.backup(copy_)), skein::error);
+}
+
 TEST_F(Backup, IsOneStateOfTheFileWhileOthersWrite)
 {
     sync_wait(mails_.enqueue("1"));

@@ -27,7 +27,7 @@ TEST_F(OutboxVerbs, EnqueueAddsAJobAsTheQueuesVerbDoes)
     ASSERT_TRUE(found);
     EXPECT_EQ(found->payload, R"({"to": "ann"})");
     EXPECT_EQ(found->priority, 3);
-    EXPECT_EQ(found->max_attempts, 3);
+    EXPECT_EQ(found->max_attempts, 10);
     EXPECT_EQ(found->state, job_state::pending);
     EXPECT_EQ(found->created_at.time_since_epoch(), 100s);
 }
@@ -39,7 +39,7 @@ TEST_F(OutboxVerbs, EnqueueTakesAllOptions)
     box.enqueue("q", "2", {.due = clock::wall_time{200s}});
     EXPECT_EQ(value("SELECT group_concat(state || run_at || '/' || coalesce(expires_at, '-') ||"
                     " '/' || max_attempts) FROM _honker_live"),
-              "scheduled105/150/7,scheduled200/-/3");
+              "scheduled105/150/7,scheduled200/-/10");
 }
 
 TEST_F(OutboxVerbs, EnqueueEndsNoDelayEarly)

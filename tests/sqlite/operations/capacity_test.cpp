@@ -39,6 +39,26 @@ TEST_F(CapacityInFile, RefusesAPlainInsertAndAnOutbox)
     EXPECT_THAT(serve(), ElementsAre("1"));
 }
 
+TEST_F(CapacityInFile, TellsAnOutboxThatItsJobWasDropped)
+{
+    replace_settings({.max_jobs = 1, .when_full = drop_oldest});
+    enqueue("1", {.priority = 1});
+    SQLite::Database own(db_.path().string(), SQLite::OPEN_READWRITE);
+    const SQLite::Transaction open_transaction(own);
+    EXPECT_EQ(outbox(own).enqueue("q", "2").outcome, enqueue_outcome::dropped);
+}
+
+TEST_F(CapacityInFile, DropsNoRunningJobWhileTheClockIsBehindTheBacklog)
+{
+    replace_settings({.max_jobs = 2, .when_full = drop_oldest});
+    enqueue_many(2);
+    other_.sql("UPDATE _honker_live SET run_at = run_at + 9000, created_at = created_at + 9000");
+    job running = claim();
+    enqueue("1");
+    EXPECT_TRUE(db_.run(running.ack()));
+    EXPECT_THAT(serve(), ElementsAre("1"));
+}
+
 TEST_F(CapacityInFile, AppliesToTheFunctionsOfTheExtension)
 {
     replace_settings({.max_jobs = 1});
@@ -105,7 +125,7 @@ TEST_F(CapacityInFile, DropsAtTheSameCostBesideAnyBacklog)
         enqueue_many(backlog + 1);
         return support::steps_of(db_.handle(), [&] { enqueue(); });
     };
-    const long beside_few = cost_with(10);
+    const long beside_few = cost_with(100); // more than a block of _skein_dropped_jobs
     EXPECT_EQ(cost_with(5000), beside_few);
 }
 

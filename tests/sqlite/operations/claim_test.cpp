@@ -75,7 +75,9 @@ TEST_F(QueueClaim, IsNotWokenByAnEnqueueToAnotherQueue)
     auto waiting = db_.launch(other.claim());
     const support::statement_counter counter(db_.handle());
     enqueue();
-    EXPECT_EQ(counter.count("SELECT"), 0U) << ::testing::PrintToString(counter.statements());
+    // The enqueue itself looks for the end of its queue.
+    EXPECT_EQ(counter.count("SELECT"), counter.count("SELECT max(run_at)"))
+        << ::testing::PrintToString(counter.statements());
     EXPECT_FALSE(waiting.is_done());
 }
 

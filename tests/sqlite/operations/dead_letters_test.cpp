@@ -96,7 +96,7 @@ TEST_F(DeadLetters, AreRenumberedWhenAJobWithTheirIdDies)
     job first = claim();
     job second = claim();
     EXPECT_TRUE(db_.run(first.fail("no route")));
-    EXPECT_EQ(db_.run(second.retry()), retry_outcome::dead);
+    EXPECT_EQ(db_.run(second.retry(0s)), retry_outcome::dead);
     EXPECT_EQ(state_of(lapsed), "dead: max attempts exceeded: its worker died, or lost its lease");
     EXPECT_EQ(state_of(expired), "dead: expired");
     EXPECT_EQ(state_of(failed), "dead: no route");

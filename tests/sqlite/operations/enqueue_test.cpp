@@ -190,7 +190,7 @@ TEST_F(FewStatements, ExtendRetryAndFailManyJobs)
     const support::statement_counter counter(db_.handle());
     EXPECT_THAT(support::run_together(db_, claimed, [](job& one) { return one.extend(1h); }),
                 ::testing::Each(true));
-    EXPECT_THAT(support::run_together(db_, claimed, [](job& one) { return one.retry(); }),
+    EXPECT_THAT(support::run_together(db_, claimed, [](job& one) { return one.retry(0s); }),
                 ::testing::Each(retry_outcome::waiting));
     EXPECT_EQ(counter.count("UPDATE _honker_live"), 2U);
     claimed = db_.run(queue_.claim_many(128));

@@ -242,7 +242,7 @@ protected:
         enqueue("2", {.due = 10s, .expires_in = 1h});
         job running = claim({.visibility = 30s});
         EXPECT_TRUE(db_.run(running.extend(60s)));
-        EXPECT_EQ(db_.run(running.retry()), retry_outcome::waiting);
+        EXPECT_EQ(db_.run(running.retry(0s)), retry_outcome::waiting);
         EXPECT_TRUE(db_.run(claim().ack()));
         auto waiting = db_.start(queue_.claim());
         db_.advance(10s);
@@ -266,7 +266,7 @@ TEST_F(UnusedFeatures, InstallNoTrigger)
         << "it runs when a job is given back uncounted; the other one is installed by a delay";
 }
 
-TEST_F(UnusedFeatures, CostAHeartbeatOnlyTheLookForAStopRequest)
+TEST_F(UnusedFeatures, CostAHeartbeatOnlyTheLooksForAStopRequestAndAGrace)
 {
     enqueue("1");
     job running = claim({.visibility = 30s});
@@ -275,7 +275,8 @@ TEST_F(UnusedFeatures, CostAHeartbeatOnlyTheLookForAStopRequest)
     EXPECT_TRUE(db_.run(running.extend(60s)));
     EXPECT_EQ(statements.count("sqlite_schema"), 0U);
     EXPECT_EQ(statements.count("_skein_stop_requests"), 1U);
-    EXPECT_EQ(statements.count("_skein_"), 1U);
+    EXPECT_EQ(statements.count("_skein_"), 2U);
+    EXPECT_EQ(statements.count("_skein_lease_graces"), 1U);
 }
 
 class RedrivenJobs : public on_file::with_queue_tables<conformance::redrive_fixture> {};

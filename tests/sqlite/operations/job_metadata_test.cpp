@@ -131,7 +131,7 @@ TEST_F(Progress, IsWrittenByTheNextHeartbeatAlone)
     const support::statement_counter statements(db_.handle());
     EXPECT_TRUE(db_.run(held.extend(30s)));
     EXPECT_EQ(statements.count("_skein_job_notes"), 0U) << "it is written";
-    EXPECT_EQ(db_.run(held.retry()), retry_outcome::waiting);
+    EXPECT_EQ(db_.run(held.retry(0s)), retry_outcome::waiting);
     EXPECT_EQ(found(), job_progress(0.4, "page 7"));
 }
 

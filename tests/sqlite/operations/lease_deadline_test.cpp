@@ -62,6 +62,21 @@ TEST_F(LeaseThatRunsOut, SparesAHandlerWhileTheFileIsLocked)
     EXPECT_EQ(info_of(1).attempts, 1);
 }
 
+class LeaseBetweenClockSteps : public conformance::worker_lease_fixture {};
+
+TEST_F(LeaseBetweenClockSteps, SparesItsHandlerIfTheClockGoesBackAndForth)
+{
+    auto run = start_waiting(1, {.concurrency = 1, .visibility = 4s});
+    db_.pass(1200ms, 50ms);
+    db_.clock().set_wall(db_.now() - 1min);
+    db_.pass(250ms, 50ms); // the heartbeat comes now
+    db_.clock().set_wall(db_.now() + 1min);
+    db_.pass(5s, 50ms);
+    EXPECT_EQ(cancelled_, 0);
+    gate_.open();
+    stop(run);
+}
+
 TEST_F(LeaseThatRunsOut, CancelsItsHandlerAfterTheDatabaseIsClosed)
 {
     db_.run(db_.database().close());

@@ -168,7 +168,7 @@ TEST_F(ResultWaiting, WakesOnlyTheWaitersWhoseJobHasEnded)
     EXPECT_EQ(statements.count("SELECT value"), 1U);
 
     statements.reset();
-    EXPECT_EQ(db_.run(held[1].retry()), retry_outcome::waiting);
+    EXPECT_EQ(db_.run(held[1].retry(0s)), retry_outcome::waiting);
     enqueue();
     EXPECT_EQ(statements.count("FROM _honker_results"), 0U) << "nothing has ended";
     EXPECT_EQ(std::ranges::count_if(waits, [](auto& wait) { return wait.is_done(); }), 2);

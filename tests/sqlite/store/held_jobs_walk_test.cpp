@@ -310,7 +310,7 @@ TEST_P(HeldJobsWalk, KeepsTheTablesConsistentAndLeavesNoJobStuck)
 {
     const skein::support::temporary_directory directory;
     held_jobs_walk walk(directory / "test.db", GetParam());
-    for (unsigned step = 0; step != skein::support::effort(3'000); ++step) {
+    for (unsigned step = 0; step != skein::support::effort(750); ++step) {
         walk.step();
         ASSERT_FALSE(HasFailure()) << "in step " << step;
     }

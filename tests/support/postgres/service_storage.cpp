@@ -1,6 +1,5 @@
 #include "support/postgres/service_storage.hpp"
 
-#include "support/platform/process.hpp"
 #include "support/postgres/guide_sql.hpp"
 #include "support/postgres_storage.hpp"
 
@@ -13,6 +12,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <span>
@@ -82,6 +82,23 @@ BEGIN
     END LOOP;
 END $$)sql";
 
+// Rids empty tables of their dead rows and statistics, on which the plans of queries depend.
+constexpr const char* renew_tables = R"sql(
+DO $$
+DECLARE
+    item regclass;
+BEGIN
+    FOR item IN SELECT oid FROM pg_class
+        WHERE relnamespace = quote_ident(current_schema())::regnamespace
+            AND relkind = 'r' AND relname NOT IN ('skein_parts', 'skein_wake_secret')
+    LOOP
+        CONTINUE WHEN pg_relation_size(item) = 0;
+        EXECUTE format('TRUNCATE %s CASCADE', item);
+        DELETE FROM pg_statistic WHERE starelid = item
+            OR starelid IN (SELECT indexrelid FROM pg_index WHERE indrelid = item);
+    END LOOP;
+END $$)sql";
+
 constexpr const char* fill_bystander = R"sql(
 SELECT skein_enqueue('q', '"bystander"'), skein_publish_message('g', 'bystander'),
     skein_publish_event('t', '"bystander"'), skein_notify('c', '"bystander"'))sql";
@@ -108,7 +125,7 @@ bool is_current_test_among(std::span<const std::string_view> parts)
         parts, [&](std::string_view part) { return name.find(part) != std::string::npos; });
 }
 
-/// The installations of this process.
+/// The installations of this process. It leaves the first one on the server for a later process.
 class installation_pool {
 public:
     /// Returns the schema of an empty installation, which is taken until `release_all`.
@@ -119,14 +136,9 @@ public:
             connect();
         }
         if (taken_ == schemas_.size()) {
-            // The capital letter needs quotes.
-            const std::string schema =
-                "Service_" + std::to_string(this_process_id()) + '_' + std::to_string(taken_);
-            sql(install('"' + schema + '"'));
-            schemas_.push_back(schema);
+            schemas_.push_back(adopt_or_install());
         } else {
-            end_sessions(schemas_[taken_]);
-            sql("SET search_path = \"" + schemas_[taken_] + "\";" + empty_installation);
+            clear(schemas_[taken_]);
         }
         return schemas_[taken_++];
     }
@@ -137,7 +149,7 @@ public:
         taken_ = 0;
     }
 
-    void check_bystander_and_drop_all()
+    void check_bystander_and_leave()
     {
         const std::lock_guard lock(mutex_);
         if (owner_ == nullptr) {
@@ -145,10 +157,11 @@ public:
         }
         EXPECT_EQ(sql(sql(make_contents_query)), bystander_contents_)
             << "a test has changed the second installation of its search path";
-        for (const std::string& schema : std::exchange(schemas_, {})) {
-            end_sessions(schema);
-            sql("DROP SCHEMA \"" + schema + "\" CASCADE");
+        for (; schemas_.size() > 1; schemas_.pop_back()) {
+            end_sessions(schemas_.back());
+            sql("DROP SCHEMA \"" + schemas_.back() + "\" CASCADE");
         }
+        schemas_.clear();
         owner_.reset();
     }
 
@@ -156,10 +169,42 @@ private:
     /// Functions are not public here, so that the grants alone must be enough.
     static std::string install(const std::string& schema)
     {
-        return "DROP SCHEMA IF EXISTS " + schema + " CASCADE; CREATE SCHEMA " + schema +
-               "; SET search_path = " + schema + ';' + postgres::schema_text() +
-               "REVOKE ALL ON ALL FUNCTIONS IN SCHEMA " + schema + " FROM PUBLIC;" +
-               guide_sql("grants.sql", schema, service_role);
+        return "CREATE SCHEMA " + schema + "; SET search_path = " + schema + ';' +
+               postgres::schema_text() + "REVOKE ALL ON ALL FUNCTIONS IN SCHEMA " + schema +
+               " FROM PUBLIC;" + guide_sql("grants.sql", schema, service_role);
+    }
+
+    /// Returns a name that no other process uses for as long as this one is connected.
+    std::string reserve_name()
+    {
+        // A server may outlive a change of the schema. The capital letter needs quotes.
+        const std::size_t version = std::hash<std::string>()(install(bystander)) % 1'000'000'000;
+        const std::string prefix =
+            "Service_" + std::to_string(version) + '_' + std::to_string(taken_) + '_';
+        for (int number = 0;; ++number) {
+            std::string name = prefix + std::to_string(number);
+            if (sql("SELECT pg_try_advisory_lock(hashtext('reserved " + name + "'))") == "t") {
+                return name;
+            }
+        }
+    }
+
+    std::string adopt_or_install()
+    {
+        std::string schema = reserve_name();
+        if (sql("SELECT count(*) FROM pg_namespace WHERE nspname = '" + schema + "'") == "0") {
+            sql(install('"' + schema + '"'));
+        } else {
+            clear(schema);
+            sql(renew_tables);
+        }
+        return schema;
+    }
+
+    void clear(const std::string& schema)
+    {
+        end_sessions(schema);
+        sql("SET search_path = \"" + schema + "\";" + empty_installation);
     }
 
     void connect()
@@ -210,7 +255,7 @@ class release_after_test final : public ::testing::EmptyTestEventListener {
 };
 
 class check_after_all_tests final : public ::testing::Environment {
-    void TearDown() override { installations.check_bystander_and_drop_all(); }
+    void TearDown() override { installations.check_bystander_and_leave(); }
 };
 
 /// Leaves out the warning about the second installation.

@@ -29,9 +29,8 @@ public:
               backend::job_claim_request request, runtime::timeout timeout)
         : claim_waiter(queue_schema(), timeout), owner_(std::move(owner)), targets_(targets),
           request_(std::move(request)),
-          worker_key_(request_.has_heartbeats
-                          ? (request_.is_prefetch ? "prefetch " : "worker ") + targets_.wait_key
-                          : std::string())
+          worker_key_(request_.has_heartbeats ? request_.worker_key(targets_.wait_key)
+                                              : std::string())
     {
         result.reserve(1);
     }
@@ -74,7 +73,7 @@ public:
                    first_queue().name();
         };
         return first != nullptr && first->request_.worker == request_.worker &&
-               first->request_.is_prefetch == request_.is_prefetch &&
+               first->request_.prefetch == request_.prefetch &&
                first->lease_length_in(first->first_queue()) == lease_length_in(first_queue()) &&
                std::ranges::none_of(others, has_this_queue);
     }
@@ -144,7 +143,7 @@ private:
                 arguments.lease_lengths.add_optional(request.visibility);
             }
         }
-        arguments.is_prefetch = request_.is_prefetch;
+        add_prefetch_limits(arguments);
         arguments.max_suspects = reserve_suspects(waiters);
         return arguments;
     }
@@ -162,8 +161,17 @@ private:
         }
         arguments.worker = request_.worker;
         arguments.lease_length = lease_length_in(first_queue());
-        arguments.is_prefetch = request_.is_prefetch;
+        add_prefetch_limits(arguments);
         return arguments;
+    }
+
+    template <class Parameters>
+    void add_prefetch_limits(Parameters& arguments) const noexcept
+    {
+        if (request_.prefetch) {
+            arguments.max_bytes = request_.prefetch->max_bytes;
+            arguments.spare_attempts = request_.prefetch->spare_attempts;
+        }
     }
 
     /// How many crash suspects the waiters of one wait queue may take; `nullopt` for any number.
@@ -175,8 +183,9 @@ private:
         }
         // A prefetch stops before a suspect, and so needs no pass.
         runtime::engine& database = *owner_->engine();
-        const bool is_open =
-            request_.is_prefetch ? database.suspects().is_open() : reserve_pass(database, waiters);
+        const bool is_open = request_.prefetch ? database.suspects().is_open(targets_.wait_key,
+                                                                             database.steady_now())
+                                               : reserve_pass(database, targets_.wait_key, waiters);
         return is_open ? 1 : 0;
     }
 

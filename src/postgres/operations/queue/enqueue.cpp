@@ -197,6 +197,9 @@ enqueued_job to_enqueued_job(std::int64_t id, std::string_view outcome) noexcept
     if (outcome == "created") {
         return {id, enqueue_outcome::created};
     }
+    if (outcome == "dropped") {
+        return {id, enqueue_outcome::dropped};
+    }
     return {id, outcome == "changed" ? enqueue_outcome::changed : enqueue_outcome::skipped};
 }
 

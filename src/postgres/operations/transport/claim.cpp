@@ -108,7 +108,7 @@ call message_claim::encode(std::span<const std::shared_ptr<waiter>> waiters) con
     }
     arguments.max_attempts = request_.max_attempts;
     arguments.may_take_suspect =
-        request_.max_attempts != 0 && reserve_pass(*transport_->engine(), waiters);
+        request_.max_attempts != 0 && reserve_pass(*transport_->engine(), wait_key(), waiters);
     return sql::transport::claim.with(transport_->statements->claim, arguments);
 }
 

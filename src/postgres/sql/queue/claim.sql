@@ -12,29 +12,31 @@ CASE WHEN c.number = 0 THEN (SELECT j.payload FROM skein_jobs j WHERE j.id = c.i
     AS dead_payload
 
 -- name: claim(clock: real?, queues: text[], visibilities: int[], workers: text[],
---     lease_lengths: int[], is_prefetch: bool, max_suspects: int?) -> many claim_row
+--     lease_lengths: int[], max_suspects: int?, max_bytes: int?, spare_attempts: int?)
+--     -> many claim_row
 SELECT c.*, NULL::text AS dead_payload
-FROM _skein_claim_jobs(:clock, :queues, :visibilities, :workers, :lease_lengths, :is_prefetch,
-    :max_suspects) AS c;
+FROM _skein_claim_jobs(:clock, :queues, :visibilities, :workers, :lease_lengths, :max_suspects,
+    :max_bytes, :spare_attempts) AS c;
 
 -- name: claim_observed(clock: real?, queues: text[], visibilities: int[], workers: text[],
---     lease_lengths: int[], is_prefetch: bool, max_suspects: int?) -> many claim_row
+--     lease_lengths: int[], max_suspects: int?, max_bytes: int?, spare_attempts: int?)
+--     -> many claim_row
 -- The same with the payload of a new dead letter, whose kind an observer gets.
 SELECT c.*, {{dead_payload}}
-FROM _skein_claim_jobs(:clock, :queues, :visibilities, :workers, :lease_lengths, :is_prefetch,
-    :max_suspects) AS c;
+FROM _skein_claim_jobs(:clock, :queues, :visibilities, :workers, :lease_lengths, :max_suspects,
+    :max_bytes, :spare_attempts) AS c;
 
 -- name: claim_from_each(clock: real?, queues: text[], counts: int[], max_suspects: int[],
---     worker: text, lease_length: int, is_prefetch: bool) -> many claim_row
+--     worker: text, lease_length: int, max_bytes: int?, spare_attempts: int?) -> many claim_row
 SELECT c.*, NULL::text AS dead_payload
 FROM _skein_claim_from_each(:clock, :queues, :counts, :max_suspects, :worker, :lease_length,
-    :is_prefetch) AS c;
+    :max_bytes, :spare_attempts) AS c;
 
 -- name: claim_from_each_observed(clock: real?, queues: text[], counts: int[], max_suspects: int[],
---     worker: text, lease_length: int, is_prefetch: bool) -> many claim_row
+--     worker: text, lease_length: int, max_bytes: int?, spare_attempts: int?) -> many claim_row
 SELECT c.*, {{dead_payload}}
 FROM _skein_claim_from_each(:clock, :queues, :counts, :max_suspects, :worker, :lease_length,
-    :is_prefetch) AS c;
+    :max_bytes, :spare_attempts) AS c;
 
 -- name: attach(queue: text, id: int, worker: text, attempt: int?)
 --     -> one (payload: text, max_attempts: int, leased_until: int, run_at: int, claimed_at: int,

@@ -28,6 +28,5 @@ SELECT * FROM _skein_enqueue_batch(:clock, :queues, :payloads, :priorities, NULL
 
 -- name: enqueue_plain(clock: real?, queue: text, payload: text, priority: int,
 --     max_attempts: int, headers: text?) -> many enqueued_row
-SELECT 1::bigint AS number,
-    _skein_enqueue_plain(:clock, :queue, :payload, :priority, :max_attempts, :headers) AS id,
-    'created' AS outcome;
+SELECT 1::bigint AS number, id, outcome
+FROM _skein_enqueue_plain(:clock, :queue, :payload, :priority, :max_attempts, :headers);

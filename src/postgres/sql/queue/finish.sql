@@ -51,6 +51,6 @@ WHERE id = :id AND worker = :worker AND attempts = :attempt
 RETURNING
     CASE WHEN :progress::float8 IS NOT NULL THEN _skein_announce_progress(queue, id)::text END;
 
--- name: renew_lapsed(clock: real?, look_back: real, length: real)
+-- name: renew_lapsed(clock: real?, look_back: real, length: real, step: real)
 --     -> one real
-SELECT _skein_renew_lapsed_jobs(:clock, :look_back, :length) AS new_end;
+SELECT _skein_renew_lapsed_jobs(:clock, :look_back, :length, :step) AS new_end;

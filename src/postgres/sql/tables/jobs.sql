@@ -92,7 +92,13 @@ CREATE TABLE IF NOT EXISTS skein_jobs (
     is_in_workflow BOOLEAN NOT NULL DEFAULT false,
 
     has_begun BOOLEAN NOT NULL DEFAULT false, -- see functions/queues/begun_jobs.sql
-    checkpoint_step BIGINT -- the number of the step that precedes its checkpoint, or 0
+    checkpoint_step BIGINT, -- the number of the step that precedes its checkpoint, or 0
+
+    -- The last grace period of its lease; see runtime/lease_grace.hpp.
+    grace_end BIGINT,
+    lapsed_before_grace BOOLEAN,
+
+    true_start BIGINT -- of a delay that has begun again; see functions/queues/due_times.sql
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
 
 COMMENT ON TABLE skein_jobs IS
@@ -147,6 +153,9 @@ WHERE (state = _skein_scheduled()) IS TRUE AND due_at IS NOT NULL;
 
 CREATE INDEX IF NOT EXISTS skein_jobs_delayed ON skein_jobs (queue, delayed_at)
 WHERE (state = _skein_scheduled()) IS TRUE AND delayed_at IS NOT NULL;
+
+CREATE INDEX IF NOT EXISTS skein_jobs_restarted ON skein_jobs (queue, true_start)
+WHERE (state = _skein_scheduled()) IS TRUE AND true_start IS NOT NULL;
 
 CREATE INDEX IF NOT EXISTS skein_jobs_waiting
 ON skein_jobs (queue COLLATE "C", hold_reason, hold_subject, hold_place, id)

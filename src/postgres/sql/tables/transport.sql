@@ -32,7 +32,12 @@ ALTER TABLE harel_transport_groups
     ADD COLUMN IF NOT EXISTS routing_key TEXT,
     ADD COLUMN IF NOT EXISTS claimed_at DOUBLE PRECISION,
     ADD COLUMN IF NOT EXISTS turn BIGINT NOT NULL
-        DEFAULT nextval('skein_harel_turns') - 4611686018427387904 /* new_turn_offset */;
+        DEFAULT nextval('skein_harel_turns') - 4611686018427387904 /* new_turn_offset */,
+    -- The last grace period of its lease; see runtime/lease_grace.hpp.
+    ADD COLUMN IF NOT EXISTS grace_end DOUBLE PRECISION,
+    ADD COLUMN IF NOT EXISTS lapsed_before_grace BOOLEAN,
+    -- Of a park that has begun again; see functions/transport/wrong_clock.sql.
+    ADD COLUMN IF NOT EXISTS true_start DOUBLE PRECISION;
 
 ALTER TABLE harel_transport_messages
     ADD COLUMN IF NOT EXISTS headers TEXT,
@@ -60,6 +65,9 @@ WHERE locked_by IS NULL AND priority >= 0 AND routing_key IS NOT NULL;
 
 CREATE INDEX IF NOT EXISTS skein_harel_blocked ON harel_transport_groups (lock_expiry)
 WHERE locked_by IS NOT NULL;
+
+CREATE INDEX IF NOT EXISTS skein_harel_restarted ON harel_transport_groups (true_start)
+WHERE (locked_by = '__parked__') IS TRUE AND true_start IS NOT NULL;
 
 -- See functions/transport/wrong_clock.sql.
 CREATE TABLE IF NOT EXISTS skein_harel_clock (

@@ -29,6 +29,24 @@ namespace {
 /// Bounds how long one call of `serve` holds the write lock.
 constexpr std::size_t max_jobs_per_serve = 1000;
 
+/// In the inner reserve of a full disk, claims pass over dead jobs, and only one that has found
+/// nothing sweeps them. Returns whether there were any.
+bool sweep_after_empty_claim(engine::batch& batch, const claim_target& target)
+{
+    constexpr std::int64_t max_jobs = 64;
+    session& db = batch.tables();
+    return std::ranges::any_of(target.queues, [&](const file_queue* queue) {
+        const std::vector<store::swept_job> swept = store::sweep_jobs(
+            db, {queue->name(), core::lapsed_error}, runtime::to_seconds(batch.now()),
+            std::min(max_jobs, db.limits.max_rows));
+        if (!swept.empty()) {
+            batch.space().note(store::write_purpose::exchange);
+        }
+        emit_swept(batch, *queue->source, swept);
+        return !swept.empty();
+    });
+}
+
 /// Waits for at least one job. Consecutive waiters with the same worker and lease length are served
 /// by one claim, whose jobs they divide among themselves.
 class job_claim_waiter final : public engine::waiter {
@@ -38,9 +56,8 @@ public:
                      backend::job_claim_request&& request, runtime::timeout timeout)
         : waiter(kind::taker, timeout), owner_(std::move(owner)), target_(target),
           request_(std::move(request)),
-          worker_key_(request_.has_heartbeats
-                          ? (request_.is_prefetch ? "prefetch " : "worker ") + target_.wait_key
-                          : std::string())
+          worker_key_(request_.has_heartbeats ? request_.worker_key(target_.wait_key)
+                                              : std::string())
     {
         result.reserve(1);
     }
@@ -52,6 +69,7 @@ public:
     }
     engine::poll_result poll(store::file_tables& file, clock::wall_time now) override;
     engine::serve_result serve(std::span<waiter* const> waiters, engine::batch* tx) override;
+    bool is_claim() const noexcept override { return true; }
     void committed() noexcept override;
 
     std::vector<job> result;
@@ -84,7 +102,6 @@ private:
     const std::shared_ptr<const backend::claim_source> owner_;
     const claim_target& target_;
     const backend::job_claim_request request_;
-    /// Only claims that take the same jobs share a wait queue.
     const std::string worker_key_;
     lease_allocator<backend::job_lease> allocator_;
     runtime::small_vector<std::shared_ptr<backend::job_lease>> leases_;
@@ -106,7 +123,8 @@ engine::serve_result job_claim_waiter::serve(std::span<waiter* const> waiters, e
     // Together the waiters may ask for more than the limit. Each still gets at least one job.
     const std::size_t max_per_waiter =
         std::max<std::size_t>(1, max_jobs_per_serve / waiters.size());
-    const bool skips_suspects = rule_for_suspects() == core::suspect_rule::skip;
+    const runtime::suspect_gate& gate = owner_->engine()->suspects();
+    const bool was_gate_in_use = gate.is_in_use();
     engine::serve_result total;
     while (total.served < waiters.size()) {
         const auto remaining = waiters.subspan(total.served);
@@ -120,7 +138,7 @@ engine::serve_result job_claim_waiter::serve(std::span<waiter* const> waiters, e
             break;
         }
     }
-    if (skips_suspects || rule_for_suspects() == core::suspect_rule::skip) {
+    if (request_.has_heartbeats && (was_gate_in_use || gate.is_in_use())) {
         total.next_poll = tx->now() + runtime::suspect_gate::poll_interval;
     }
     return total;
@@ -168,15 +186,17 @@ core::suspect_rule job_claim_waiter::rule_for_suspects() const noexcept
     if (!request_.has_heartbeats) {
         return core::suspect_rule::take_all;
     }
-    return owner_->engine()->suspects().is_open() ? core::suspect_rule::take_one
-                                                  : core::suspect_rule::skip;
+    runtime::engine& database = *owner_->engine();
+    return database.suspects().is_open(target_.wait_key, database.steady_now())
+               ? core::suspect_rule::take_one
+               : core::suspect_rule::skip;
 }
 
 /// Takes from the queues in order of preference, and goes on to the next only if one is exhausted.
 job_claim_waiter::group_claim job_claim_waiter::claim(engine::batch& batch, std::size_t limit) const
 {
     group_claim total;
-    std::size_t prefetched_bytes = 0;
+    std::optional<core::prefetch_limits> prefetch = request_.prefetch;
     session& db = batch.tables();
     const core::exact_time now = runtime::to_exact_time(batch.now());
     for (std::size_t index = 0; index != target_.queues.size() && total.is_finished; ++index) {
@@ -186,8 +206,7 @@ job_claim_waiter::group_claim job_claim_waiter::claim(engine::batch& batch, std:
                                    {.queue = queue.name(),
                                     .worker_id = request_.worker,
                                     .visibility = visibility_in(queue),
-                                    .is_prefetch = request_.is_prefetch,
-                                    .prefetched_bytes = prefetched_bytes,
+                                    .prefetch = prefetch,
                                     .lapse_error = core::lapsed_error,
                                     .suspects = rule_for_suspects()},
                                    static_cast<std::int64_t>(limit - total.jobs.size()), now);
@@ -199,13 +218,18 @@ job_claim_waiter::group_claim job_claim_waiter::claim(engine::batch& batch, std:
 
         total.jobs.reserve(total.jobs.size() + claimed.jobs.size());
         for (core::claimed_job& job : claimed.jobs) {
+            if (prefetch) {
+                prefetch->max_bytes -= std::ssize(job.payload);
+            }
             total.jobs.push_back({index, std::move(job)});
         }
         total.is_finished = claimed.is_finished;
-        prefetched_bytes = claimed.prefetched_bytes;
         if (total.jobs.size() == limit || claimed.has_stopped) {
             break;
         }
+    }
+    if (!db.limits.keeps_last_errors && total.jobs.empty() && total.is_finished) {
+        total.is_finished = !sweep_after_empty_claim(batch, target_);
     }
     return total;
 }
@@ -219,10 +243,9 @@ void job_claim_waiter::make_leases(engine::batch& batch, std::span<sourced_job> 
         leases_.push_back(allocator_.make(queue.self(), std::move(job), visibility_in(queue)));
         if (request_.has_heartbeats && leases_.back()->is_crash_suspect()) {
             // Until the commit, the batch owns the pass, so that a rollback opens the gate again.
-            batch.after_commit(
-                [lease = leases_.back(), pass = owner_->engine()->suspects().enter()] {
-                    lease->suspect_pass = pass;
-                });
+            runtime::engine& database = *owner_->engine();
+            const auto pass = database.suspects().enter(target_.wait_key, database.steady_now());
+            batch.after_commit([lease = leases_.back(), pass] { lease->suspect_pass = pass; });
         }
     }
     result.reserve(leases_.size());

@@ -4,6 +4,7 @@
 #include "sqlite/operations/generic_ops.hpp"
 #include "sqlite/operations/queue/events.hpp"
 #include "sqlite/operations/queue/queue.hpp"
+#include "sqlite/store/queue/capacity.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -68,7 +69,6 @@ private:
 
 void enqueue_op::run_together(std::span<engine::write_op* const> group, engine::batch& batch)
 {
-    batch.note_addition();
     session& db = batch.tables();
     const core::exact_time now = runtime::to_exact_time(batch.now());
     plain_jobs plain;
@@ -79,6 +79,7 @@ void enqueue_op::run_together(std::span<engine::write_op* const> group, engine::
         expected_changes += std::ssize(op.result);
         for (std::size_t index = 0; index != op.result.size(); ++index) {
             backend::job_request& request = op.additions.jobs[index];
+            batch.space().note_job(db, request.job.queue, request.job.payload.size());
             request.count_from(batch.now());
             if (request.has_keys()) {
                 plain.flush(db, now); // keeps the ids in the order of the calls
@@ -93,14 +94,18 @@ void enqueue_op::run_together(std::span<engine::write_op* const> group, engine::
     // Without a capacity, a plain job changes one row, and so needs no further statement.
     const bool may_have_dropped = db.connection().total_changes() != expected_changes;
     const queue_source* last_notified = nullptr;
+    bool has_dropped = false;
     for (engine::write_op* const member : group) {
-        const auto& op = static_cast<const enqueue_op&>(*member);
+        auto& op = static_cast<enqueue_op&>(*member);
         if (&op.source() != last_notified) {
             last_notified = &op.source();
             batch.notify_waiters(*last_notified);
-            if (may_have_dropped) {
-                announce_drops(batch, last_notified->name);
+            if (may_have_dropped && announce_drops(batch, last_notified->name)) {
+                has_dropped = true;
             }
+        }
+        if (has_dropped) {
+            store::mark_dropped_jobs(db, op.source().name, op.result);
         }
         if (batch.is_observed()) {
             op.emit_created(batch);

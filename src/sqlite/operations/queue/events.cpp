@@ -61,15 +61,17 @@ void emit_cancelled(engine::batch& batch, const std::optional<backend::reported_
     }
 }
 
-void announce_drops(engine::batch& batch, const std::string& queue)
+bool announce_drops(engine::batch& batch, const std::string& queue)
 {
-    if (sql::queue::capacity::take_unreported_drops(batch.tables(), {.queue = queue}) != 0) {
-        batch.notify_all_waiters(); // jobs of any queue may depend on the dropped ones
-        batch.after_commit([&database = batch.engine(),
-                            text = "the queue '" + queue + "' is full, and has dropped jobs"] {
-            database.warn_occasionally(text);
-        });
+    if (sql::queue::capacity::take_unreported_drops(batch.tables(), {.queue = queue}) == 0) {
+        return false;
     }
+    batch.notify_all_waiters(); // jobs of any queue may depend on the dropped ones
+    batch.after_commit([&database = batch.engine(),
+                        text = "the queue '" + queue + "' is full, and has dropped jobs"] {
+        database.warn_occasionally(text);
+    });
+    return true;
 }
 
 void emit_lapsed(engine::batch& batch, const queue_source& queue,

@@ -33,8 +33,8 @@ void emit_enqueued(engine::batch& batch, const queue_source& queue, std::int64_t
 void emit_cancelled(engine::batch& batch, const std::optional<backend::reported_job>& job);
 
 /// Call it after adding or enlarging jobs. If the queue has dropped any, it logs that, and wakes
-/// those who wait for them.
-void announce_drops(engine::batch& batch, const std::string& queue);
+/// those who wait for them. Returns whether it has.
+bool announce_drops(engine::batch& batch, const std::string& queue);
 
 /// Reports the claimed jobs whose previous lease had lapsed.
 void emit_lapsed(engine::batch& batch, const queue_source& queue,

@@ -31,7 +31,7 @@ std::optional<clock::wall_time> queue_source::next_due(store::file_tables& file,
                                                        clock::wall_time since)
 {
     const store::queue_forecast forecast = store::forecast_queue(
-        file.to_read(), name, runtime::to_exact_time(since), !suspects_->is_open());
+        file.to_read(), name, runtime::to_exact_time(since), suspects_->is_in_use());
     is_full = forecast.is_full;
     return forecast.next_change ? std::optional(runtime::from_exact_time(*forecast.next_change))
                                 : std::nullopt;

@@ -67,9 +67,10 @@ engine::serve_result claim_waiter::serve(std::span<waiter* const> waiters, engin
         static_cast<const claim_waiter*>(member)->add_requests(share, requests);
     }
     runtime::suspect_gate& gate = transport_->engine()->suspects();
+    const runtime::steady_time now = transport_->engine()->steady_now();
     store::claim_result claimed = store::claim_messages(
         transport_->tables(batch), request_.filter, requests, runtime::to_epoch(batch.now()),
-        {.max_attempts = request_.max_attempts, .may_take_one = gate.is_open()});
+        {.max_attempts = request_.max_attempts, .may_take_one = gate.is_open(wait_key(), now)});
     if (claimed.has_freed) {
         batch.notify_waiters(*transport_->source);
     }
@@ -83,7 +84,8 @@ engine::serve_result claim_waiter::serve(std::span<waiter* const> waiters, engin
             if (lease->is_crash_suspect(request_.max_attempts)) {
                 // Until the commit, the batch owns the pass, so that a rollback opens the gate
                 // again.
-                batch.after_commit([lease, pass = gate.enter()] { lease->suspect_pass = pass; });
+                batch.after_commit(
+                    [lease, pass = gate.enter(wait_key(), now)] { lease->suspect_pass = pass; });
             }
         }
         if (batch.is_observed()) {

@@ -26,6 +26,7 @@ public:
     const std::string& wait_key() const noexcept override { return wait_key_; }
     engine::poll_result poll(store::file_tables& file, clock::wall_time now) override;
     engine::serve_result serve(std::span<waiter* const> waiters, engine::batch* tx) override;
+    bool is_claim() const noexcept override { return true; }
     void committed() noexcept override;
 
     std::vector<message> result;

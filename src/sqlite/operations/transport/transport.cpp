@@ -61,21 +61,22 @@ bool transport_source::has_wrong_times(store::file_tables& file, std::int64_t no
 {
     // Rounded up, so that `correct_times` finds all that this finds.
     return file.is_current(schema) &&
-           store::has_future_blocks(file.to_read(schema), static_cast<double>(now) + 1);
+           store::has_misdated_blocks(file.to_read(schema), static_cast<double>(now));
 }
 
 void transport_source::correct_times(engine::batch& batch)
 {
-    store::restart_future_blocks(batch.tables(schema), runtime::to_epoch(batch.now()));
+    store::correct_misdated_blocks(batch.tables(schema), runtime::to_epoch(batch.now()));
 }
 
 void publish_op::run_together(std::span<write_op* const> group, engine::batch& batch)
 {
-    batch.note_addition();
+    batch.space().note(store::write_purpose::addition);
     std::vector<store::new_message> rows;
     rows.reserve(group.size());
     for (const write_op* const op : group) {
         for (const backend::new_message& message : static_cast<const publish_op*>(op)->messages_) {
+            batch.space().note_payload(message.payload.size());
             rows.push_back({message.group, message.payload, message.priority, message.routing_key,
                             message.takes_last_turn, message.headers});
         }

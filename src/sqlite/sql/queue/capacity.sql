@@ -50,11 +50,14 @@ SELECT 1 FROM _skein_capacities WHERE queue = :queue AND NOT is_deferred;
 -- name: defer(queue: text)
 UPDATE _skein_capacities SET is_deferred = 1, new_job = NULL WHERE queue = :queue;
 
--- name: enforce(queue: text)
+-- name: enforce(queue: text, now: int)
 -- A new job that has become a dead letter meanwhile needs no room.
 UPDATE _skein_capacities
-SET is_deferred = 0, new_job = (SELECT id FROM _honker_live WHERE id = new_job)
+SET is_deferred = 0, written_at = :now, new_job = (SELECT id FROM _honker_live WHERE id = new_job)
 WHERE queue = :queue;
+
+-- name: is_dropped(id: int) -> exists
+SELECT 1 FROM _skein_dropped_jobs WHERE block = :id >> 6 AND bits & (1 << (:id & 63));
 
 -- name: count_skipped_job(queue: text)
 UPDATE _skein_capacities SET dropped_jobs = dropped_jobs + 1, has_unreported_drops = 1

@@ -52,7 +52,12 @@ SELECT attempts, max_attempts FROM _honker_live WHERE id = :id;
 UPDATE _honker_live SET max_attempts = :max_attempts WHERE id = :id;
 
 -- name: set_expiry(id: int, expires_at: int?)
-UPDATE _honker_live SET expires_at = :expires_at WHERE id = :id;
+-- A lifetime from before the clock was set begins again, with the length that created_at shows. If
+-- that time is true, the length is unknown, so the job gets no expiry rather than an early one.
+UPDATE _honker_live
+SET expires_at = iif(
+    :expires_at < :EARLIEST_TRUE_TIME AND created_at >= :EARLIEST_TRUE_TIME, NULL, :expires_at)
+WHERE id = :id;
 
 -- name: request_stop(id: int, queue: text, now: int)
 INSERT INTO _skein_stop_requests (id, attempts)

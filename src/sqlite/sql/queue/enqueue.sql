@@ -6,3 +6,23 @@
 INSERT INTO _honker_live (
     queue, state, priority, run_at, max_attempts, created_at, expires_at, payload)
 VALUES (:queue, :state, :priority, :run_at, :max_attempts, :created_at, :expires_at, :payload);
+
+-- name: find_later_time(queue: text, priority: int, now: int) -> one int
+-- The run_at of the last job that is due although the clock is behind it. Such a time is passed on
+-- from job to job, and other programs wait for it. So unless the clock is known to be wrong, it
+-- counts only up to a day ahead. The only job of a queue may be leased, and about to be given back.
+SELECT max(run_at) FROM (
+    SELECT * FROM (
+        SELECT id FROM _honker_live INDEXED BY _honker_live_ready
+        WHERE state = 'pending' AND queue = :queue AND priority = :priority AND run_at > :now
+            AND run_at < iif(:now < :EARLIEST_TRUE_TIME, :HELD_UNTIL, :now + 86400)
+        ORDER BY run_at DESC, id DESC LIMIT 1)
+    UNION ALL
+    SELECT * FROM (
+        SELECT id FROM _honker_live INDEXED BY _honker_live_processing_deadline
+        WHERE :now < :EARLIEST_TRUE_TIME AND state = 'processing' AND queue = :queue
+        ORDER BY claim_expires_at DESC LIMIT 1)
+) CROSS JOIN _honker_live AS live USING (id)
+WHERE run_at > :now AND run_at < :HELD_UNTIL AND (run_at = created_at OR EXISTS (
+    SELECT 1 FROM _skein_due_times AS due
+    WHERE due.id = live.id AND due.run_at = live.run_at AND due.due_at IS NULL));

@@ -8,9 +8,12 @@ iif(:now >= :EARLIEST_TRUE_TIME, :EARLIEST_TRUE_TIME, :MIN_INTEGER)
 -- ---- Results -----------------------------------------------------------------------------------
 
 -- name: save_result(id: int, value: text, now: int, expires_at: int?)
+-- A lifetime from a clock that has not been set must also begin by that clock.
 INSERT INTO _honker_results (job_id, value, created_at, expires_at)
 VALUES (:id, :value, :now, :expires_at)
-ON CONFLICT (job_id) DO UPDATE SET value = excluded.value, expires_at = excluded.expires_at;
+ON CONFLICT (job_id) DO UPDATE SET value = excluded.value, expires_at = excluded.expires_at,
+    created_at = iif(:expires_at < :EARLIEST_TRUE_TIME AND created_at >= :EARLIEST_TRUE_TIME,
+        :now, created_at);
 
 -- name: find_result(id: int, now: int) -> one (value: text?, type: text)
 SELECT value, typeof(value) AS type FROM _honker_results

@@ -10,6 +10,8 @@
 --
 -- Writing an id to new_job or to new_letter makes the triggers below enforce the limits. While
 -- skein adds a job in several statements, it sets is_deferred, and they act when that is cleared.
+-- is_change says that new_job is an earlier job that has grown. written_at is the writer's time, by
+-- which leases are judged; if it is NULL, they all hold.
 --
 -- The jobs that the queue had before its capacity are counted in slices. counted_through is the
 -- last id of those slices, and NULL after the last one.
@@ -28,7 +30,9 @@ CREATE TABLE IF NOT EXISTS _skein_capacities (
     new_job INTEGER,
     new_letter INTEGER,
     is_deferred INTEGER NOT NULL DEFAULT 0,
-    counted_through INTEGER
+    counted_through INTEGER,
+    is_change INTEGER NOT NULL DEFAULT 0,
+    written_at INTEGER
 ) WITHOUT ROWID;
 
 -- The live jobs of those queues, in the order in which they are dropped. The shared format allows
@@ -56,7 +60,8 @@ BEGIN
         NEW.id, length(CAST(NEW.payload AS BLOB)))
     ON CONFLICT (queue, priority, id) DO NOTHING;
 
-    UPDATE _skein_capacities SET new_job = NEW.id WHERE queue = NEW.queue;
+    UPDATE _skein_capacities SET new_job = NEW.id, is_change = 0, written_at = NEW.created_at
+    WHERE queue = NEW.queue;
 END;
 
 CREATE TRIGGER IF NOT EXISTS _skein_bound_changed_job
@@ -71,7 +76,7 @@ BEGIN
         NEW.id, length(CAST(NEW.payload AS BLOB))
     FROM _skein_capacities WHERE queue = NEW.queue;
 
-    UPDATE _skein_capacities SET new_job = NEW.id
+    UPDATE _skein_capacities SET new_job = NEW.id, is_change = 1, written_at = NULL
     WHERE queue = NEW.queue AND (NEW.queue <> OLD.queue OR (bytes > max_bytes
         AND length(CAST(NEW.payload AS BLOB)) > length(CAST(OLD.payload AS BLOB))));
 END;
@@ -122,9 +127,9 @@ END;
 -- A job that also has a dead letter is being redriven. It would be the oldest and be dropped at
 -- once, so it is refused instead. `store::is_queue_full` recognizes the beginning of the error.
 --
--- The LIMIT is the smallest number of waiting jobs that makes enough room; far above a lowered
--- limit, one slice is enough. If those include the new job, the others would go in vain, so only it
--- is dropped.
+-- The LIMIT is the smallest number of other jobs that makes enough room; far above a lowered limit,
+-- one slice is enough. If there is no such number, they would go in vain. A change is then refused,
+-- and a new job is dropped itself.
 CREATE TRIGGER IF NOT EXISTS _skein_enforce_capacity
 AFTER UPDATE OF new_job, is_deferred ON _skein_capacities
 WHEN NEW.new_job IS NOT NULL AND NOT NEW.is_deferred
@@ -138,20 +143,27 @@ BEGIN
 
     UPDATE _skein_bounded_jobs SET is_dropped = 1 WHERE (queue, priority, id) IN (
         SELECT queue, priority, id FROM _skein_bounded_jobs AS job
-        WHERE queue = NEW.queue
-            AND (SELECT state FROM _honker_live WHERE id = job.id) <> 'processing'
+        WHERE queue = NEW.queue AND id <> NEW.new_job
+            AND priority <= (SELECT priority FROM _honker_live WHERE id = NEW.new_job)
+            AND (SELECT state <> 'processing' OR claim_expires_at < NEW.written_at
+                FROM _honker_live WHERE id = job.id)
         ORDER BY priority, id LIMIT coalesce((
-            SELECT iif(id = NEW.new_job, 0, jobs) FROM (
-                SELECT id, count(*) OVER so_far AS jobs, sum(bytes) OVER so_far AS bytes
+            SELECT jobs FROM (
+                SELECT count(*) OVER so_far AS jobs, sum(bytes) OVER so_far AS bytes
                 FROM _skein_bounded_jobs AS job
-                WHERE queue = NEW.queue
-                    AND (SELECT state FROM _honker_live WHERE id = job.id) <> 'processing'
+                WHERE queue = NEW.queue AND id <> NEW.new_job
+                    AND priority <= (SELECT priority FROM _honker_live WHERE id = NEW.new_job)
+                    AND (SELECT state <> 'processing' OR claim_expires_at < NEW.written_at
+                        FROM _honker_live WHERE id = job.id)
                 WINDOW so_far AS (ORDER BY priority, id ROWS UNBOUNDED PRECEDING))
-            WHERE id = NEW.new_job
-                OR (NEW.jobs - jobs > NEW.max_jobs OR NEW.bytes - bytes > NEW.max_bytes) IS NOT TRUE
+            WHERE (NEW.jobs - jobs > NEW.max_jobs OR NEW.bytes - bytes > NEW.max_bytes) IS NOT TRUE
                 OR (jobs >= 500 AND bytes >= (
                     SELECT length(CAST(payload AS BLOB)) FROM _honker_live
                     WHERE id = NEW.new_job))), 0));
+
+    SELECT RAISE(ABORT, 'queue full: the capacity of the queue has no room for the job')
+    FROM _skein_capacities
+    WHERE queue = NEW.queue AND is_change AND dropped_jobs = NEW.dropped_jobs;
 
     UPDATE _skein_bounded_jobs SET is_dropped = 1
     WHERE queue = NEW.queue AND id = NEW.new_job

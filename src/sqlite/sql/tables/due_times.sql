@@ -5,6 +5,7 @@
 --               fallen due, or if it was given back without a delay: it is then due whatever the
 --               clock says.
 --   delayed_at  When the delay of a scheduled job began, in epoch microseconds. NULL for a moment.
+--   true_start  The delayed_at that a clock which was behind has replaced; see core/true_time.hpp.
 --
 -- A pending job whose run_at equals its created_at is due whatever the clock says, too. So a job
 -- that was enqueued without a delay needs no row.
@@ -13,7 +14,8 @@ CREATE TABLE IF NOT EXISTS _skein_due_times (
     queue TEXT NOT NULL,
     run_at INTEGER NOT NULL,
     due_at INTEGER,
-    delayed_at INTEGER
+    delayed_at INTEGER,
+    true_start INTEGER
 );
 
 CREATE INDEX IF NOT EXISTS _skein_due_times_by_time
@@ -21,6 +23,9 @@ ON _skein_due_times (queue, due_at) WHERE due_at IS NOT NULL;
 
 CREATE INDEX IF NOT EXISTS _skein_due_times_by_start
 ON _skein_due_times (queue, delayed_at) WHERE delayed_at IS NOT NULL;
+
+CREATE INDEX IF NOT EXISTS _skein_due_times_by_true_start
+ON _skein_due_times (queue, true_start) WHERE true_start IS NOT NULL;
 
 CREATE TRIGGER IF NOT EXISTS _skein_forget_due_time
 AFTER DELETE ON _honker_live

@@ -8,10 +8,13 @@ iif(:now >= :EARLIEST_TRUE_TIME, :EARLIEST_TRUE_TIME, :MIN_INTEGER)
 (expires_at IS NULL OR expires_at > :now OR expires_at < {{first_true_time}})
 
 -- name: add(name: text, value: text, time: int, expires_at: int?, now: int, replaces: bool)
+-- A lifetime from a clock that has not been set must also begin by that clock.
 INSERT INTO _skein_signals (name, sent_at, expires_at, value)
 VALUES (:name, :time, :expires_at, :value)
 ON CONFLICT (name) DO UPDATE
-SET sent_at = iif({{is_kept}}, sent_at, excluded.sent_at),
+SET sent_at = iif({{is_kept}}
+        AND (:now >= :EARLIEST_TRUE_TIME OR sent_at < :EARLIEST_TRUE_TIME * 1000000),
+        sent_at, excluded.sent_at),
     expires_at = excluded.expires_at, value = excluded.value
 WHERE :replaces OR NOT {{is_kept}};
 
@@ -24,7 +27,9 @@ UPDATE _skein_steps INDEXED BY _skein_steps_by_signal
 SET ended_at = :time, value = CAST(:value AS BLOB)
 WHERE kind = 'signal' AND ended_at IS NULL AND name = :name
     AND (deadline IS NULL OR began_at / 1000000 < {{first_true_time}}
-        OR deadline >= (SELECT min(sent_at, :time) FROM _skein_signals WHERE name = :name))
+        OR deadline >= (SELECT min(sent_at, :time) FROM _skein_signals WHERE name = :name)
+        OR EXISTS (SELECT 1 FROM _skein_due_times
+            WHERE id = job_id AND true_start + (due_at - delayed_at) >= :time))
 RETURNING job_id, suspended_attempt AS attempt;
 
 -- name: is_still_suspended(job_id: int, attempt: int?) -> exists

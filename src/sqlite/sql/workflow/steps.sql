@@ -37,12 +37,14 @@ ON CONFLICT (job_id, number) DO UPDATE SET ended_at = excluded.ended_at, value =
 WHERE kind = :kind AND name = :name AND kind NOT IN ('function', 'children');
 
 -- name: begin_wait(job_id: int, number: int, kind: text, name: text, time: int, limit: int?)
--- A wait that has begun in the future begins again, and keeps its length.
+-- A wait that has begun in the future, or whose deadline is from before the clock was set, begins
+-- again and keeps its length.
 INSERT INTO _skein_steps (job_id, number, kind, name, began_at, deadline)
 VALUES (:job_id, :number, :kind, :name, :time, :time + :limit)
 ON CONFLICT (job_id, number) DO UPDATE
 SET began_at = :time, deadline = :time + (deadline - began_at)
-WHERE ended_at IS NULL AND began_at > :time + :MAX_CLOCK_SKEW * 1000000;
+WHERE ended_at IS NULL AND (began_at > :time + :MAX_CLOCK_SKEW * 1000000
+    OR (deadline < :EARLIEST_TRUE_TIME * 1000000 AND :time >= :EARLIEST_TRUE_TIME * 1000000));
 
 -- name: reopen_wait(job_id: int, number: int)
 UPDATE _skein_steps SET ended_at = NULL, value = NULL

@@ -46,7 +46,7 @@ bool count_earlier_jobs(session& db, std::string_view queue, std::int64_t limit)
         return false;
     }
     std::optional<std::int64_t> last = stored->counted_through;
-    run_slice(db.connection(), limit, [&](std::int64_t step_size) {
+    run_slice(db, limit, [&](std::int64_t step_size) {
         const std::int64_t after = *last;
         last = capacity_sql::find_nth_job(db, {.after = after, .offset = step_size - 1});
         capacity_sql::count_jobs(db, {.queue = queue, .after = after, .last = last});
@@ -54,6 +54,20 @@ bool count_earlier_jobs(session& db, std::string_view queue, std::int64_t limit)
     });
     capacity_sql::set_counted_through(db, {.queue = queue, .id = last});
     return last.has_value();
+}
+
+void mark_dropped_jobs(session& db, std::string_view queue, std::span<enqueued_job> jobs)
+{
+    const auto stored = capacity_sql::find(db, {.queue = queue});
+    if (!stored || stored->dropped_jobs == 0) {
+        return;
+    }
+    for (enqueued_job& job : jobs) {
+        if (job.outcome != enqueue_outcome::skipped &&
+            capacity_sql::is_dropped(db, {.id = job.id})) {
+            job.outcome = enqueue_outcome::dropped;
+        }
+    }
 }
 
 bool is_queue_full(const api_error& failure) noexcept

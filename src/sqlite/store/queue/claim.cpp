@@ -92,6 +92,7 @@ void add_metadata(session& db, std::vector<core::claimed_job>& jobs, std::vector
 struct selection {
     job_claim_result result;
     std::vector<std::int64_t> ids_with_metadata;
+    std::int64_t bytes = 0; ///< of the payloads that the claim has read
 };
 
 core::claimed_job claimed_job_of(session& db, claim_sql::select_pending_row& row,
@@ -134,8 +135,10 @@ bool extend_selection(session& db, selection& selected, claim_query& select, con
         if (!row->has_begun && --permits < 0) {
             return false;
         }
-        if (claim.is_prefetch &&
-            !core::can_be_prefetched(row->attempt, row->max_attempts, row->had_lapsed)) {
+        selected.bytes += std::ssize(row->payload);
+        if (claim.prefetch &&
+            (selected.bytes > claim.prefetch->max_bytes ||
+             !claim.prefetch->admits(row->attempt, row->max_attempts, row->had_lapsed))) {
             result.has_stopped = true;
             break;
         }
@@ -145,11 +148,6 @@ bool extend_selection(session& db, selection& selected, claim_query& select, con
             selected.ids_with_metadata.push_back(row->id);
         }
         if (ends_claim(job, claim)) {
-            break;
-        }
-        result.prefetched_bytes += claim.is_prefetch ? job.payload.size() : 0;
-        if (result.prefetched_bytes >= core::max_prefetched_bytes) {
-            result.has_stopped = true;
             break;
         }
         if (std::ssize(result.jobs) == limit) {
@@ -163,7 +161,6 @@ selection select_jobs(session& db, claim_query& select, const job_claim& claim, 
                       std::int64_t now, std::int64_t permits = claim_allowance().permits)
 {
     selection selected;
-    selected.result.prefetched_bytes = claim.prefetched_bytes;
     // The statement sorts all that it returns, so it must not get a limit that the rate rules out.
     std::int64_t max_jobs = limit;
     if (permits < limit) {
@@ -214,7 +211,6 @@ job_claim_result claim_within_settings(session& db, claim_query& select, const j
         count_job_lapses(
             db, claim_sql::end_lapsed_leases(db, {.queue = claim.queue, .now = now.second}));
         job_claim_result nothing;
-        nothing.prefetched_bytes = claim.prefetched_bytes;
         nothing.is_finished = !move_paused_jobs(db, claim.queue, max_held_per_claim).may_have_more;
         return nothing;
     }
@@ -241,11 +237,16 @@ job_claim_result select_and_lease(session& db, claim_query& select, const job_cl
                                   const sweep_result& swept, std::int64_t limit,
                                   core::exact_time now)
 {
-    if (swept.has_features) {
-        return claim_within_settings(db, select, claim, limit, now);
+    const std::int64_t max_jobs = std::min(limit, db.limits.max_rows);
+    job_claim_result result =
+        swept.has_features
+            ? claim_within_settings(db, select, claim, max_jobs, now)
+            : lease_selection(db, select_jobs(db, select, claim, max_jobs, now.second), claim,
+                              now.second);
+    if (max_jobs < limit && std::ssize(result.jobs) == max_jobs) {
+        result.is_finished = false;
     }
-    return lease_selection(db, select_jobs(db, select, claim, limit, now.second), claim,
-                           now.second);
+    return result;
 }
 
 } // namespace

@@ -22,21 +22,17 @@ struct job_claim {
     std::string_view worker_id;
     /// The length of the lease in seconds. If negative, the lease has already lapsed.
     std::int64_t visibility = 0;
-    /// Whether it stops at the first job that `core::can_be_prefetched` refuses, and once the
-    /// payloads reach `core::max_prefetched_bytes`.
-    bool is_prefetch = false;
-    std::size_t prefetched_bytes = 0; ///< of the payloads that it has taken from other queues
+    std::optional<core::prefetch_limits> prefetch = std::nullopt;
     std::string_view lapse_error = core::exhausted_error; ///< see `job_sweep`
     core::suspect_rule suspects = core::suspect_rule::take_all;
 };
 
 struct job_claim_result {
     std::vector<core::claimed_job> jobs;
-    bool is_finished = true;          ///< false if another call may find more jobs
-    bool has_stopped = false;         ///< see `job_claim::is_prefetch`
-    bool is_limited = false;          ///< whether the queue's settings let no job begin
-    std::size_t prefetched_bytes = 0; ///< including `job_claim::prefetched_bytes`
-    sweep_result sweep = {};          ///< what the claim did first
+    bool is_finished = true;  ///< false if another call may find more jobs
+    bool has_stopped = false; ///< whether `job_claim::prefetch` has refused a job
+    bool is_limited = false;  ///< whether the queue's settings let no job begin
+    sweep_result sweep = {};  ///< what the claim did first
 };
 
 /// Sweeps the queue, then leases at most `limit` jobs, or all if it is negative. The order is

@@ -100,7 +100,7 @@ bool change_job(session& db, std::string_view queue, std::int64_t id,
                 const core::job_change& change, core::exact_time now)
 {
     const auto apply = [&] { return apply_job_change(db, queue, id, change, now); };
-    return change.payload ? deferring_capacity(db, queue, apply) : apply();
+    return change.payload ? deferring_capacity(db, queue, now.second, apply) : apply();
 }
 
 void renew_job_attempts(session& db, std::int64_t id, std::optional<std::int64_t> allowed)

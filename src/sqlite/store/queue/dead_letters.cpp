@@ -1,5 +1,6 @@
 #include "sqlite/store/queue/dead_letters.hpp"
 
+#include "core/error.hpp"
 #include "core/page_size.hpp"
 #include "core/saturating.hpp"
 #include "sqlite/store/queue/attempts.hpp"
@@ -98,6 +99,17 @@ void publish_again(session& transport, const dead_letters_sql::find_message_row&
 }
 
 } // namespace
+
+std::string storable_last_error(const session& db, std::string_view error)
+{
+    constexpr std::size_t short_length = 80;
+    constexpr std::size_t shortest_length = 12;
+    const std::size_t length = db.limits.keeps_last_errors ? short_length : shortest_length;
+    if (db.limits.keeps_details || error.size() <= length) {
+        return core::storable_error_text(error);
+    }
+    return core::storable_error_text(error, length) + "...";
+}
 
 void dead_letter_jobs(session& db, std::span<const std::int64_t> ids, std::string_view error,
                       std::int64_t now)
@@ -235,7 +247,7 @@ bool advance_dead_job_walk(session& db, dead_letter_walk& walk, std::int64_t lim
         walk.after = slice.end;
         return slice.is_last ? 0 : step_size;
     };
-    return run_slice(db.connection(), limit, step).may_have_more;
+    return run_slice(db, limit, step).may_have_more;
 }
 
 std::optional<redriven_letter> redrive_letter(session& db, const transport_sessions& transports,

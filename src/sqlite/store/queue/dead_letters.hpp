@@ -24,6 +24,9 @@ namespace skein::sqlite::store {
 /// A dead letter: a job that will not run again, kept for inspection.
 using dead_job = sql::queue::dead_letters::dead_job_row;
 
+/// The error as a dead letter stores it. On a full disk, that is only its beginning.
+[[nodiscard]] std::string storable_last_error(const session& db, std::string_view error);
+
 /// Moves live jobs to the dead letters, and stores `error` unchanged. Skips ids without a job.
 /// `ids` must be sorted.
 void dead_letter_jobs(session& db, std::span<const std::int64_t> ids, std::string_view error,

@@ -1,5 +1,6 @@
 #include "sqlite/store/queue/due_times.hpp"
 
+#include "core/true_time.hpp"
 #include "sqlite/sql/queue/control.hpp"
 #include "sqlite/sql/queue/due_times.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
@@ -44,6 +45,21 @@ void move_scheduled_job(session& db, std::int64_t id, std::int64_t old_run_at,
     record_due_time(db, id, due);
 }
 
+void correct_delay(session& db, const due_times_sql::select_misdated_row& job, core::exact_time now)
+{
+    const auto [start, true_start] = core::corrected_start<std::int64_t>(
+        {job.delayed_at, job.true_start}, now.microseconds(),
+        core::exact_time(core::earliest_true_time).microseconds());
+    const auto delay = core::exact_length::from_microseconds(job.due_at - job.delayed_at);
+    move_scheduled_job(db, job.id, job.run_at,
+                       core::due_after_delay(delay, core::exact_time::from_microseconds(start)));
+    if (true_start) {
+        due_times_sql::set_true_start(db, {.id = job.id, .true_start = *true_start});
+    }
+    due_times_sql::move_wait(
+        db, {.id = job.id, .old_due_at = job.due_at, .shift = start - job.delayed_at});
+}
+
 } // namespace
 
 void record_due_time(session& db, std::int64_t id, const core::job_due& due)
@@ -83,12 +99,11 @@ bool restart_misdated_delays(session& db, std::string_view queue, core::exact_ti
         const auto jobs = due_times_sql::select_misdated(
             db, {.queue = queue, .now = now.microseconds(), .limit = limit});
         for (const auto& job : jobs) {
-            const auto delay = core::exact_length::from_microseconds(job.delay);
-            move_scheduled_job(db, job.id, job.run_at, core::due_after_delay(delay, now));
+            correct_delay(db, job, now);
         }
         return std::ssize(jobs);
     };
-    return run_slice(db.connection(), max_restarted_delays, restart).may_have_more;
+    return run_slice(db, max_restarted_delays, restart).may_have_more;
 }
 
 std::int64_t round_down_due_jobs(session& db, std::string_view queue, core::exact_time now,

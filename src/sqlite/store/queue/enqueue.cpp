@@ -16,6 +16,9 @@
 #include "sqlite/store/workflow/steps.hpp"
 
 #include <algorithm>
+#include <map>
+#include <string_view>
+#include <utility>
 
 namespace skein::sqlite::store {
 
@@ -35,6 +38,26 @@ core::job_due due_of_request(session& db, const core::new_job& job, const core::
     return core::no_later_than(due, core::time_after(first_request, *keys.unique->max_wait), now);
 }
 
+bool has_no_due_time(const core::new_job& job)
+{
+    return !job.run_at && job.delay.value_or(0) == core::exact_length();
+}
+
+/// The due time that puts a job behind the ready ones, even if the clock has gone back.
+core::job_due due_in_order(session& db, const core::new_job& job, std::int64_t now)
+{
+    const auto later = enqueue_sql::find_later_time(
+        db, {.queue = job.queue, .priority = job.priority, .now = now});
+    return {.run_at = later.value_or(now)};
+}
+
+/// A job that is due ahead of the clock shows that by its `created_at`, unless that is needed as
+/// the start of its lifetime; see sql/tables/due_times.sql.
+bool needs_due_time_row(const core::new_job& job, const core::job_due& due, std::int64_t now)
+{
+    return due.scheduled_for || (due.run_at > now && job.expires_in);
+}
+
 enqueue_sql::insert_parameters new_job_row(const core::new_job& job, const core::job_due& due,
                                            std::int64_t now, bool is_held = false)
 {
@@ -43,9 +66,24 @@ enqueue_sql::insert_parameters new_job_row(const core::new_job& job, const core:
             .priority = job.priority,
             .run_at = is_held ? held_until : avoid_held_marker(due.run_at),
             .max_attempts = job.max_attempts,
-            .created_at = now,
+            .created_at = needs_due_time_row(job, due, now) ? now : std::max(now, due.run_at),
             .expires_at = core::expiry_of(job, now),
             .payload = job.payload};
+}
+
+/// The triggers of a capacity judge leases by a new job's `created_at`. If that is ahead of the
+/// clock, they must be given the time.
+std::int64_t insert_job_row(session& db, const enqueue_sql::insert_parameters& row,
+                            std::int64_t now)
+{
+    const auto insert = [&] { return insert_numbered(db, enqueue_sql::insert, row); };
+    const auto stored =
+        row.created_at > now ? sql::queue::capacity::find(db, {.queue = row.queue}) : std::nullopt;
+    const core::capacity limits = stored ? core::capacity_in(*stored) : core::capacity();
+    // A refusal must come from the insert itself, since the caller may have no savepoint.
+    const bool may_drop = limits.when_full == overflow_policy::drop_oldest &&
+                          limits.holds({1, std::ssize(row.payload)});
+    return may_drop ? deferring_capacity(db, row.queue, now, insert) : insert();
 }
 
 std::int64_t enqueue_limited(session& db, const core::new_job& job, const core::job_limit& limit,
@@ -75,7 +113,9 @@ std::vector<dependency> find_predecessors(session& db, const core::job_keys& key
 std::int64_t insert_job(session& db, const core::new_job& job, const core::job_keys& keys,
                         std::span<const dependency> predecessors, core::exact_time now)
 {
-    const core::job_due due = due_of_request(db, job, keys, std::nullopt, now);
+    const bool is_ready = has_no_due_time(job) && !keys.limit && predecessors.empty();
+    const core::job_due due = is_ready ? due_in_order(db, job, now.second)
+                                       : due_of_request(db, job, keys, std::nullopt, now);
     const bool is_held = std::ranges::any_of(predecessors, [&](const dependency& other) {
         return keys.even_if_failed ? !other.outcome : other.outcome != job_outcome::finished;
     });
@@ -83,10 +123,9 @@ std::int64_t insert_job(session& db, const core::new_job& job, const core::job_k
         install_triggers(db, optional_triggers::holds);
     }
     const std::int64_t id =
-        keys.limit
-            ? enqueue_limited(db, job, *keys.limit, due, now.second, is_held)
-            : insert_numbered(db, enqueue_sql::insert, new_job_row(job, due, now.second, is_held));
-    if (due.scheduled_for) {
+        keys.limit ? enqueue_limited(db, job, *keys.limit, due, now.second, is_held)
+                   : insert_job_row(db, new_job_row(job, due, now.second, is_held), now.second);
+    if (needs_due_time_row(job, due, now.second)) {
         record_due_time(db, id, due);
     }
     if (!predecessors.empty()) {
@@ -158,9 +197,29 @@ std::int64_t enqueue_job(session& db, const core::new_job& job, core::exact_time
 std::vector<std::int64_t> enqueue_jobs(session& db, std::span<const core::new_job* const> jobs,
                                        core::exact_time now)
 {
+    std::map<std::pair<std::string_view, std::int64_t>, core::job_due> ends_of_lines;
+    for (const core::new_job* const job : jobs) {
+        if (has_no_due_time(*job) && !ends_of_lines.contains({job->queue, job->priority})) {
+            ends_of_lines[{job->queue, job->priority}] = due_in_order(db, *job, now.second);
+        }
+    }
+    const auto needs_time = [&](const auto& line) { // see `insert_job_row`
+        return line.second.run_at > now.second &&
+               sql::queue::capacity::find(db, {.queue = line.first.first});
+    };
+    if (std::ranges::any_of(ends_of_lines, needs_time)) {
+        std::vector<std::int64_t> ids(jobs.size());
+        std::ranges::transform(jobs, ids.begin(),
+                               [&](const auto* job) { return enqueue_job(db, *job, now); });
+        return ids;
+    }
+    const auto due_of = [&](const core::new_job& job) {
+        return has_no_due_time(job) ? ends_of_lines.at({job.queue, job.priority})
+                                    : core::due_of(job.run_at, job.delay, now);
+    };
     bool has_scheduled = false;
     const auto make_row = [&](const core::new_job* job) {
-        const core::job_due due = core::due_of(job->run_at, job->delay, now);
+        const core::job_due due = due_of(*job);
         has_scheduled = has_scheduled || due.run_at > now.second;
         return new_job_row(*job, due, now.second);
     };
@@ -168,8 +227,8 @@ std::vector<std::int64_t> enqueue_jobs(session& db, std::span<const core::new_jo
         return insert_numbered(db, enqueue_sql::insert, jobs, make_row);
     });
     for (std::size_t index = 0; has_scheduled && index != jobs.size(); ++index) {
-        const core::job_due due = core::due_of(jobs[index]->run_at, jobs[index]->delay, now);
-        if (due.scheduled_for) {
+        const core::job_due due = due_of(*jobs[index]);
+        if (needs_due_time_row(*jobs[index], due, now.second)) {
             record_due_time(db, ids[index], due);
         }
     }
@@ -180,7 +239,8 @@ enqueued_job enqueue_job(session& db, const core::new_job& job, const core::job_
                          core::exact_time now)
 {
     const auto add = [&] { return add_or_merge_job(db, job, keys, now); };
-    return keys.any() ? deferring_capacity(db, job.queue, add) : naming_full_queue(job.queue, add);
+    return keys.any() ? deferring_capacity(db, job.queue, now.second, add)
+                      : naming_full_queue(job.queue, add);
 }
 
 } // namespace skein::sqlite::store

@@ -11,7 +11,7 @@
 
 // Adding jobs. A queue need not be created: it is only a name that jobs carry. Times are epoch
 // seconds. Every function needs a write transaction, and jobs that `require_job` accepts. If a
-// queue is full, they drop jobs or throw; see `is_queue_full`.
+// queue is full, they drop jobs or throw; see `mark_dropped_jobs` and `is_queue_full`.
 
 namespace skein::sqlite::store {
 

@@ -2,6 +2,8 @@
 
 #include "core/error.hpp"
 #include "core/saturating.hpp"
+#include "sqlite/sql/lapsed_leases.hpp"
+#include "sqlite/sql/queue/due_times.hpp"
 #include "sqlite/sql/queue/finish.hpp"
 #include "sqlite/sql/queue/results.hpp"
 #include "sqlite/store/queue/attempts.hpp"
@@ -10,6 +12,7 @@
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/queue/metadata.hpp"
 #include "sqlite/store/schema/upgrade.hpp"
+#include "sqlite/store/workflow/steps.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -48,6 +51,17 @@ bool change_all(session& db, job_fence_set fences, const Change& change)
     });
 }
 
+/// Without its exact time, the job is due at the next whole second. A workflow keeps that time,
+/// since its sleep must begin again after a wrong clock.
+void record_next_due_time(session& db, std::int64_t id, const core::job_due& due)
+{
+    if (db.limits.keeps_last_errors || has_job_begun(db, id)) {
+        record_due_time(db, id, due);
+    } else {
+        sql::queue::due_times::forget(db, {.id = id});
+    }
+}
+
 bool move_to_dead(session& db, const copy_query& copy, const core::job_fence& fence,
                   std::string_view error, std::int64_t now)
 {
@@ -56,7 +70,7 @@ bool move_to_dead(session& db, const copy_query& copy, const core::job_fence& fe
                                      .worker = fence.worker_id,
                                      .attempt = fence.attempts,
                                      .now = now,
-                                     .error = core::storable_error_text(error)}) == 1;
+                                     .error = storable_last_error(db, error)}) == 1;
     if (is_copied) {
         finish_sql::delete_copied(db, {.id = fence.id});
     }
@@ -66,6 +80,9 @@ bool move_to_dead(session& db, const copy_query& copy, const core::job_fence& fe
 void copy_to_finished(session& db, const core::job_fence& fence, std::int64_t seconds,
                       std::int64_t now)
 {
+    if (!db.limits.keeps_details) {
+        return;
+    }
     const stored_metadata metadata = find_job_metadata(db, fence.id);
     const core::attempt_history history = find_attempt_history(db, fence.id, *fence.attempts - 1);
     finish_sql::copy_to_finished(db, {.id = fence.id,
@@ -123,7 +140,7 @@ bool requeue_job(session& db, const core::job_fence& fence, core::exact_length d
                                  .state = state_of(due),
                                  .run_at = avoid_held_marker(due.run_at)}) == 1;
     if (is_requeued) {
-        record_due_time(db, fence.id, due);
+        record_next_due_time(db, fence.id, due);
         add_job_error(db, fence.id, error, now.second);
     }
     return is_requeued;
@@ -148,11 +165,16 @@ bool fail_job(session& db, const core::job_fence& fence, std::string_view error,
 
 bool extend_job(session& db, const core::job_fence& fence, std::int64_t seconds, std::int64_t now)
 {
-    return finish_sql::extend(db, {.id = fence.id,
-                                   .worker = fence.worker_id,
-                                   .attempt = fence.attempts,
-                                   .now = now,
-                                   .lease_end = core::saturating_add(now, seconds)}) == 1;
+    const bool is_held =
+        finish_sql::extend(db, {.id = fence.id,
+                                .worker = fence.worker_id,
+                                .attempt = fence.attempts,
+                                .now = now,
+                                .lease_end = core::saturating_add(now, seconds)}) == 1;
+    if (is_held) {
+        sql::lapsed_leases::forget_job_grace(db, {.id = fence.id});
+    }
+    return is_held;
 }
 
 bool release_job(session& db, const core::job_fence& fence, std::int64_t now)
@@ -174,7 +196,7 @@ bool snooze_job(session& db, const core::job_fence& fence, core::exact_length de
                                                     .state = state_of(due),
                                                     .run_at = avoid_held_marker(due.run_at)}) == 1;
     if (is_snoozed) {
-        record_due_time(db, fence.id, due);
+        record_next_due_time(db, fence.id, due);
     }
     return is_snoozed;
 }
@@ -220,7 +242,7 @@ bool requeue_jobs(session& db, job_fence_set fences, core::exact_length delay,
         });
     if (is_requeued) {
         for (const core::job_fence* fence : fences) {
-            record_due_time(db, fence->id, due);
+            record_next_due_time(db, fence->id, due);
             add_job_error(db, fence->id, error, now.second);
         }
     }
@@ -238,13 +260,14 @@ bool fail_jobs(session& db, job_fence_set fences, std::string_view error, std::i
     if (valid_fences != fences.size()) {
         return false;
     }
-    dead_letter_jobs(db, ids, core::storable_error_text(error), now);
+    dead_letter_jobs(db, ids, storable_last_error(db, error), now);
     return true;
 }
 
 bool extend_jobs(session& db, job_fence_set fences, std::int64_t seconds, std::int64_t now)
 {
     return change_all(db, fences, [&](const core::job_fence& first, array_of<std::int64_t> ids) {
+        sql::lapsed_leases::forget_job_graces(db, {.ids = ids});
         return finish_sql::extend_set(db, {.worker = first.worker_id,
                                            .attempt = first.attempts,
                                            .now = now,

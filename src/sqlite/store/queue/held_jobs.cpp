@@ -33,7 +33,7 @@ bool set_queue_paused(session& db, std::string_view queue, bool is_paused)
 slice_outcome move_paused_jobs(session& db, std::string_view queue, std::int64_t limit)
 {
     const bool is_paused = held_jobs_sql::is_paused(db, {.queue = queue});
-    return run_slice(db.connection(), limit, [&](std::int64_t count) -> std::int64_t {
+    return run_slice(db, limit, [&](std::int64_t count) -> std::int64_t {
         if (!is_paused) {
             return held_jobs_sql::release_paused(db, {.queue = queue, .limit = count});
         }

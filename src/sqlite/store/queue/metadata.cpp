@@ -74,7 +74,7 @@ void set_job_headers(session& db, std::int64_t id, std::optional<std::string_vie
 
 void add_job_error(session& db, std::int64_t id, std::string_view text, std::int64_t now)
 {
-    if (text.empty()) {
+    if (text.empty() || !db.limits.keeps_details) {
         return;
     }
     if (const auto job = metadata_sql::find_errors(db, {.id = id})) {
@@ -86,6 +86,9 @@ void add_job_error(session& db, std::int64_t id, std::string_view text, std::int
 
 void set_job_progress(session& db, std::int64_t id, double fraction, std::string_view text)
 {
+    if (!db.limits.keeps_details) {
+        return;
+    }
     install_triggers(db, optional_triggers::job_notes);
     metadata_sql::set_progress(db, {.id = id, .fraction = fraction, .text = text});
 }
@@ -93,6 +96,9 @@ void set_job_progress(session& db, std::int64_t id, double fraction, std::string
 void restore_job_metadata(session& db, const sql::queue::dead_letters::dead_job_row& dead)
 {
     metadata_sql::clear_shown_progress(db, {.id = dead.id});
+    if (!db.limits.keeps_details) {
+        return;
+    }
     if (const std::optional<std::string> errors = find_dead_job_metadata(db, dead).errors) {
         set_errors(db, dead.id, *errors);
     }

@@ -101,7 +101,7 @@ std::int64_t dead_letter_selected(session& db, decltype(claim_sql::select_expire
 bool promote_due_jobs(session& db, std::string_view queue, core::exact_time now)
 {
     const auto has_more = [&](const auto& step) {
-        return run_slice(db.connection(), max_jobs_per_claim, step).may_have_more;
+        return run_slice(db, max_jobs_per_claim, step).may_have_more;
     };
     // A delay that began in 1970 looks as if it were over, so all of them must begin again first.
     if (restart_misdated_delays(db, queue, now)) {
@@ -129,11 +129,13 @@ sweep_result sweep_before_claim(session& db, const job_sweep& sweep, core::exact
                         .has_features = work.has_features};
 
     const auto sweep_slice = [&](const auto& select) {
+        if (!db.limits.keeps_last_errors) {
+            return; // a dead letter that does not fit on the disk must not fail the claim
+        }
         const auto step = [&](std::int64_t limit) {
             return dead_letter_selected(db, select, sweep, now, limit, result.jobs);
         };
-        result.may_have_more_dead |=
-            run_slice(db.connection(), max_jobs_per_claim, step).may_have_more;
+        result.may_have_more_dead |= run_slice(db, max_jobs_per_claim, step).may_have_more;
     };
     if (work.has_due) {
         result.may_have_more_due = promote_due_jobs(db, queue, time);

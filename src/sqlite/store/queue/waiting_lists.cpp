@@ -21,10 +21,9 @@ std::int64_t serve_list(session& db, std::string_view queue,
 {
     const core::list_release release({list.spacing, list.batch, list.slack}, list.release_at,
                                      now.microseconds());
-    const slice_outcome released =
-        run_slice(db.connection(), release.jobs, [&](std::int64_t limit) {
-            return lists_sql::release_jobs(db, {.queue = queue, .list = list.name, .limit = limit});
-        });
+    const slice_outcome released = run_slice(db, release.jobs, [&](std::int64_t limit) {
+        return lists_sql::release_jobs(db, {.queue = queue, .list = list.name, .limit = limit});
+    });
     if (released.may_have_more) {
         lists_sql::set_time(db, {.queue = queue,
                                  .list = list.name,
@@ -77,7 +76,8 @@ void serve_waiting_lists(session& db, std::string_view queue, core::exact_time n
 {
     const page_budget budget(db.connection());
     std::int64_t rows = 0;
-    while (rows < core::release_rule::max_jobs && !budget.is_spent()) {
+    while (rows < std::min<std::int64_t>(core::release_rule::max_jobs, db.limits.max_rows) &&
+           !budget.is_spent()) {
         const auto list =
             lists_sql::find_due_list(db, {.queue = queue, .time = now.microseconds()});
         if (!list) {

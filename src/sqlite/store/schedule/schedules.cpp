@@ -296,7 +296,9 @@ std::vector<schedule_row> list_corrected_schedules(session& db, std::int64_t now
              .last = core::saturating_add(now, core::max_clock_skew)});
     while (auto stored = rows.next()) {
         schedule_row row = read_whole_schedule(db, *std::move(stored));
-        if (core::correct_next_occurrence(row.stored, row.grammar(), now)) {
+        const auto true_next = sql::schedule::read::find_true_next(
+            db, {.name = row.stored.name, .next_fire_at = row.stored.next_fire_at});
+        if (core::correct_next_occurrence(row.stored, row.grammar(), now, true_next)) {
             corrected.push_back(std::move(row));
         }
     }

@@ -8,6 +8,7 @@
 #include "sqlite/store/queue/dead_letters.hpp"
 #include "sqlite/store/schedule/schedules.hpp"
 
+#include <algorithm>
 #include <span>
 
 namespace skein::sqlite::store {
@@ -34,7 +35,9 @@ enqueued_job enqueue_scheduled_job(session& db, const core::schedule& schedule, 
                             .priority = schedule.priority,
                             .max_attempts = schedule.max_attempts,
                             .expires_in = schedule.expires_in};
-    return enqueue_job(db, job, schedule.jobs.keys(), now);
+    enqueued_job enqueued = enqueue_job(db, job, schedule.jobs.keys(), now);
+    mark_dropped_jobs(db, schedule.queue, {&enqueued, 1});
+    return enqueued;
 }
 
 /// The job is enqueued first, so that no other job gets its id.
@@ -47,16 +50,17 @@ std::int64_t dead_letter_occurrence(session& db, const core::schedule& schedule,
                             .run_at = occurrence,
                             .priority = schedule.priority,
                             .max_attempts = schedule.max_attempts};
-    return deferring_capacity(db, schedule.queue, [&] {
+    return deferring_capacity(db, schedule.queue, now, [&] {
         const std::int64_t id = enqueue_job(db, job, now);
         dead_letter_jobs(db, {&id, 1}, payload_error, now);
         return id;
     });
 }
 
-/// A full queue must not keep other schedules from firing, so its occurrence is skipped and
-/// counted.
-enqueued_job enqueue_if_room(session& db, const core::schedule& schedule, std::int64_t now)
+/// A full queue must not keep other schedules from firing. Returns `nullopt` if the occurrence must
+/// wait for room. One that is refused for good is skipped and counted.
+std::optional<enqueued_job> enqueue_if_room(session& db, const core::schedule& schedule,
+                                            const core::capacity& limits, std::int64_t now)
 {
     try {
         return db.savepoint().run([&] { return enqueue_scheduled_job(db, schedule, now); });
@@ -65,8 +69,18 @@ enqueued_job enqueue_if_room(session& db, const core::schedule& schedule, std::i
             throw;
         }
     }
+    if (limits.when_full == overflow_policy::wait &&
+        limits.holds({1, std::ssize(schedule.payload)})) {
+        return std::nullopt;
+    }
     sql::queue::capacity::count_skipped_job(db, {.queue = schedule.queue});
-    return {.outcome = enqueue_outcome::skipped};
+    return enqueued_job{.outcome = enqueue_outcome::skipped};
+}
+
+/// Whether the schedule has had a job of its own, however short its life was.
+bool counts_as_run(const enqueued_job& job) noexcept
+{
+    return job.is_created() || job.outcome == enqueue_outcome::dropped;
 }
 
 bool is_blocked_by_overlap(session& db, const core::schedule& schedule, std::int64_t now)
@@ -81,31 +95,37 @@ bool is_blocked_by_overlap(session& db, const core::schedule& schedule, std::int
 
 /// Enqueues a job for each occurrence, as long as runs are left, the overlap policy allows it and
 /// no other job holds the key. Appends the jobs to `outcome` and counts them in `schedule`. If the
-/// payload is not JSON, makes dead letters, which count as runs but not as fires.
-void enqueue_occurrences(session& db, core::schedule& schedule,
-                         std::span<const std::int64_t> occurrences, std::int64_t now,
-                         tick_outcome& outcome)
+/// payload is not JSON, makes dead letters, which count as runs but not as fires. Returns how many
+/// occurrences it has served; the others wait for room.
+std::size_t enqueue_occurrences(session& db, core::schedule& schedule,
+                                std::span<const std::int64_t> occurrences, std::int64_t now,
+                                tick_outcome& outcome)
 {
     const std::string payload_error = check_payload(schedule);
-    const bool is_bounded = sql::queue::capacity::find(db, {.queue = schedule.queue}).has_value();
-    if (is_bounded) {
+    const auto capacity = sql::queue::capacity::find(db, {.queue = schedule.queue});
+    if (capacity) {
         outcome.bounded_queues.push_back(schedule.queue);
     }
-    const auto enqueue = is_bounded ? enqueue_if_room : enqueue_scheduled_job;
-    for (const std::int64_t occurrence : occurrences) {
+    for (std::size_t index = 0; index != occurrences.size(); ++index) {
+        const std::int64_t occurrence = occurrences[index];
         if (schedule.runs_left.value_or(1) <= 0 || is_blocked_by_overlap(db, schedule, now)) {
             continue;
         }
         if (payload_error.empty()) {
-            const enqueued_job enqueued = enqueue(db, schedule, now);
-            if (enqueued.outcome != enqueue_outcome::skipped) {
+            const std::optional<enqueued_job> job =
+                capacity ? enqueue_if_room(db, schedule, core::capacity_in(*capacity), now)
+                         : enqueue_scheduled_job(db, schedule, now);
+            if (!job) {
+                return index;
+            }
+            if (job->outcome != enqueue_outcome::skipped) {
                 outcome.fires.push_back(
-                    {schedule.name, schedule.queue, occurrence, enqueued.id, enqueued.outcome});
+                    {schedule.name, schedule.queue, occurrence, job->id, job->outcome});
             }
-            if (enqueued.outcome != enqueue_outcome::created) {
-                continue; // another job holds the key, or the queue is full
+            if (!counts_as_run(*job)) {
+                continue;
             }
-            schedule.last_job = enqueued.id;
+            schedule.last_job = job->id;
         } else {
             schedule.last_job =
                 dead_letter_occurrence(db, schedule, payload_error, occurrence, now);
@@ -114,6 +134,7 @@ void enqueue_occurrences(session& db, core::schedule& schedule,
             --*schedule.runs_left;
         }
     }
+    return occurrences.size();
 }
 
 /// Throws `core::invalid_argument` if the row cannot be understood.
@@ -144,17 +165,37 @@ void advance_schedule(session& db, const schedule_row& row)
 }
 
 void fire_schedule(session& db, schedule_row& row, const core::due_occurrences& due,
-                   std::int64_t now, tick_outcome& outcome)
+                   std::int64_t due_at, std::int64_t now, tick_outcome& outcome)
 {
     core::schedule& schedule = row.stored;
     const std::optional<std::int64_t> previous_job = schedule.last_job;
-    enqueue_occurrences(db, schedule, due.occurrences, now, outcome);
+    const std::size_t served = enqueue_occurrences(db, schedule, due.occurrences, now, outcome);
     if (schedule.last_job != previous_job) {
         sql::schedule::jobs::record_last_job(
             db, {.name = schedule.name, .job = *schedule.last_job, .now = now});
     }
-    schedule.next_fire_at = schedule.runs_left.value_or(1) > 0 ? due.next : std::nullopt;
+    if (served == due.occurrences.size()) {
+        schedule.next_fire_at = schedule.runs_left.value_or(1) > 0 ? due.next : std::nullopt;
+    } else {
+        schedule.next_fire_at =
+            core::resume_times(schedule, row.grammar(), due.occurrences, due_at).at(served);
+        const auto fires = std::ranges::count(outcome.fires, schedule.queue, &schedule_fire::queue);
+        outcome.waiting.push_back({.queue = schedule.queue, .has_advanced = fires != 0});
+    }
     advance_schedule(db, row);
+}
+
+/// Schedules fire in the order of their names. Those of bounded queues come last, the most overdue
+/// first, so that one of them cannot take all the room.
+std::vector<schedule_row> in_firing_order(session& db, std::vector<schedule_row> rows)
+{
+    const auto bounded =
+        std::stable_partition(rows.begin(), rows.end(), [&](const schedule_row& row) {
+            return !sql::queue::capacity::find(db, {.queue = row.stored.queue});
+        });
+    std::ranges::stable_sort(bounded, rows.end(), {},
+                             [](const schedule_row& row) { return row.stored.next_fire_at; });
+    return rows;
 }
 
 } // namespace
@@ -163,7 +204,7 @@ tick_outcome tick_schedules(session& db, std::int64_t due_at, std::int64_t now)
 {
     sql::schedule::write::take_write_lock(db);
     tick_outcome outcome;
-    for (schedule_row& row : list_due_schedules(db, due_at)) {
+    for (schedule_row& row : in_firing_order(db, list_due_schedules(db, due_at))) {
         core::due_occurrences due;
         try {
             due = occurrences_of(row, due_at);
@@ -171,14 +212,17 @@ tick_outcome tick_schedules(session& db, std::int64_t due_at, std::int64_t now)
             outcome.refusals.push_back({row.stored.name, core::storable_error_text(error.what())});
             continue;
         }
-        fire_schedule(db, row, due, now, outcome);
+        fire_schedule(db, row, due, due_at, now, outcome);
     }
     return outcome;
 }
 
 void correct_schedules(session& db, std::int64_t now)
 {
+    sql::schedule::write::prune_true_occurrences(db);
     for (const schedule_row& row : list_corrected_schedules(db, now)) {
+        sql::schedule::write::keep_true_occurrence(
+            db, {.name = row.stored.name, .provisional_at = row.stored.next_fire_at});
         advance_schedule(db, row);
     }
 }
@@ -204,7 +248,7 @@ std::optional<started_job> run_schedule_now(session& db, std::string_view name, 
         return started_job{schedule.queue, {*schedule.last_job, enqueue_outcome::skipped}};
     }
     const enqueued_job enqueued = enqueue_scheduled_job(db, schedule, now);
-    if (enqueued.outcome == enqueue_outcome::created) {
+    if (counts_as_run(enqueued)) {
         if (row->table == schedule_table::own) {
             sql::schedule::write::set_last_job(db, {.name = name, .job = enqueued.id});
         }

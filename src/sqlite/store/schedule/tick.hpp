@@ -28,16 +28,17 @@ struct schedule_fire {
 };
 
 struct tick_outcome {
-    std::vector<schedule_fire> fires;             ///< by name and occurrence
+    std::vector<schedule_fire> fires;             ///< in the order in which they were enqueued
     std::vector<core::schedule_refusal> refusals; ///< by name
     std::vector<std::string> bounded_queues = {}; ///< those that may have dropped jobs
+    std::vector<core::waiting_schedule> waiting = {};
 };
 
 /// Fires all enabled schedules that are due at `due_at`. Enqueues their jobs at `now`, from which
 /// their expiry counts. The two times differ if the caller has its own clock.
 ///
 /// A stored payload that is not JSON becomes dead letters. A refused schedule is left unchanged and
-/// stays due.
+/// stays due. One that waits for room in its queue stays due as well.
 ///
 /// Needs a write transaction with a savepoint. The first statement writes, so it can also begin the
 /// transaction; without a due schedule, nothing changes.

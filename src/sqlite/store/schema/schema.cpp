@@ -21,6 +21,7 @@
 #include "sqlite/sql/tables/job_ends.hpp"
 #include "sqlite/sql/tables/job_notes.hpp"
 #include "sqlite/sql/tables/jobs.hpp"
+#include "sqlite/sql/tables/lease_graces.hpp"
 #include "sqlite/sql/tables/lock_renewals.hpp"
 #include "sqlite/sql/tables/locks.hpp"
 #include "sqlite/sql/tables/message_letters.hpp"
@@ -83,6 +84,11 @@ script workers_script()
     return {.name = "workers", .statements = table_sql::workers::statements, .revision = 1};
 }
 
+script lease_graces_script()
+{
+    return {"lease_graces", table_sql::lease_graces::statements};
+}
+
 script notifications_script()
 {
     return {"notifications", table_sql::notifications::statements};
@@ -124,6 +130,7 @@ const schema& main_schema()
                            script_of(notification_headers),
                            {"locks", table_sql::locks::statements},
                            {"lock_renewals", table_sql::lock_renewals::statements},
+                           lease_graces_script(),
                            {"rate_limits", table_sql::rate_limits::statements},
                            {"schedules", table_sql::schedules::statements},
                            workers_script()}});
@@ -138,6 +145,7 @@ schema transport_schema(std::string_view prefix)
             .scripts = {versions_script(),
                         {"harel_transport", table_sql::transport::statements},
                         script_of(optional_triggers::message_notes, table_prefix),
+                        lease_graces_script(),
                         workers_script()},
             .table_prefix = table_prefix};
 }

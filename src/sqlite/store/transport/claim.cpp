@@ -150,6 +150,10 @@ claim_result claim_messages(session& db, const core::claim_filter& filter,
                             suspect_allowance suspects)
 {
     claim_result result;
+    const bool is_cut = std::cmp_greater(requests.size(), db.limits.max_rows);
+    if (is_cut) {
+        requests = requests.first(static_cast<std::size_t>(db.limits.max_rows));
+    }
     std::size_t corrected = 0;
     std::size_t outdated = 0; // those of them that were not merely freed
     bool may_find_more = true;
@@ -161,7 +165,7 @@ claim_result claim_messages(session& db, const core::claim_filter& filter,
                             next_groups_by_message(db, filter, now, requests.size()), requests,
                             suspects, now);
             }
-            result.is_finished = requests.empty();
+            result.is_finished = requests.empty() && !is_cut;
             return result;
         }
         const std::size_t freed = free_lapsed_groups(db, now);
@@ -174,6 +178,7 @@ claim_result claim_messages(session& db, const core::claim_filter& filter,
         result.has_freed = result.has_freed || freed != 0;
         may_find_more = freed != 0 || !candidates.empty();
     }
+    result.is_finished = !is_cut || !requests.empty();
     return result;
 }
 

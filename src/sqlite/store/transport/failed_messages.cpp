@@ -38,12 +38,12 @@ std::optional<std::int64_t> dead_letter_message(session& db, const core::message
     const core::moved_message moved = core::as_job(*failed);
     core::job_keys keys;
     keys.headers = moved.headers;
-    const std::int64_t id = deferring_capacity(db, queue.name, [&] {
+    const std::int64_t id = deferring_capacity(db, queue.name, now, [&] {
         const std::int64_t job =
             enqueue_job(db, {.queue = queue.name, .payload = moved.payload}, keys, now).id;
         sql::transport::messages::set_job_attempts(
             db, {.job = job, .attempts = failed->metadata.attempts});
-        dead_letter_jobs(db, std::span(&job, 1), core::storable_error_text(error), now);
+        dead_letter_jobs(db, std::span(&job, 1), storable_last_error(db, error), now);
         return job;
     });
     const std::string_view payload = failed->payload;
@@ -66,7 +66,7 @@ std::optional<core::moved_message> move_message(session& db, const core::message
     if (!failed) {
         return std::nullopt;
     }
-    core::moved_message moved = core::as_message(*failed, core::storable_error_text(error));
+    core::moved_message moved = core::as_message(*failed, storable_last_error(db, error));
     publish_message(db,
                     {.group_id = target.group_id,
                      .payload = moved.payload,

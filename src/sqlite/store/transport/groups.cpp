@@ -80,7 +80,8 @@ std::size_t free_lapsed_groups(session& db, double now)
     if (!group_sql::any_lapsed(db, {.now = now})) {
         return 0;
     }
-    const int freed = group_sql::free_lapsed(db, {.now = now, .limit = max_freed_groups});
+    const int freed = group_sql::free_lapsed(
+        db, {.now = now, .limit = std::min<std::int64_t>(max_freed_groups, db.limits.max_rows)});
     require_changed(freed, 1);
     return static_cast<std::size_t>(freed);
 }

@@ -1,5 +1,6 @@
 #include "sqlite/store/transport/messages.hpp"
 
+#include "sqlite/sql/lapsed_leases.hpp"
 #include "sqlite/sql/transport/groups.hpp"
 #include "sqlite/sql/transport/messages.hpp"
 #include "sqlite/store/insert_rows.hpp"
@@ -29,6 +30,7 @@ bool relock_message(session& db, const core::message_fence& fence, std::string_v
                                                   .expires_at = end}) == 1;
     if (is_held) {
         sql::transport::groups::date_block(db, {.group_id = fence.group_id, .now = now});
+        sql::lapsed_leases::forget_message_grace(db, {.seq = fence.seq});
     }
     return is_held;
 }

@@ -29,3 +29,15 @@ BEGIN
         SELECT e.ctid FROM skein_lease_extensions e WHERE e.fence = lease_fence
         FOR UPDATE SKIP LOCKED));
 END $$;
+
+-- The end of the grace period that a lease gets now, or NULL; see `runtime::lease_renewal`.
+-- `had_lapsed` is NULL unless a grace period has set `lease_end`. If the step would move that end
+-- beyond `new_end` and a second for rounding, the grace period began after the step.
+CREATE OR REPLACE FUNCTION _skein_grace_end(lease_end DOUBLE PRECISION, had_lapsed BOOLEAN,
+    now DOUBLE PRECISION, new_end DOUBLE PRECISION, step DOUBLE PRECISION)
+RETURNS DOUBLE PRECISION LANGUAGE sql IMMUTABLE AS $$
+    SELECT CASE WHEN had_lapsed IS NULL THEN new_end
+        WHEN lease_end >= now THEN NULL
+        WHEN NOT had_lapsed THEN new_end
+        WHEN lease_end + step BETWEEN now AND new_end + 1 THEN least(lease_end + step, new_end) END
+$$;

@@ -37,3 +37,12 @@ LANGUAGE sql IMMUTABLE AS $$
     SELECT CASE WHEN now >= _skein_earliest_true_time() THEN _skein_earliest_true_time()
         ELSE _skein_min_bigint() END
 $$;
+
+-- The start of a delay after a wrong clock has been noticed; see `core::corrected_start`.
+CREATE OR REPLACE FUNCTION _skein_corrected_start(old_start ANYELEMENT, old_true_start ANYELEMENT,
+    now ANYELEMENT, earliest ANYELEMENT, OUT start ANYELEMENT, OUT true_start ANYELEMENT)
+LANGUAGE sql IMMUTABLE AS $$
+    SELECT least(old_true_start, now), CASE WHEN old_true_start <= now THEN NULL
+        WHEN old_start >= earliest AND (now < earliest OR old_true_start IS NULL) THEN old_start
+        ELSE old_true_start END
+$$;

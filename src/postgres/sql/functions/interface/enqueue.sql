@@ -15,7 +15,7 @@ BEGIN
             unique_period_s, unique_replaces_payload, unique_moves_due_time, unique_max_wait_s}'),
         _skein_require_with(options, 'concurrency_key', '{concurrency_limit}');
     priority := coalesce(_skein_number_option(options, 'priority'), 0);
-    max_attempts := coalesce(_skein_number_option(options, 'max_attempts', 1), 3);
+    max_attempts := coalesce(_skein_number_option(options, 'max_attempts', 1), 10);
     lifetime := _skein_seconds_option(options, 'expires_s');
     headers := _skein_stored_headers(options -> 'headers');
     unique_key := _skein_name_option(options, 'unique_key');
@@ -126,7 +126,7 @@ COMMENT ON FUNCTION skein_enqueue(TEXT, ANYCOMPATIBLE, JSONB, REGCLASS) IS
 
 -- The form without options, or with named arguments in their place.
 CREATE OR REPLACE FUNCTION skein_enqueue(queue TEXT, payload ANYCOMPATIBLE, priority BIGINT = 0,
-    delay INTERVAL = NULL, run_at TIMESTAMPTZ = NULL, max_attempts BIGINT = 3,
+    delay INTERVAL = NULL, run_at TIMESTAMPTZ = NULL, max_attempts BIGINT = 10,
     expires_in INTERVAL = NULL, headers ANYCOMPATIBLE = NULL, unique_key TEXT = NULL,
     unique_holds_while_running BOOLEAN = NULL, unique_period INTERVAL = NULL,
     unique_replaces_payload BOOLEAN = NULL, concurrency_key TEXT = NULL,
@@ -147,8 +147,8 @@ BEGIN
         unique_period, unique_replaces_payload, unique_moves_due_time, unique_max_wait,
         concurrency_key, concurrency_limit) = 0
     THEN
-        RETURN _skein_enqueue_plain(NULL, _skein_required_name('queue', queue), stored_payload,
-            priority, max_attempts, _skein_stored_headers(given_headers));
+        RETURN (_skein_enqueue_plain(NULL, _skein_required_name('queue', queue), stored_payload,
+            priority, max_attempts, _skein_stored_headers(given_headers))).id;
     END IF;
     RETURN (SELECT job.id
         FROM _skein_enqueue_checked(queue, ARRAY[stored_payload], json_build_object(

@@ -128,42 +128,63 @@ RETURNS BOOLEAN LANGUAGE sql AS $$
         hashtextextended(queue_name, 'skein_capacities'::regclass::oid::bigint) # of_letters::int)
 $$;
 
--- Locks and returns the first waiting jobs whose removal frees the excess, which includes the
--- growth. If they include a single new job, the others would go in vain, and stay. Far above a
--- lowered limit, the growth and one more slice are enough.
-CREATE OR REPLACE FUNCTION _skein_choose_drops(queue_name TEXT, new_ids BIGINT[],
-    excess_jobs BIGINT, excess_bytes BIGINT, added_jobs BIGINT, added_bytes BIGINT)
+-- Locks a job if it may be dropped, and returns whether it may: it has not begun, and no lease on
+-- it holds.
+CREATE OR REPLACE FUNCTION _skein_lock_for_drop(job_id BIGINT, now BIGINT)
+RETURNS BOOLEAN LANGUAGE plpgsql AS $$
+DECLARE
+    job RECORD;
+BEGIN
+    SELECT j.state, j.attempts, j.leased_until INTO job FROM skein_jobs j
+    WHERE j.id = job_id AND (j.state < _skein_finished() AND NOT j.has_begun
+        AND (j.state <> _skein_processing()
+            OR NOT _skein_is_leased(j.id, j.attempts, j.leased_until, now))) IS TRUE
+    FOR UPDATE SKIP LOCKED;
+    RETURN FOUND AND (job.state <> _skein_processing()
+        OR NOT _skein_is_still_leased(job_id, job.attempts, job.leased_until, now));
+END $$;
+
+-- Locks and returns the first jobs whose removal frees the excess, which includes the growth. Far
+-- above a lowered limit, the growth and one more slice are enough.
+--
+-- If other jobs cannot make room for a single one, they would go in vain, and stay. The result is
+-- then that job if it is new, and NULL if it was changed.
+CREATE OR REPLACE FUNCTION _skein_choose_drops(queue_name TEXT, ids BIGINT[], is_change BOOLEAN,
+    excess_jobs BIGINT, excess_bytes BIGINT, added_jobs BIGINT, added_bytes BIGINT, now BIGINT)
 RETURNS BIGINT[] LANGUAGE plpgsql SET enable_sort = off AS $$
 DECLARE
+    max_rank CONSTANT BIGINT := CASE WHEN is_change
+        THEN (SELECT b.rank FROM skein_bounded_jobs b WHERE b.id = ids[1])
+        ELSE _skein_max_bigint() END;
     job RECORD;
     victims BIGINT[] := '{}';
     freed_bytes BIGINT := 0;
 BEGIN
     FOR job IN SELECT b.id, b.bytes FROM skein_bounded_jobs b
-        WHERE b.queue = queue_name AND NOT b.is_dead AND b.rank IS NOT NULL
+        WHERE b.queue = queue_name AND NOT b.is_dead AND b.rank <= max_rank
         ORDER BY b.rank, b.id + 0
     LOOP
-        PERFORM FROM skein_jobs j
-        WHERE j.id = job.id AND (j.state < _skein_finished() AND j.worker IS NULL
-            AND j.state <> _skein_processing() AND NOT j.has_begun) IS TRUE FOR UPDATE SKIP LOCKED;
-        CONTINUE WHEN NOT FOUND;
-        IF added_jobs <= 1 AND job.id = ANY (new_ids) THEN
+        CONTINUE WHEN is_change AND job.id = ids[1] OR NOT _skein_lock_for_drop(job.id, now);
+        IF added_jobs <= 1 AND job.id = ANY (ids) THEN
             RETURN ARRAY[job.id];
         END IF;
         victims := victims || job.id;
         freed_bytes := freed_bytes + job.bytes;
-        EXIT WHEN cardinality(victims) >= excess_jobs AND freed_bytes >= excess_bytes
+        IF cardinality(victims) >= excess_jobs AND freed_bytes >= excess_bytes
             OR cardinality(victims) >= added_jobs - 1 + _skein_slice_size()
-                AND freed_bytes >= added_bytes;
+                AND freed_bytes >= added_bytes
+        THEN
+            RETURN victims;
+        END IF;
     END LOOP;
-    RETURN victims;
+    RETURN CASE WHEN NOT is_change THEN victims END;
 END $$;
 
 -- Counts jobs that were added or changed. If they have taken the queue above its capacity, it drops
 -- jobs or raises an error. A transaction may refill the room that it has freed, even if others have
 -- overfilled the queue: otherwise no handler could replace its job with the next one.
 CREATE OR REPLACE FUNCTION _skein_enforce_capacity(capacity skein_capacities, ids BIGINT[],
-    instant DOUBLE PRECISION, may_drop BOOLEAN = true)
+    instant DOUBLE PRECISION, may_drop BOOLEAN = true, is_change BOOLEAN = false)
 RETURNS VOID LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off
 SET jit = off AS $$
 DECLARE
@@ -174,6 +195,7 @@ DECLARE
             AND (b.queue = capacity.queue AND b.bytes > capacity.max_bytes) IS TRUE);
     drops_all CONSTANT BOOLEAN := drops AND _skein_may_drop_excess(capacity.queue, false);
     excess RECORD;
+    victims BIGINT[];
 BEGIN
     SELECT coalesce(u.jobs - capacity.max_jobs, 0) AS jobs,
         coalesce(u.bytes - capacity.max_bytes, 0) AS bytes
@@ -187,15 +209,25 @@ BEGIN
     END IF;
     IF least(added.jobs, excess.jobs) <= 0 AND least(added.bytes, excess.bytes) <= 0 THEN
         RETURN;
-    ELSIF NOT drops THEN
+    ELSIF drops THEN
+        victims := _skein_choose_drops(capacity.queue, ids, is_change, excess.jobs, excess.bytes,
+            added.jobs, added.bytes, floor(instant)::bigint);
+    END IF;
+    IF victims IS NULL THEN
         RAISE EXCEPTION USING ERRCODE = 'SK100',
             MESSAGE = format('queue full: the capacity of the queue ''%s'' has no room for the job',
                 capacity.queue);
     END IF;
-    PERFORM _skein_count_drops(capacity.queue, count(*)) FROM _skein_cancel(capacity.queue,
-        _skein_choose_drops(capacity.queue, ids, excess.jobs, excess.bytes, added.jobs,
-            added.bytes),
-        instant, _skein_outcome_dropped());
+    PERFORM _skein_count_drops(capacity.queue, count(*))
+    FROM _skein_cancel(capacity.queue, victims, instant, _skein_outcome_dropped());
+END $$;
+
+-- The outcome of an enqueue into a bounded queue, once its capacity has been enforced.
+CREATE OR REPLACE FUNCTION _skein_outcome_after_drops(job_id BIGINT, outcome TEXT)
+RETURNS TEXT LANGUAGE plpgsql SET enable_seqscan = off AS $$
+BEGIN
+    RETURN CASE WHEN outcome = 'skipped' OR EXISTS (SELECT FROM skein_jobs j WHERE j.id = job_id)
+        THEN outcome ELSE 'dropped' END;
 END $$;
 
 -- Removes the oldest dead letters of those of the queues that have too many. Whoever makes dead

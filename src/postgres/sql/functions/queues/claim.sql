@@ -100,9 +100,8 @@ END $$;
 
 -- Leases up to one job for each element of `workers`, from `queues` in order of preference. A lease
 -- lasts for the worker's element of `lease_lengths`, or else for the queue's of `visibilities`.
--- With `is_prefetch`, it stops at the first job that `core::can_be_prefetched` refuses, and once
--- its payloads reach `_skein_max_prefetched_bytes()`. It skips crash suspects if `max_suspects` is
--- 0, and ends with the first one if that is 1.
+-- It skips crash suspects if `max_suspects` is 0, and ends with the first one if that is 1.
+-- `max_bytes` and `spare_attempts` are the `core::prefetch_limits`, or NULL.
 --
 -- It returns three kinds of rows:
 -- * A leased job. `number` is its index in `workers`, and `queue_index` its index in `queues`.
@@ -112,8 +111,8 @@ END $$;
 --   time alone may make a job claimable, or `_skein_unfinished_pause()` if a sweep, a review or the
 --   assignment of slots has more to do.
 CREATE OR REPLACE FUNCTION _skein_claim_jobs(clock DOUBLE PRECISION, queues TEXT[],
-    visibilities BIGINT[], workers TEXT[], lease_lengths BIGINT[], is_prefetch BOOLEAN = false,
-    max_suspects BIGINT = NULL)
+    visibilities BIGINT[], workers TEXT[], lease_lengths BIGINT[], max_suspects BIGINT = NULL,
+    max_bytes BIGINT = NULL, spare_attempts BIGINT = NULL)
 RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, queue_index BIGINT, id BIGINT, payload TEXT,
     attempts BIGINT, max_attempts BIGINT, leased_until BIGINT, run_at BIGINT, claimed_at BIGINT,
     headers TEXT, checkpoint TEXT, had_lapsed BOOLEAN, uncounted BIGINT, lapses BIGINT,
@@ -154,7 +153,6 @@ DECLARE
     chosen_rows TID[]; -- indexed by `number`; the rows are locked, so they do not move
     job_row TID;
     count_before BIGINT;
-    prefetched_bytes BIGINT := 0;
 BEGIN
     claimed_at := now;
     number := 0;
@@ -248,16 +246,14 @@ BEGIN
                     ELSE max_jobs - _skein_claim_jobs.number END
                 FOR UPDATE SKIP LOCKED
             LOOP
-                IF is_prefetch THEN
-                    IF attempts >= max_attempts OR had_lapsed
-                        OR prefetched_bytes >= _skein_max_prefetched_bytes()
-                    THEN
+                IF max_bytes IS NOT NULL THEN
+                    max_bytes := max_bytes - octet_length(payload);
+                    IF max_bytes < 0 OR attempts > max_attempts - spare_attempts OR had_lapsed THEN
                         max_jobs := number;
                         -- Others have skipped its locked row.
                         PERFORM _skein_wake('queue ' || queue_name);
                         EXIT;
                     END IF;
-                    prefetched_bytes := prefetched_bytes + octet_length(payload);
                 END IF;
                 number := number + 1;
                 leased_until :=

@@ -55,6 +55,7 @@ BEGIN
         run_at = coalesce(due_second, j.run_at),
         due_at = CASE WHEN due_second IS NULL THEN j.due_at ELSE new_due_at END,
         delayed_at = CASE WHEN due_second IS NULL THEN j.delayed_at ELSE new_delayed_at END,
+        true_start = CASE WHEN due_second IS NULL THEN j.true_start END,
         state = CASE
             WHEN j.state = _skein_waiting() AND due_second IS NULL
                 OR _skein_is_held_for_jobs(j.state, j.hold_reason) THEN j.state
@@ -79,8 +80,8 @@ BEGIN
         PERFORM _skein_assign_slots(ARRAY[queue_name], ARRAY[key_name], ARRAY[job_id],
             instant => now);
     END IF;
-    PERFORM _skein_enforce_capacity(c, ARRAY[job_id], now) FROM skein_capacities c
-    WHERE c.queue = queue_name;
+    PERFORM _skein_enforce_capacity(c, ARRAY[job_id], now, is_change => true)
+    FROM skein_capacities c WHERE c.queue = queue_name;
     PERFORM _skein_wake('queue ' || queue_name), _skein_wake('jobs of ' || queue_name);
     RETURN true;
 END $$;

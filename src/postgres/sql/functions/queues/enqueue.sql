@@ -20,11 +20,12 @@ RETURNS INTEGER LANGUAGE sql IMMUTABLE AS $$
         ELSE _skein_pending() END
 $$;
 
--- Adds one job that is due now and has neither a key nor an expiry, and returns its id. For a
--- single job, unpacking the arrays of a batch would cost more than the insert.
+-- Adds one job that is due now and has neither a key nor an expiry. For a single job, unpacking
+-- the arrays of a batch would cost more than the insert.
 CREATE OR REPLACE FUNCTION _skein_enqueue_plain(clock DOUBLE PRECISION, queue_name TEXT,
-    new_payload TEXT, new_priority BIGINT, new_max_attempts BIGINT, new_headers TEXT)
-RETURNS BIGINT LANGUAGE plpgsql AS $$
+    new_payload TEXT, new_priority BIGINT, new_max_attempts BIGINT, new_headers TEXT,
+    OUT id BIGINT, OUT outcome TEXT)
+LANGUAGE plpgsql AS $$
 DECLARE
     job RECORD;
 BEGIN
@@ -36,16 +37,17 @@ BEGIN
     SELECT queue_name, _skein_pending(), new_payload, new_priority, now, new_max_attempts, now,
         new_headers
     FROM (SELECT _skein_now(clock)) AS once (now)
-    RETURNING id, run_at INTO job;
+    RETURNING skein_jobs.id, run_at INTO job;
     PERFORM _skein_lower_watermark('queue ' || queue_name,
             _skein_rest_of_priority(new_priority, job.run_at, job.id), new_priority = 0),
-        _skein_wake('queue ' || queue_name),
-        (SELECT _skein_enforce_capacity(c, ARRAY[job.id], _skein_instant(clock))
-        FROM skein_capacities c WHERE c.queue = queue_name);
+        _skein_wake('queue ' || queue_name);
+    PERFORM _skein_enforce_capacity(c, ARRAY[job.id], _skein_instant(clock))
+    FROM skein_capacities c WHERE c.queue = queue_name;
+    id := job.id;
+    outcome := CASE WHEN FOUND THEN _skein_outcome_after_drops(id, 'created') ELSE 'created' END;
     IF NOT _skein_commits_at_once() THEN
         PERFORM _skein_lock_new_jobs(ARRAY[job.id]);
     END IF;
-    RETURN job.id;
 END $$;
 
 -- Adds one job that may have a unique key or a concurrency key. If another job holds the unique
@@ -79,7 +81,9 @@ BEGIN
                 new_delayed_at, skips_begun => true)
             THEN
                 UPDATE skein_jobs j SET
-                    expires_at = new_expires_at,
+                    -- `_skein_restart_lifetimes` could not repair a wrong end with a true start.
+                    expires_at = CASE WHEN new_expires_at >= _skein_first_true_time(j.created_at)
+                        THEN new_expires_at END,
                     max_attempts = CASE WHEN on_conflict LIKE 'replace%'
                         THEN _skein_add(j.attempts, new_max_attempts) ELSE j.max_attempts END,
                     uncounted = CASE WHEN on_conflict LIKE 'replace%'
@@ -148,6 +152,8 @@ DECLARE
     first_id BIGINT;
     ids BIGINT[];
     new_ids BIGINT[];
+    result_ids BIGINT[];
+    outcomes TEXT[];
 BEGIN
     PERFORM _skein_need_new_numbers();
     IF after_ids IS NOT NULL THEN
@@ -215,7 +221,8 @@ BEGIN
                 AS n (queue, key, id, period, max_wait)
             WHERE n.key IS NOT NULL;
         END IF;
-        RETURN QUERY SELECT generate_subscripts(ids, 1)::bigint, unnest(ids), 'created';
+        result_ids := ids;
+        outcomes := array_fill('created'::text, ARRAY[cardinality(queues)]);
     ELSE
         FOR job IN
             SELECT * FROM unnest(queues, payloads, priorities, run_ats, all_max_attempts, expiries,
@@ -237,7 +244,8 @@ BEGIN
                 new_ids := new_ids || id;
             END IF;
             limit_keys[number] := CASE WHEN outcome = 'created' THEN job.limit_key END;
-            RETURN NEXT;
+            result_ids[number] := id;
+            outcomes[number] := outcome;
         END LOOP;
     END IF;
 
@@ -253,7 +261,12 @@ BEGIN
     IF num_nonnulls(VARIADIC limit_keys) > 0 THEN
         PERFORM _skein_assign_slots(queues, limit_keys, ids, limits, exact_now);
     END IF;
-    PERFORM _skein_wake_queues('queue ', queues),
-        (SELECT count(_skein_enforce_capacity(c, new_ids, exact_now))
-        FROM skein_capacities c WHERE c.queue = ANY (queues));
+    PERFORM _skein_wake_queues('queue ', queues);
+    PERFORM _skein_enforce_capacity(c, new_ids, exact_now)
+    FROM skein_capacities c WHERE c.queue = ANY (queues);
+    IF FOUND THEN
+        outcomes := ARRAY(SELECT _skein_outcome_after_drops(unnest(result_ids), unnest(outcomes)));
+    END IF;
+    RETURN QUERY
+    SELECT generate_subscripts(result_ids, 1)::bigint, unnest(result_ids), unnest(outcomes);
 END $$;

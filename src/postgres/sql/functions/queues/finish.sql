@@ -42,8 +42,8 @@ END $$;
 --              `_skein_suspend`.
 --   'extend'   Renews the lease for `seconds`. It never shares a call with other actions.
 --
--- With `randoms`, the delay is that fraction of an exponential backoff, which starts at `delays`
--- and ends at `max_delays`. Without it, the delay is `delays`.
+-- With `randoms`, the delay is that of `backoff::delay`, whose bound starts at `delays` and ends at
+-- `max_delays`. Without it, the delay is `delays`.
 CREATE OR REPLACE FUNCTION _skein_finish(clock DOUBLE PRECISION, ids BIGINT[], workers TEXT[],
     all_attempts BIGINT[], actions TEXT[], seconds BIGINT[], reasons TEXT[],
     delays DOUBLE PRECISION[], max_delays DOUBLE PRECISION[], randoms DOUBLE PRECISION[],
@@ -148,7 +148,7 @@ BEGIN
                 run_at = CASE WHEN action = 'snooze'
                         OR action = 'retry' AND j.attempts < j.max_attempts
                     THEN due.run_at ELSE j.run_at END,
-                due_at = due.due_at, delayed_at = due.delayed_at,
+                due_at = due.due_at, delayed_at = due.delayed_at, true_start = NULL,
                 worker = NULL, claimed_at = NULL, leased_until = NULL,
                 max_attempts = CASE WHEN action IN ('release', 'snooze', 'hold')
                     THEN _skein_add(j.max_attempts, 1) ELSE j.max_attempts END,
@@ -171,7 +171,7 @@ BEGIN
             CROSS JOIN LATERAL (SELECT CASE
                 WHEN action = 'release' THEN 0
                 WHEN randoms[n] IS NULL THEN coalesce(delays[n], seconds[n])
-                ELSE randoms[n] * least(max_delays[n], delays[n] * power(2::float8, (
+                ELSE (1 + randoms[n]) / 2 * least(max_delays[n], delays[n] * power(2::float8, (
                     SELECT least(greatest(a.attempts - a.uncounted, 1), _skein_max_doublings()) - 1
                     FROM skein_jobs a WHERE a.id = ids[n]))) END AS delay OFFSET 0) AS d
             CROSS JOIN LATERAL _skein_due_time(exact_now, d.delay, NULL) AS due

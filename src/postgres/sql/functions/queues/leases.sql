@@ -198,24 +198,37 @@ END $$;
 -- Gives the holders of leases `length` seconds; see runtime/lease_grace.hpp. Returns the new end.
 -- It passes over locked jobs, as claims do, and does nothing for a role that may only enqueue.
 CREATE OR REPLACE FUNCTION _skein_renew_lapsed_jobs(clock DOUBLE PRECISION,
-    look_back DOUBLE PRECISION, length DOUBLE PRECISION)
+    look_back DOUBLE PRECISION, length DOUBLE PRECISION, step DOUBLE PRECISION)
 RETURNS DOUBLE PRECISION LANGUAGE plpgsql AS $$
 DECLARE
     now CONSTANT DOUBLE PRECISION := _skein_instant(clock);
     new_end CONSTANT BIGINT := ceil(now + length);
     first_end CONSTANT BIGINT := floor(now - look_back);
+    job RECORD;
 BEGIN
-    IF has_table_privilege('skein_jobs', 'UPDATE') THEN
+    IF NOT has_table_privilege('skein_jobs', 'UPDATE') THEN
+        RETURN now + length;
+    END IF;
+    -- A heartbeat that reaches the end of a grace period was written after its start.
+    FOR job IN SELECT l.id, grace.ends_at
+        FROM skein_jobs l, _skein_grace_end(l.leased_until,
+            CASE WHEN l.grace_end = l.leased_until
+                AND NOT _skein_shows_lease(l.id, l.attempts, _skein_min_bigint(), l.grace_end)
+                THEN l.lapsed_before_grace END,
+            floor(now), new_end, round(step)) AS grace (ends_at)
+        WHERE l.state = _skein_processing() AND l.leased_until < new_end
+            AND _skein_shows_lease(l.id, l.attempts, l.leased_until, first_end)
+            AND NOT _skein_shows_lease(l.id, l.attempts, l.leased_until, new_end)
+            AND grace.ends_at IS NOT NULL
+        FOR NO KEY UPDATE OF l SKIP LOCKED
+    LOOP
         -- After a long step, the claim is dated by the new clock, in case that is set back.
-        UPDATE skein_jobs j SET leased_until = new_end,
+        UPDATE skein_jobs j SET leased_until = job.ends_at, grace_end = job.ends_at,
+            lapsed_before_grace =
+                NOT _skein_shows_lease(j.id, j.attempts, j.leased_until, floor(now)::bigint),
             claimed_at = CASE WHEN _skein_lease_end(j.id, j.attempts, j.leased_until)
                 < now - _skein_max_clock_skew() THEN floor(now) ELSE j.claimed_at END
-        WHERE j.id = ANY (ARRAY(
-            SELECT l.id FROM skein_jobs l
-            WHERE l.state = _skein_processing() AND l.leased_until < new_end
-                AND _skein_shows_lease(l.id, l.attempts, l.leased_until, first_end)
-                AND NOT _skein_shows_lease(l.id, l.attempts, l.leased_until, new_end)
-            FOR NO KEY UPDATE SKIP LOCKED));
-    END IF;
+        WHERE j.id = job.id;
+    END LOOP;
     RETURN now + length;
 END $$;

@@ -15,10 +15,13 @@ CREATE OR REPLACE FUNCTION _skein_save_results(now BIGINT, ids BIGINT[], results
     ttls BIGINT[])
 RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
-    INSERT INTO skein_job_results (id, result, created_at, expires_at)
+    -- A lifetime from a clock that has not been set must also begin by that clock.
+    INSERT INTO skein_job_results AS stored (id, result, created_at, expires_at)
     SELECT r.id, r.result, now, _skein_add(now, nullif(r.ttl, 0))
     FROM unnest(ids, results, ttls) AS r (id, result, ttl)
-    ON CONFLICT (id) DO UPDATE SET result = EXCLUDED.result, expires_at = EXCLUDED.expires_at;
+    ON CONFLICT (id) DO UPDATE SET result = EXCLUDED.result, expires_at = EXCLUDED.expires_at,
+        created_at = CASE WHEN EXCLUDED.expires_at < _skein_first_true_time(stored.created_at)
+            THEN now ELSE stored.created_at END;
 
     DELETE FROM skein_job_results WHERE id = ANY (ARRAY(
         SELECT id FROM skein_job_results

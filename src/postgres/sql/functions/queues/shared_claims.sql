@@ -29,7 +29,8 @@ $$;
 -- `ranges` is NULL if the queue is not ready. `tids` is in claim order, and NULL without any job.
 -- `are_ordinary` says that none of the jobs could end a claim early.
 CREATE OR REPLACE FUNCTION _skein_lock_first_jobs(queues TEXT[], counts BIGINT[],
-    all_max_suspects BIGINT[], is_prefetch BOOLEAN, now BIGINT, exact_now BIGINT)
+    all_max_suspects BIGINT[], max_bytes BIGINT, spare_attempts BIGINT, now BIGINT,
+    exact_now BIGINT)
 RETURNS TABLE (queue TEXT, place BIGINT, skips_suspects BOOLEAN, ranges skein_ranges,
     needs_merge BOOLEAN, tids TID[], are_ordinary BOOLEAN, high BIGINT, low BIGINT,
     last_number BIGINT)
@@ -46,13 +47,13 @@ BEGIN
     CROSS JOIN LATERAL (
         SELECT array_agg(first.tid),
             bool_and(first.is_ordinary)
-                AND (NOT is_prefetch OR sum(first.size) < _skein_max_prefetched_bytes()),
+                AND (max_bytes IS NULL OR sum(first.size) <= max_bytes),
             max(first.priority), min(first.priority), max(first.number)
         FROM (SELECT job.* FROM _skein_job_scans(watermark.ranges) AS scan CROSS JOIN LATERAL (
             SELECT j.ctid AS tid, j.priority, coalesce(j.release_number, j.id) AS number,
                 octet_length(j.payload) AS size,
                 j.worker IS NULL
-                    AND (j.attempts + 1 < j.max_attempts OR j.lapses = 0 AND NOT is_prefetch)
+                    AND j.attempts < j.max_attempts - coalesce(spare_attempts, least(j.lapses, 1))
                     AS is_ordinary
             FROM skein_jobs j
             WHERE j.queue = r.queue AND j.state = _skein_pending()
@@ -77,7 +78,7 @@ END $$;
 -- taken too long. A single claim always gets rows.
 CREATE OR REPLACE FUNCTION _skein_claim_from_each(clock DOUBLE PRECISION, queues TEXT[],
     counts BIGINT[], all_max_suspects BIGINT[], worker_name TEXT, lease_length BIGINT,
-    is_prefetch BOOLEAN)
+    max_bytes BIGINT = NULL, spare_attempts BIGINT = NULL)
 RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, queue_index BIGINT, id BIGINT, payload TEXT,
     attempts BIGINT, max_attempts BIGINT, leased_until BIGINT, run_at BIGINT, claimed_at BIGINT,
     headers TEXT, checkpoint TEXT, had_lapsed BOOLEAN, uncounted BIGINT, lapses BIGINT,
@@ -98,7 +99,8 @@ DECLARE
     other BIGINT;
 BEGIN
     FOR claim IN SELECT *
-    FROM _skein_lock_first_jobs(queues, counts, all_max_suspects, is_prefetch, now, exact_now)
+    FROM _skein_lock_first_jobs(queues, counts, all_max_suspects, max_bytes, spare_attempts, now,
+        exact_now)
     LOOP
         IF claim.are_ordinary THEN
             offsets[claim.place] := cardinality(chosen_rows);
@@ -155,8 +157,8 @@ BEGIN
             c.leased_until, c.run_at, c.claimed_at, c.headers, c.checkpoint, c.had_lapsed,
             c.uncounted, c.lapses, c.has_begun
         FROM _skein_claim_jobs(clock, ARRAY[queues[other]], ARRAY[lease_length],
-            array_fill(worker_name, ARRAY[counts[other]::int]), '{}', is_prefetch,
-            all_max_suspects[other]) AS c;
+            array_fill(worker_name, ARRAY[counts[other]::int]), '{}', all_max_suspects[other],
+            max_bytes, spare_attempts) AS c;
         EXIT WHEN clock_timestamp() > deadline;
     END LOOP;
 END $$;

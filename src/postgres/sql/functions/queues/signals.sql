@@ -63,8 +63,11 @@ DECLARE
     replaced skein_signals;
 BEGIN
     WHILE NOT _skein_send_signal(clock, signal_name, new_value, ttl) LOOP
+        -- A lifetime from a clock that has not been set must also begin by that clock.
         UPDATE skein_signals s
-        SET value = new_value, expires_at = _skein_add(_skein_now(clock), nullif(ttl, 0))
+        SET value = new_value, expires_at = _skein_add(_skein_now(clock), nullif(ttl, 0)),
+            sent_at = CASE WHEN _skein_now(clock) < _skein_first_true_time(s.sent_at / 1000000)
+                THEN _skein_exact_now(clock) ELSE s.sent_at END
         WHERE s.name = signal_name RETURNING * INTO replaced;
         CONTINUE WHEN NOT FOUND; -- it has just expired
         PERFORM _skein_announce_signal(replaced);

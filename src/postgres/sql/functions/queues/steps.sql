@@ -54,7 +54,8 @@ BEGIN
 END $$;
 
 -- Begins a wait of a locked job unless its step exists, and returns that step. A wait that began in
--- the future begins again. Times are in microseconds.
+-- the future, or whose deadline is from before the clock was set, begins again. Times are in
+-- microseconds.
 CREATE OR REPLACE FUNCTION _skein_begin_wait(leased_id BIGINT, step_number BIGINT, step_kind TEXT,
     step_name TEXT, max_wait BIGINT, now BIGINT)
 RETURNS skein_steps LANGUAGE plpgsql AS $$
@@ -67,7 +68,9 @@ BEGIN
         VALUES (leased_id, step_number, step_kind, step_name, now, now + max_wait)
         RETURNING * INTO step;
         PERFORM _skein_note_new_step(leased_id);
-    ELSIF step.ended_at IS NULL AND step.began_at > now + _skein_max_clock_skew() * 1000000 THEN
+    ELSIF step.ended_at IS NULL AND (step.began_at > now + _skein_max_clock_skew() * 1000000
+        OR step.deadline / 1000000 < _skein_first_true_time(now / 1000000))
+    THEN
         UPDATE skein_steps s SET began_at = now, deadline = now + (s.deadline - s.began_at)
         WHERE s.job_id = leased_id AND s.number = step_number RETURNING * INTO step;
     END IF;
@@ -212,10 +215,9 @@ BEGIN
     WHERE s.job_id = ANY (ids) AND s.suspended_attempt IS NOT NULL;
     -- `_skein_restart_delays` does not see a job that was held while the clock was set.
     IF NOT are_due AND now >= _skein_earliest_true_time() THEN
-        UPDATE skein_jobs j
-        SET delayed_at = exact_now, due_at = exact_now + j.due_at - j.delayed_at,
-            run_at = _skein_to_seconds(exact_now + j.due_at - j.delayed_at + 999999)
-        WHERE j.id = ANY (ids) AND (j.delayed_at < _skein_earliest_true_time() * 1000000) IS TRUE;
+        PERFORM _skein_correct_delays(array_agg(j.id), exact_now) FROM skein_jobs j
+        WHERE j.id = ANY (ids) AND (j.delayed_at < _skein_earliest_true_time() * 1000000) IS TRUE
+        HAVING count(*) > 0;
     END IF;
     WITH changed AS (
         UPDATE skein_jobs j SET hold_reason = NULL, hold_place = NULL, hold_subject = NULL,

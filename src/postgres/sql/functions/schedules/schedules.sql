@@ -41,12 +41,13 @@ BEGIN
         on_conflicts => ARRAY[schedule.on_conflict],
         limit_keys => ARRAY[schedule.limit_key],
         limits => ARRAY[schedule.slot_count]) AS e;
-    IF outcome = 'created' THEN
+    IF outcome IN ('created', 'dropped') THEN
         UPDATE skein_schedules s SET last_job = id, last_job_at = now WHERE s.name = schedule_name;
     END IF;
 END $$;
 
--- A full queue must not keep other schedules from firing, so its occurrence is skipped and counted.
+-- A full queue must not keep other schedules from firing. The outcome is 'waiting' if the
+-- occurrence must wait for room. One that is refused for good is skipped and counted.
 CREATE OR REPLACE FUNCTION _skein_enqueue_if_room(clock DOUBLE PRECISION, schedule skein_schedules,
     OUT id BIGINT, OUT outcome TEXT)
 LANGUAGE plpgsql AS $$
@@ -54,54 +55,66 @@ BEGIN
     SELECT e.id, e.outcome INTO id, outcome
     FROM _skein_enqueue_scheduled(clock, schedule.name) AS e;
 EXCEPTION WHEN SQLSTATE 'SK100' THEN
-    PERFORM _skein_count_drops(schedule.queue, 1);
-    outcome := 'skipped';
+    IF EXISTS (SELECT FROM skein_capacities c WHERE c.queue = schedule.queue
+        AND (c.when_full <> 'wait' OR octet_length(schedule.payload) > c.max_bytes))
+    THEN
+        PERFORM _skein_count_drops(schedule.queue, 1);
+        outcome := 'skipped';
+    ELSE
+        outcome := 'waiting';
+    END IF;
 END $$;
 
--- Enqueues `job_counts` jobs for each schedule, and moves it on to its element of `next_times`. It
--- skips schedules whose version has changed, because another process was faster. Returns the jobs
--- that it has created or changed.
+-- Enqueues a job for each of `resume_times`, and moves the schedule on to `next_time`. It does
+-- nothing if the version has changed, because another process was faster. Returns the jobs that it
+-- has created or changed.
 --
--- If another transaction has locked a schedule, its key or its last job, the others must not wait.
--- That schedule stays due, and gets a row with the outcome 'locked'.
-CREATE OR REPLACE FUNCTION _skein_fire_schedules(clock DOUBLE PRECISION, names TEXT[],
-    versions BIGINT[], job_counts BIGINT[], next_times BIGINT[])
-RETURNS TABLE (number BIGINT, queue TEXT, id BIGINT, outcome TEXT, headers TEXT)
+-- If a job must wait for room, the schedule moves on only to that job's resume time, and gets a row
+-- with the outcome 'waiting'. If another transaction has locked the schedule, its key or its last
+-- job, the other schedules must not wait. It stays due, and gets a row with the outcome 'locked'.
+CREATE OR REPLACE FUNCTION _skein_fire_schedule(clock DOUBLE PRECISION, schedule_name TEXT,
+    read_version BIGINT, resume_times BIGINT[], next_time BIGINT)
+RETURNS TABLE (queue TEXT, id BIGINT, outcome TEXT, headers TEXT)
 LANGUAGE plpgsql SET lock_timeout = '20ms' AS $$
 DECLARE
     schedule skein_schedules;
+    resume_time BIGINT;
 BEGIN
-    number := 1; -- all rows answer the one tick that makes this call
-    FOR n IN 1 .. cardinality(names) LOOP
-        BEGIN
-            SELECT * INTO schedule FROM skein_schedules s
-            WHERE s.name = names[n] AND s.version = versions[n] FOR UPDATE;
-            CONTINUE WHEN NOT FOUND;
-            FOR occurrence IN 1 .. job_counts[n] LOOP
-                EXIT WHEN schedule.runs_left <= 0;
-                -- Only a bounded queue pays for a subtransaction.
-                IF EXISTS (SELECT FROM skein_capacities c WHERE c.queue = schedule.queue) THEN
-                    SELECT e.id, e.outcome INTO id, outcome
-                    FROM _skein_enqueue_if_room(clock, schedule) AS e;
-                ELSE
-                    SELECT e.id, e.outcome INTO id, outcome
-                    FROM _skein_enqueue_scheduled(clock, schedule.name) AS e;
-                END IF;
-                IF outcome <> 'skipped' THEN
-                    queue := schedule.queue;
-                    headers := schedule.headers;
-                    RETURN NEXT;
-                END IF;
-                IF outcome = 'created' THEN
-                    schedule.runs_left := schedule.runs_left - 1;
-                END IF;
-            END LOOP;
-            UPDATE skein_schedules s SET version = DEFAULT, runs_left = schedule.runs_left,
-                next_at = CASE WHEN schedule.runs_left <= 0 THEN NULL ELSE next_times[n] END
-            WHERE s.name = schedule.name;
-        EXCEPTION WHEN lock_not_available THEN
-            outcome := 'locked';
-            RETURN NEXT;
-        END;
+    SELECT * INTO schedule FROM skein_schedules s
+    WHERE s.name = schedule_name AND s.version = read_version FOR UPDATE;
+    IF NOT FOUND THEN
+        RETURN;
+    END IF;
+    queue := schedule.queue;
+    headers := schedule.headers;
+    FOREACH resume_time IN ARRAY coalesce(resume_times, '{}') LOOP
+        EXIT WHEN schedule.runs_left <= 0;
+        -- Only a bounded queue pays for a subtransaction.
+        IF EXISTS (SELECT FROM skein_capacities c WHERE c.queue = schedule.queue) THEN
+            SELECT * INTO id, outcome FROM _skein_enqueue_if_room(clock, schedule);
+        ELSE
+            SELECT * INTO id, outcome FROM _skein_enqueue_scheduled(clock, schedule.name);
+        END IF;
+        CONTINUE WHEN outcome = 'skipped';
+        RETURN NEXT;
+        IF outcome = 'waiting' THEN
+            next_time := resume_time;
+            EXIT;
+        ELSIF outcome <> 'changed' THEN
+            schedule.runs_left := schedule.runs_left - 1;
+        END IF;
     END LOOP;
+    IF coalesce(resume_times, '{}') = '{}' THEN -- a wrong clock may be the reason for the new time
+        UPDATE skein_schedules s SET provisional_at = next_time, true_next_at = c.true_start
+        FROM _skein_corrected_start(schedule.next_at,
+            CASE WHEN schedule.provisional_at = schedule.next_at THEN schedule.true_next_at END,
+            next_time, _skein_earliest_true_time()) AS c
+        WHERE s.name = schedule.name AND c.true_start > next_time;
+    END IF;
+    UPDATE skein_schedules s SET version = DEFAULT, runs_left = schedule.runs_left,
+        next_at = CASE WHEN schedule.runs_left <= 0 THEN NULL ELSE next_time END
+    WHERE s.name = schedule.name AND s.next_at IS DISTINCT FROM next_time;
+EXCEPTION WHEN lock_not_available THEN
+    outcome := 'locked';
+    RETURN NEXT;
 END $$;

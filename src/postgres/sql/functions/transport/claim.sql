@@ -170,6 +170,8 @@ BEGIN
     moment := coalesce(moment, extract(epoch FROM clock_timestamp()));
     IF last_seen > moment + _skein_max_clock_skew() THEN -- the clock was set back
         PERFORM _skein_harel_note_time(moment);
+    ELSIF last_seen < moment - _skein_max_clock_skew() THEN -- it may have been set
+        PERFORM _skein_harel_correct_parks(moment);
     END IF;
     watermark := _skein_read_watermark('transport harel_');
     starts := _skein_harel_starts(watermark.ranges);

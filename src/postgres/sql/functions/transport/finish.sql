@@ -31,7 +31,7 @@ BEGIN
         PERFORM _skein_record_extension(token, lease_end, moment);
         RETURN true;
     END IF;
-    UPDATE harel_transport_groups g SET lock_expiry = lease_end,
+    UPDATE harel_transport_groups g SET lock_expiry = lease_end, grace_end = NULL,
         claimed_at = least(g.claimed_at, moment) -- if the clock was set back; see wrong_clock.sql
     WHERE g.group_id = name AND (g.locked_by = token) IS TRUE;
     IF NOT FOUND THEN
@@ -139,8 +139,9 @@ BEGIN
 
     IF 'park' = ANY (verbs) THEN
         UPDATE harel_transport_groups g
-        SET lock_expiry = moment + lengths[n], locked_by = '__parked__',
-            claimed_at = least(g.claimed_at, moment)
+        SET lock_expiry = moment + lengths[n], locked_by = '__parked__', true_start = NULL,
+            claimed_at = CASE WHEN g.claimed_at < _skein_first_true_time(floor(moment)::bigint)
+                THEN moment ELSE least(g.claimed_at, moment) END
         FROM unnest(held, held_groups) AS h (n, tid) WHERE g.ctid = h.tid AND verbs[n] = 'park';
     END IF;
     UPDATE harel_transport_groups g SET locked_by = NULL, lock_expiry = moment
@@ -160,24 +161,34 @@ END $$;
 
 -- Does for messages what `_skein_renew_lapsed_jobs` does for jobs. A parked group has no holder.
 CREATE OR REPLACE FUNCTION _skein_harel_renew_lapsed(clock DOUBLE PRECISION,
-    look_back DOUBLE PRECISION, length DOUBLE PRECISION)
+    look_back DOUBLE PRECISION, length DOUBLE PRECISION, step DOUBLE PRECISION)
 RETURNS DOUBLE PRECISION LANGUAGE plpgsql AS $$
 DECLARE
     now CONSTANT DOUBLE PRECISION := _skein_instant(clock);
     new_end CONSTANT DOUBLE PRECISION := now + length;
-    lapsed TID[];
+    lease RECORD;
 BEGIN
     IF NOT has_table_privilege('harel_transport_groups', 'UPDATE') THEN
         RETURN new_end;
     END IF;
-    lapsed := ARRAY(SELECT g.ctid FROM harel_transport_groups g
+    FOR lease IN SELECT g.group_id, grace.ends_at
+        FROM harel_transport_groups g, _skein_grace_end(g.lock_expiry,
+            CASE WHEN g.grace_end = g.lock_expiry
+                AND NOT _skein_is_extended(g.locked_by, g.grace_end) THEN g.lapsed_before_grace END,
+            now, new_end, step) AS grace (ends_at)
         WHERE g.locked_by IS NOT NULL AND g.lock_expiry >= now - look_back
-            AND g.lock_expiry < new_end
-            AND g.locked_by <> '__parked__'
-        FOR NO KEY UPDATE SKIP LOCKED);
-    IF lapsed <> '{}' THEN
+            AND g.lock_expiry < new_end AND g.locked_by <> '__parked__'
+            AND grace.ends_at IS NOT NULL
+        FOR NO KEY UPDATE OF g SKIP LOCKED
+    LOOP
+        UPDATE harel_transport_groups g SET lock_expiry = lease.ends_at, grace_end = lease.ends_at,
+            lapsed_before_grace = g.lock_expiry < now,
+            claimed_at = CASE WHEN g.lock_expiry < now - _skein_max_clock_skew() THEN now
+                ELSE g.claimed_at END
+        WHERE g.group_id = lease.group_id;
+    END LOOP;
+    IF FOUND THEN
         PERFORM _skein_harel_follow_clock(now);
-        UPDATE harel_transport_groups g SET lock_expiry = new_end WHERE g.ctid = ANY (lapsed);
     END IF;
     RETURN new_end;
 END $$;

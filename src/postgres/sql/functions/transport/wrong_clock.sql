@@ -1,11 +1,50 @@
 -- Sets the times of groups again that a wrong clock has stored; see core/true_time.hpp.
 --
 -- Any number of groups may be parked, so claims do not search them for such times. They record the
--- time in `skein_harel_clock` once a minute, and search only when the clock is well behind that.
+-- time in `skein_harel_clock` once a minute, and search only when the clock is far from that.
+
+-- Applies `_skein_corrected_start` to the leases or parks of locked groups. Each keeps its length,
+-- so a healthy holder loses no time. A lease needs no true start, because its holder renews it.
+CREATE OR REPLACE FUNCTION _skein_harel_correct_blocks(places TID[], moment DOUBLE PRECISION)
+RETURNS VOID LANGUAGE plpgsql AS $$
+BEGIN
+    WITH corrected AS (
+        UPDATE harel_transport_groups g SET (claimed_at, lock_expiry, true_start) = (
+            SELECT c.start, c.start + (g.lock_expiry - g.claimed_at), c.true_start
+            FROM _skein_corrected_start(g.claimed_at,
+                CASE WHEN g.locked_by = '__parked__' THEN g.true_start END, moment,
+                _skein_earliest_true_time()::float8) AS c)
+        WHERE g.ctid = ANY (places)
+        RETURNING g.locked_by
+    )
+    DELETE FROM skein_lease_extensions e
+    WHERE e.fence = ANY (ARRAY(SELECT c.locked_by FROM corrected c));
+END $$;
+
+-- Corrects the parks that seem to be over only because the clock has been set since they began.
+CREATE OR REPLACE FUNCTION _skein_harel_correct_parks(moment DOUBLE PRECISION) RETURNS VOID
+LANGUAGE plpgsql AS $$
+DECLARE
+    first_true_time CONSTANT DOUBLE PRECISION := _skein_first_true_time(floor(moment)::bigint);
+    places CONSTANT TID[] := ARRAY(
+        SELECT g.ctid FROM harel_transport_groups g
+        WHERE (g.locked_by = '__parked__') IS TRUE AND g.true_start <= moment
+        FOR NO KEY UPDATE SKIP LOCKED
+    ) || ARRAY(
+        SELECT g.ctid FROM harel_transport_groups g
+        WHERE g.locked_by = '__parked__' AND g.lock_expiry < first_true_time
+            AND g.claimed_at < g.lock_expiry
+        FOR NO KEY UPDATE SKIP LOCKED);
+BEGIN
+    IF places <> '{}' THEN
+        PERFORM _skein_harel_correct_blocks(places, moment);
+        PERFORM _skein_harel_note_time(moment);
+    END IF;
+END $$;
 
 -- Records the time. If the clock was set back, it restarts the leases and parks that begin in the
--- future. Each keeps its length, so a healthy holder loses no time. It waits for no lock, and a
--- transaction with a snapshot of its own leaves the work to other claims.
+-- future. It waits for no lock, and a transaction with a snapshot of its own leaves the work to
+-- other claims.
 CREATE OR REPLACE FUNCTION _skein_harel_note_time(moment DOUBLE PRECISION) RETURNS VOID
 LANGUAGE plpgsql AS $$
 DECLARE
@@ -26,16 +65,9 @@ BEGIN
     UPDATE skein_harel_clock c SET seen_at = moment WHERE c.is_only;
     IF last_seen > latest_start THEN
         PERFORM _skein_harel_follow_clock(moment);
-        WITH restarted AS (
-            UPDATE harel_transport_groups g
-            SET claimed_at = moment, lock_expiry = moment + (g.lock_expiry - g.claimed_at)
-            WHERE g.ctid = ANY (ARRAY(SELECT b.ctid FROM harel_transport_groups b
-                WHERE b.locked_by IS NOT NULL AND b.lock_expiry > latest_start
-                    AND b.claimed_at > latest_start AND b.claimed_at <= b.lock_expiry
-                FOR NO KEY UPDATE SKIP LOCKED))
-            RETURNING g.locked_by
-        )
-        DELETE FROM skein_lease_extensions e
-        WHERE e.fence = ANY (ARRAY(SELECT r.locked_by FROM restarted r));
+        PERFORM _skein_harel_correct_blocks(ARRAY(SELECT b.ctid FROM harel_transport_groups b
+            WHERE b.locked_by IS NOT NULL AND b.lock_expiry > latest_start
+                AND b.claimed_at > latest_start AND b.claimed_at <= b.lock_expiry
+            FOR NO KEY UPDATE SKIP LOCKED), moment);
     END IF;
 END $$;
