@@ -99,7 +99,7 @@ struct schedule_refusal {
 /// A schedule that stays due, because it waits for room in its queue.
 struct waiting_schedule {
     std::string queue;
-    bool has_advanced = false; ///< whether this tick has served some of its occurrences
+    bool has_advanced = false; ///< whether this tick has got any job into that queue
 };
 
 /// Selects schedules that meet every given condition.

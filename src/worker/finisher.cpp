@@ -77,10 +77,10 @@ void finisher::on_written(write_batch& batch, bool is_retry, const std::exceptio
         is_writing_ = false;
         has_written_ = true;
     }
-    if (failure && is_cancellation(failure)) {
-        retry_all(std::move(batch.tasks)); // a row is locked, or see `stop_waiting`
-    } else if (failure && !is_retry && runtime::is_disk_full(failure)) {
-        retry_all(std::move(batch.tasks)); // each may fit alone, or without its result
+    // A write is cancelled if a row is locked, and by `stop_waiting`. On a full disk, each outcome
+    // may fit alone, or without its result.
+    if (failure && (is_cancellation(failure) || (!is_retry && runtime::is_disk_full(failure)))) {
+        retry_all(std::move(batch.tasks));
     } else if (failure) {
         on_write_failed(std::move(batch.tasks), is_retry, failure);
     } else {

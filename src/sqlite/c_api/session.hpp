@@ -25,7 +25,8 @@ struct write_limits {
     std::int64_t max_rows = unlimited; ///< of one claim, or of one slice of other work
     /// Whether to store what no job needs in order to finish, such as the errors of its attempts.
     bool keeps_details = true;
-    bool keeps_last_errors = true; ///< of dead letters
+    /// False in the inner reserve, where even due times and dead letters yield to claims.
+    bool has_spare_room = true;
 };
 
 /// A connection, and the generated queries that have been prepared on it. A query is prepared at

@@ -164,7 +164,7 @@ write_limits disk_space::begin_write()
         (usable_bytes() + log_file_size_) / (2 * std::max(smallest_log, largest_payload_));
     return {.max_rows = std::max<std::int64_t>(static_cast<std::int64_t>(rows), 1),
             .keeps_details = room >= room_to_leave(write_purpose::addition),
-            .keeps_last_errors = room >= room_to_leave(write_purpose::other)};
+            .has_spare_room = room >= room_to_leave(write_purpose::other)};
 }
 
 void disk_space::note_job(session& db, std::string_view queue, std::uint64_t bytes)

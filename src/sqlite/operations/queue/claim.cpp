@@ -228,7 +228,7 @@ job_claim_waiter::group_claim job_claim_waiter::claim(engine::batch& batch, std:
             break;
         }
     }
-    if (!db.limits.keeps_last_errors && total.jobs.empty() && total.is_finished) {
+    if (!db.limits.has_spare_room && total.jobs.empty() && total.is_finished) {
         total.is_finished = !sweep_after_empty_claim(batch, target_);
     }
     return total;

@@ -104,7 +104,7 @@ std::string storable_last_error(const session& db, std::string_view error)
 {
     constexpr std::size_t short_length = 80;
     constexpr std::size_t shortest_length = 12;
-    const std::size_t length = db.limits.keeps_last_errors ? short_length : shortest_length;
+    const std::size_t length = db.limits.has_spare_room ? short_length : shortest_length;
     if (db.limits.keeps_details || error.size() <= length) {
         return core::storable_error_text(error);
     }

@@ -55,7 +55,7 @@ bool change_all(session& db, job_fence_set fences, const Change& change)
 /// since its sleep must begin again after a wrong clock.
 void record_next_due_time(session& db, std::int64_t id, const core::job_due& due)
 {
-    if (db.limits.keeps_last_errors || has_job_begun(db, id)) {
+    if (db.limits.has_spare_room || has_job_begun(db, id)) {
         record_due_time(db, id, due);
     } else {
         sql::queue::due_times::forget(db, {.id = id});
