@@ -46,7 +46,8 @@ public:
     /// Marks the job for a retry, as if a handler of one job had thrown `error`. The job is
     /// retried after its backoff or, if this was its last attempt, becomes a dead letter. If the
     /// worker cancels the handler because it shuts down, or because of another job of the batch,
-    /// this job is given back instead, and loses no attempt.
+    /// or if the handler throws `unavailable`, this job is given back instead, and loses no
+    /// attempt.
     void mark_retried(std::string_view error) { mark(way::failed).reason = error; }
 
     /// Marks the job as a dead letter, even if attempts are left; like `permanent_failure`.
