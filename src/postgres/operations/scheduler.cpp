@@ -380,7 +380,7 @@ private:
                 std::string times;
                 for (const std::int64_t time : core::resume_times(
                          stored, core::cron_grammar::extended, due.occurrences, now)) {
-                    times += (times.empty() ? "" : ",") + std::to_string(time);
+                    times.append(times.empty() ? "" : ",").append(std::to_string(time));
                 }
                 due_.push_back({stored.name, row.version, std::move(times), due.next});
             } catch (const core::invalid_argument& refusal) {
