@@ -26,11 +26,26 @@ void lock_wait::pause(std::chrono::microseconds length)
     is_pausing_ = true;
 }
 
+/// A writer whose batches follow each other without a gap never finds the lock taken, so it cannot
+/// tell that others are waiting. For a while after it has met one, it therefore yields regularly.
+void lock_wait::on_success(runtime::steady_time begin, runtime::steady_time end) noexcept
+{
+    constexpr std::chrono::milliseconds sharing_period{100};
+    constexpr std::chrono::milliseconds max_turn_length{2};
+    turn_length_ += end - begin;
+    should_yield_ = std::exchange(met_contention_, false) ||
+                    (end < contended_at_ + sharing_period && turn_length_ >= max_turn_length);
+    if (should_yield_) {
+        turn_length_ = {};
+    }
+}
+
 void lock_wait::reset_backoff() noexcept
 {
     timer_->clear();
     is_pausing_ = false;
     met_contention_ = false;
+    contended_at_ = runtime::steady_time::min();
     should_yield_ = false;
 }
 

@@ -44,6 +44,7 @@ public:
     void on_contention(runtime::steady_time now, std::size_t timed_out) noexcept
     {
         met_contention_ = true;
+        contended_at_ = now;
         wait_ = wait_.value_or(wait{now});
         wait_->timed_out += timed_out;
     }
@@ -51,7 +52,8 @@ public:
     [[nodiscard]] bool is_waiting() const noexcept { return wait_.has_value(); }
     wait end_wait() noexcept { return std::exchange(wait_, std::nullopt).value_or(wait{}); }
 
-    void on_success() noexcept { should_yield_ = std::exchange(met_contention_, false); }
+    /// Records that a batch has held the lock.
+    void on_success(runtime::steady_time begin, runtime::steady_time end) noexcept;
     /// Whether to pause before the next batch, so that other processes get the lock. Clears the
     /// flag.
     [[nodiscard]] bool should_yield() noexcept { return std::exchange(should_yield_, false); }
@@ -61,6 +63,8 @@ private:
     std::function<void()> retry_;
     std::minstd_rand random_;
     std::optional<wait> wait_;
+    runtime::steady_time contended_at_ = runtime::steady_time::min();
+    std::chrono::nanoseconds turn_length_{}; ///< how long batches have run since the last yield
     bool is_pausing_ = false;
     bool met_contention_ = false;
     bool should_yield_ = false;

@@ -283,6 +283,7 @@ bool file_engine::write_batch()
     if (!is_disowned()) {
         file_->checkpoints.copy_growth();
     }
+    const runtime::steady_time begin = steady_now();
     is_lock_taken_ = true;
     const bool has_run = file_->commits.run(file_->pending_writes, file_->waiters);
     is_lock_taken_ = !has_run;
@@ -293,7 +294,7 @@ bool file_engine::write_batch()
     if (!has_run) {
         return false;
     }
-    file_->lock.on_success();
+    file_->lock.on_success(begin, steady_now());
     file_->tables.settle();
     if (remove_statistics_if_due()) {
         log(log_level::info,

@@ -228,6 +228,29 @@ TEST_F(LockContention, LeavesGapsForOtherWritersAfterwards)
     pass(5ms);
 }
 
+TEST_F(LockContention, KeepsLeavingGapsForAWhile)
+{
+    const auto yields_after_long_batch = [this] {
+        const auto slow = start_transaction([this](auto&) { db_.clock().advance(3ms); });
+        pass(2ms);
+        const auto next = start_publish("next");
+        db_.settle();
+        const bool has_yielded = !next.is_done();
+        pass(2ms);
+        return has_yielded;
+    };
+    EXPECT_FALSE(yields_after_long_batch());
+    lock();
+    const auto first = start_publish("first");
+    pass(2ms);
+    unlock();
+    pass(2ms);
+    EXPECT_TRUE(yields_after_long_batch());
+    EXPECT_TRUE(yields_after_long_batch());
+    pass(100ms);
+    EXPECT_FALSE(yields_after_long_batch());
+}
+
 TEST_F(LockContention, LockIsRetriedAfterEachPause)
 {
     statement_counter statements(handle_);
