@@ -4,6 +4,7 @@
 //
 //   enqueue_us, work_us   microseconds for one job
 //   against_plain         their sum, against that of plain jobs in the same turn
+//   work_against_plain    the same for `work_us` alone
 
 #include "support/own_server.hpp"
 #include "support/rethrow.hpp"
@@ -39,6 +40,7 @@ struct feature {
     bool has_header = false;
     bool has_result = false;
     bool keeps_finished = false;
+    bool has_stored_limit = false; ///< one that is never reached
     bool is_unique = false;
     bool has_own_priority = false;
     int concurrency_keys = 0;
@@ -56,6 +58,7 @@ constexpr std::array features{
     feature{.name = "header", .has_header = true},
     feature{.name = "result", .has_result = true},
     feature{.name = "keep_finished", .keeps_finished = true},
+    feature{.name = "stored_limit", .has_stored_limit = true},
     feature{.name = "unique_key", .is_unique = true},
     feature{.name = "own_priority", .has_own_priority = true},
     feature{.name = "1000_keys_limit_2", .concurrency_keys = 1000, .limit = 2},
@@ -105,6 +108,8 @@ cost in_library(const skein::database& db, const feature& used)
     const skein::queue jobs = db.queue("q");
     if (used.keeps_finished) {
         skein::sync_wait(jobs.replace_settings({.keep_finished = std::chrono::hours{1}}));
+    } else if (used.has_stored_limit) {
+        skein::sync_wait(jobs.replace_settings({.concurrency = 1000}));
     }
     skein::sync_wait(jobs.sweep_expired()); // makes the tables
     asio::io_context io;
@@ -186,6 +191,7 @@ void add(const std::string& place, cost (*measure)(const feature&), const featur
             const cost taken = measure(used);
             state.counters["enqueue_us"] = 1e6 * taken.enqueue / job_count;
             state.counters["work_us"] = 1e6 * taken.work / job_count;
+            state.counters["work_against_plain"] = taken.work / reference.work;
             state.counters["against_plain"] =
                 (taken.enqueue + taken.work) / (reference.enqueue + reference.work);
         }
@@ -201,7 +207,7 @@ void add(const std::string& place, cost (*measure)(const feature&), const featur
     for (const feature& used : features) {
         add("file", on_file, used);
         add("postgres", on_server, used);
-        if (!used.keeps_finished) { // only `in_library` stores that setting
+        if (!used.keeps_finished && !used.has_stored_limit) { // only `in_library` stores settings
             add("extension", in_extension, used);
         }
     }

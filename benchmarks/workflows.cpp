@@ -1,4 +1,8 @@
-// What waiting jobs cost, on a file and on a server. No commit waits for the disk.
+// What steps and waiting jobs cost, on a file and on a server. No commit waits for the disk.
+//
+// steps: a worker with 64 slots runs jobs of ten steps, against ten times as many plain jobs.
+//
+//   step_us, job_us, ratio          a step includes its share of the claim and the ack
 //
 // sleepers: a queue with 100,000 suspended jobs against an empty one. Half of the jobs sleep for a
 // day, and the others wait as long for a signal.
@@ -142,6 +146,27 @@ public:
                });
     }
 
+    /// Returns the microseconds for each job.
+    [[nodiscard]] double run_jobs(std::size_t job_count, int step_count) const
+    {
+        const std::vector<skein::new_job> backlog(job_count, skein::new_job("0"));
+        sync_wait(jobs_.enqueue_many(backlog));
+        std::stop_source stopper;
+        const auto handle = [&](skein::job& held) -> asio::awaitable<void> {
+            for (int number = 0; number != step_count; ++number) {
+                const std::string name = "step " + std::to_string(number);
+                co_await held.step(name, [] { return std::string(100, 'x'); });
+            }
+            if (--job_count == 0) {
+                stopper.request_stop();
+            }
+        };
+        const double seconds = seconds_of([&] {
+            sync_wait(skein::run(jobs_, handle, {.concurrency = 64}, stopper.get_token()));
+        });
+        return 1e6 * seconds / static_cast<double>(backlog.size());
+    }
+
     /// Returns the microseconds for each child.
     [[nodiscard]] double run_parent(std::size_t child_count, int& entries) const
     {
@@ -201,6 +226,15 @@ private:
     const skein::queue jobs_ = db_.queue("q");
 };
 
+void steps(benchmark::State& state, engine_kind engine)
+{
+    for ([[maybe_unused]] auto turn : state) {
+        state.counters["job_us"] = trial(engine).run_jobs(20'000, 0);
+        state.counters["step_us"] = trial(engine).run_jobs(2'000, 10) / 10;
+        state.counters["ratio"] = state.counters["step_us"] / state.counters["job_us"];
+    }
+}
+
 void sleepers(benchmark::State& state, engine_kind engine)
 {
     trial empty(engine);
@@ -250,6 +284,8 @@ void once(benchmark::internal::Benchmark* benchmark)
     benchmark->Iterations(1)->Unit(benchmark::kMillisecond);
 }
 
+BENCHMARK_CAPTURE(steps, file, engine_kind::sqlite)->Apply(once)->Repetitions(3);
+BENCHMARK_CAPTURE(steps, postgres, engine_kind::postgres)->Apply(once)->Repetitions(3);
 BENCHMARK_CAPTURE(sleepers, file, engine_kind::sqlite)->Apply(for_claims);
 BENCHMARK_CAPTURE(sleepers, postgres, engine_kind::postgres)->Apply(for_claims);
 BENCHMARK_CAPTURE(children, file, engine_kind::sqlite)->Apply(once);

@@ -342,6 +342,12 @@ if(TARGET faults_tests)
 endif()
 if(TARGET postgres_tests AND TARGET skein_command AND NOT sanitized)
     skein_test(
+        postgres.old_snapshot EXTENDED NEEDS postgres psycopg BUILDS skein_command
+        COMMAND
+            ${SKEIN_PYTHON_WITH_PSYCOPG} ${CMAKE_CURRENT_SOURCE_DIR}/postgres/old_snapshot_test.py
+            $<TARGET_FILE:skein_command>
+    )
+    skein_test(
         postgres.sql_writers EXTENDED NEEDS postgres psycopg BUILDS skein_command
         COMMAND
             ${SKEIN_PYTHON_WITH_PSYCOPG} ${CMAKE_CURRENT_SOURCE_DIR}/postgres/sql_writers_test.py

@@ -6,8 +6,8 @@
 
 namespace benchmarks {
 
-/// A copy of this process that does one piece of work. The parent must have no threads and must not
-/// have used SQLite: a program that starts children leaves both to them.
+/// A copy of this process that does one piece of work. The parent must have no threads and no open
+/// database at that moment.
 class child {
 public:
     /// `work` runs in the child, which ends with it.

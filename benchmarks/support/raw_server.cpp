@@ -36,6 +36,7 @@ const char* const raw_server::bare_tables = R"sql(
 CREATE TABLE skein_jobs (id BIGSERIAL PRIMARY KEY, queue TEXT, state SMALLINT, payload TEXT,
     priority BIGINT, run_at BIGINT, attempts BIGINT DEFAULT 0, max_attempts BIGINT,
     created_at BIGINT, worker TEXT, leased_until BIGINT);
+CREATE FUNCTION _skein_ready_position(job skein_jobs) RETURNS BIGINT IMMUTABLE RETURN job.run_at;
 CREATE INDEX ON skein_jobs (run_at, id) WHERE state = 0;
 CREATE TABLE harel_transport_messages (seq BIGSERIAL PRIMARY KEY, group_id TEXT COLLATE "C",
     event TEXT);
@@ -106,8 +107,9 @@ void raw_server::claim_and_ack_jobs(std::size_t count)
 {
     const result claimed = run(R"sql(
 UPDATE skein_jobs SET state = 2, worker = 'w', attempts = attempts + 1, leased_until = 300
-WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_jobs WHERE queue = 'q' AND state = 0 AND priority = 0
-    ORDER BY run_at, id LIMIT $1 FOR UPDATE SKIP LOCKED))
+WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_jobs j
+    WHERE queue = 'q' AND state = 0 AND priority = 0
+    ORDER BY _skein_ready_position(j) LIMIT $1 FOR UPDATE SKIP LOCKED))
 RETURNING id, attempts, payload)sql",
                                count, {std::to_string(count)});
     run(R"sql(

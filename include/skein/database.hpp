@@ -369,9 +369,23 @@ public:
     /// Throws: `errc::invalid_argument` for a negative threshold.
     /// Cancellation: possible at any time.
     /// Cost: the same as `inspect`. A file of up to 32 MB is also searched for damage, on a thread
-    /// of its own as `read_long` describes. For a larger file, a note says how to do that.
+    /// of its own as `read_long` describes. For a larger file, a note says how to do that. On
+    /// PostgreSQL, it looks for missing jobs among the first and last few hundred of each queue.
     /// Stability: provisional.
     [[nodiscard]] asio::awaitable<std::vector<finding>> check(check_options options = {}) const;
+
+    /// Repairs what `check` reports as `finding_kind::missing_jobs`. Jobs that were deleted by hand
+    /// give up their room in bounded queues and their concurrency keys, and count as cancelled for
+    /// the jobs that wait for them. Workers may run meanwhile. A SQLite file needs no such repair,
+    /// because its triggers follow every deletion.
+    ///
+    /// Returns: how many references to missing jobs were repaired.
+    /// Cancellation, errors: it can be cancelled, or fail, between two slices. Finished slices stay
+    /// committed.
+    /// Cost: reads all jobs, in slices of at most 500. Each slice is committed separately, so other
+    /// operations do not wait long.
+    /// Stability: provisional.
+    [[nodiscard]] asio::awaitable<std::size_t> repair_queues() const;
 
     /// Backs up a SQLite file while work continues. The copy is a consistent snapshot, which
     /// includes every commit that was awaited before.

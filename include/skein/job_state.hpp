@@ -81,11 +81,11 @@ enum class job_outcome {
     cancelled,
 
     /// The job has ended, and the database no longer knows how. This can only apply to a job that
-    /// has neither a result nor a dead letter, and that is old in one of three ways. It was
-    /// enqueued before the database began to record outcomes. Or it precedes the last 10,000 jobs
-    /// that were cancelled or whose dead letters were removed. Or it is more than a million jobs
-    /// older than the last dropped job. In a file that only honker has written, it applies to all
-    /// jobs without a result or a dead letter.
+    /// has neither a result nor a dead letter, and only in these cases:
+    /// - It was cancelled or its dead letter was removed, and so were 10,000 jobs since.
+    /// - It is ten million jobs older than such a job, or a million older than a dropped one.
+    /// - It was enqueued before the database began to record outcomes, or into a file that only
+    ///   honker has written.
     gone,
 
     /// No job has had this id yet. On PostgreSQL, row-level security may also be hiding the job.

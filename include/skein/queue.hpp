@@ -90,8 +90,8 @@ struct enqueue_options {
     /// and an id that no committed job has had is refused with `errc::invalid_argument`.
     ///
     /// `due` and `expires_in` still count from the enqueue, and changing the job does not end the
-    /// wait. If another job holds the unique key, that job does not get these ids. On PostgreSQL,
-    /// the rows of those jobs are locked until the commit.
+    /// wait. If another job holds the unique key, that job does not get these ids. An open
+    /// transaction on PostgreSQL does not keep those jobs from being claimed or finished.
     list_ref<std::int64_t> after = {};
 
     /// Runs the job once all jobs of `after` have ended, however they ended. `job::wait_all` of the

@@ -24,8 +24,7 @@ namespace skein::inline v1_0 {
 /// each other, so a queue can exceed its capacity by the jobs that concurrent transactions add.
 struct queue_settings {
     /// How many jobs of the queue run at once, across all workers; at least 1. A job whose lease
-    /// has lapsed keeps its place until a claim needs it. Each claim counts the jobs that run, and
-    /// on PostgreSQL the claims of the queue wait for each other.
+    /// has lapsed keeps its place until a claim needs it. Each claim counts the jobs that run.
     std::optional<std::int64_t> concurrency = {};
 
     /// How many jobs with the same concurrency key run at once, unless the key has a limit of its

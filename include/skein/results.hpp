@@ -152,9 +152,6 @@ public:
     /// `job_ids`: any number of ids, of any queues; copied. An id may occur more than once.
     /// Returns: how each job ended, in the order of the ids; empty for no ids. A job's result may
     /// be read only once the jobs before it have ended, so its `ttl` must outlast the whole wait.
-    /// A plain ack leaves no trace. So once 10,000 later jobs of any queues have been cancelled or
-    /// had their dead letters removed, a job that has succeeded is reported as `gone`. To rule that
-    /// out, save a result or set `queue_settings::keep_finished`.
     /// Throws: the same errors as `wait`.
     /// Cancellation: possible at any time.
     /// Cost: a few lookups for each job. Only one job is watched at a time, so a commit meanwhile

@@ -131,6 +131,8 @@ public:
     /// Leaves out workers, totals, backlogs and overdue schedules, which api/inspection.cpp adds.
     [[nodiscard]] virtual asio::awaitable<inventory> inspect() const = 0;
     [[nodiscard]] virtual asio::awaitable<storage_check> check() const = 0;
+    /// It has no steps if the engine notices every deletion of a job.
+    [[nodiscard]] virtual bulk_operation repair_queues() const { return {}; }
 
     // Operations for maintenance. Times are in seconds.
 

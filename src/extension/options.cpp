@@ -54,8 +54,13 @@ std::optional<std::string> stored_headers(const json& headers)
 
 json_options::json_options(const function_call& call, std::size_t index,
                            std::span<const char* const> accepted_names)
-    : function_(call.function()),
-      values_(index < call.count() ? json::parse(call.text(index), nullptr, false) : json::object())
+    : json_options(call, index < call.count() ? call.text(index) : "{}", accepted_names)
+{
+}
+
+json_options::json_options(const function_call& call, std::string_view text,
+                           std::span<const char* const> accepted_names)
+    : function_(call.function()), values_(json::parse(text, nullptr, false))
 {
     if (!values_.is_object()) {
         throw bad_argument(function_ + ": options must be a JSON object, with any of " +

@@ -56,6 +56,9 @@ class json_options {
 public:
     json_options(const function_call& call, std::size_t index,
                  std::span<const char* const> accepted_names);
+    /// For options that are only a part of an argument.
+    json_options(const function_call& call, std::string_view text,
+                 std::span<const char* const> accepted_names);
 
     [[nodiscard]] bool has(const char* name) const { return !value(name).is_null(); }
     [[nodiscard]] const json& value(const char* name) const;

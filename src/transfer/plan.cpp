@@ -76,6 +76,7 @@ void add_jobs(plan_builder steps)
     steps.copy("dead_letters", "skein_jobs", source::dead_letters, target::dead_letters);
     steps.copy("finished_jobs", "skein_jobs", source::finished_jobs, target::finished_jobs);
     steps.copy("results", "skein_job_results", source::results, target::results);
+    steps.copy("", "skein_forgotten_jobs", source::forgotten_jobs, target::forgotten_jobs);
     steps.copy("", "skein_job_ends", source::removed_jobs, target::removed_jobs);
     steps.copy("", "skein_dropped_jobs", source::dropped_jobs, target::dropped_jobs);
     steps.copy("", "skein_job_keys", source::unique_keys, target::unique_keys);
@@ -198,6 +199,7 @@ void add_jobs(plan_builder steps)
     steps.copy("finished_jobs", "_skein_finished_jobs", source::finished_jobs,
                target::finished_jobs);
     steps.copy("results", "_honker_results", source::results, target::results);
+    steps.copy("", "_skein_forgotten_jobs", source::forgotten_jobs, target::forgotten_jobs);
     steps.copy("", "", source::removed_jobs, target::removed_jobs);
     steps.copy("", "_skein_dropped_jobs", source::dropped_jobs, target::dropped_jobs);
     steps.copy("", "_skein_uncounted_attempts", source::uncounted_attempts,

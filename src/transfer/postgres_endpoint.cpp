@@ -67,19 +67,10 @@ postgres::rows run_query(PGconn* server, std::string_view statement)
     return postgres::rows(result);
 }
 
-/// The schema that a `database` would choose. A transfer has no log to warn of an unexpected
-/// choice, so it refuses one.
+/// The schema that a `database` would choose.
 std::string schema_of_search_path(PGconn* server)
 {
-    const postgres::schema_choice choice =
-        postgres::choose_schema(run_query(server, postgres::sql::schema::search_path.text));
-    if (!choice.is_first) {
-        throw error(
-            errc::invalid_argument,
-            "schema: " + choice.ambiguity +
-                "; name one schema in transfer_options::schema, or as the whole search_path");
-    }
-    return choice.name;
+    return postgres::choose_schema(run_query(server, postgres::sql::schema::search_path.text)).name;
 }
 
 void discard_results(PGconn* server) noexcept
@@ -350,7 +341,9 @@ void postgres_endpoint::close(const std::string& reason)
     execute(server_sql::create_refusal);
     for (const std::string& table : tables) {
         execute(fill(server_sql::refuse_changes, {{"<table>", table}, {"<reason>", literal}}));
+        execute(fill(server_sql::refuse_always, {{"<table>", table}}));
     }
+    execute(server_sql::serve_watch_requests);
 }
 
 /// Stores texts as the engine's connections do: escaped.

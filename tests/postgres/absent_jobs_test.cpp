@@ -58,6 +58,8 @@ TEST_F(PostgresAbsentJob, IsLiveInATransactionOfManyJobsWhichHoldsFewLocks)
     other_.sql("BEGIN; SELECT skein_enqueue('q', '1') FROM generate_series(1, 200)");
     EXPECT_EQ(outcome_of(earlier + 1), "live");
     EXPECT_EQ(outcome_of(earlier + 200), "live");
+    EXPECT_EQ(outcome_of(earlier), "finished");
+    EXPECT_EQ(outcome_of(finish_job()), "finished");
     EXPECT_EQ(other_.sql("SELECT count(*) FROM pg_locks"
                          " WHERE locktype = 'advisory' AND pid = pg_backend_pid()"),
               "17");

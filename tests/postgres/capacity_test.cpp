@@ -36,6 +36,17 @@ TEST_F(PostgresCapacity, IsExceededOnlyByAnOpenTransactionThatBlocksNoEnqueue)
     EXPECT_EQ(sync_wait(jobs_.usage()), (queue_usage{3, 3}));
 }
 
+TEST_F(PostgresCapacity, CountsAndForgetsTheJobsOfAQueueInTheCommit)
+{
+    sync_wait(jobs_.enqueue("1"));
+    other_.sql(R"(BEGIN; SELECT skein_replace_settings('q', '{"max_jobs":9}'))");
+    sync_wait(jobs_.enqueue("2"));
+    other_.sql("COMMIT");
+    EXPECT_EQ(sync_wait(jobs_.usage()), (queue_usage{2, 2}));
+    other_.sql("SELECT skein_replace_settings('q', '{}')");
+    EXPECT_EQ(other_.sql("SELECT count(*) FROM skein_bounded_jobs"), "0");
+}
+
 TEST_F(PostgresCapacity, CountsForATransactionWithAnOlderSnapshot)
 {
     bound(5, overflow_policy::refuse);

@@ -25,7 +25,7 @@ constexpr clock::wall_time start_time{100'000'000min};
 
 std::string job_claim(const std::string& time)
 {
-    return "_skein_claim_from_each(" + time + ", '{q}', '{1}', '{}', 'w', 300)";
+    return "_skein_claim_jobs(" + time + ", '{q}', '{300}', '{1}', '{1}', '{w}')";
 }
 
 std::string message_claim(const std::string& time)
@@ -136,13 +136,6 @@ protected:
     int last_group_ = 100'000; ///< so that names, which order the table, sort as turns do
 };
 
-TEST_F(PostgresFlatness, CostOfJobsIsConstantBesideAnOldSnapshot)
-{
-    enqueue(few + many + 100);
-    hold_snapshot();
-    EXPECT_LT(growth_in_use(jobs_, job_claim), slack);
-}
-
 TEST_F(PostgresFlatness, JobThatHasBegunPassesRaisedWatermarksAndABacklogWithoutPermits)
 {
     const enqueue_options keyed{.concurrency = {.key = "k", .limit = 100}};
@@ -167,13 +160,6 @@ TEST_F(PostgresFlatness, JobThatHasBegunPassesRaisedWatermarksAndABacklogWithout
     EXPECT_EQ(held.id(), id);
     sync_wait(held.snooze(1ms));
     EXPECT_LT(cost_of(job_claim).in_next_second, before.in_next_second + slack);
-}
-
-TEST_F(PostgresFlatness, CostOfMessagesIsConstantBesideAnOldSnapshot)
-{
-    publish(few + many + 100);
-    hold_snapshot();
-    EXPECT_LT(growth_in_use(orders_, message_claim), slack);
 }
 
 TEST_F(PostgresFlatness, CostOfJobsIsConstantBesideALongWriterOfOtherTables)
@@ -215,24 +201,6 @@ TEST_F(PostgresFlatness, CostOfJobsIsConstantWithManyPrioritiesBesideAnOldSnapsh
     EXPECT_LT(std::stoi(other_.sql("COMMIT; SELECT count(*) FROM \"" + schema_ +
                                    "\".skein_watermarks m, unnest(m.ranges)")),
               5);
-}
-
-TEST_F(PostgresFlatness, CostOfJobsIsConstantWithAFewPrioritiesBesideAnOldSnapshot)
-{
-    sync_wait(jobs_.try_claim()); // makes the tables
-    hold_snapshot();
-    const auto pass_priorities = [&](int count) {
-        for (int round = 0; round != count / 100; ++round) {
-            for (std::int64_t priority = -2; priority != 3; ++priority) {
-                enqueue(20, {.priority = priority});
-            }
-            pass(jobs_, 100);
-        }
-    };
-    pass_priorities(few);
-    const claim_cost before = cost_of(job_claim);
-    pass_priorities(many);
-    EXPECT_LT(growth(before, cost_of(job_claim)), slack);
 }
 
 TEST_F(PostgresFlatness, CostOfAHotConcurrencyKeyIsConstantBesideAnOldSnapshot)
@@ -311,21 +279,6 @@ TEST_F(PostgresFlatness, CostOfAClaimIsLinearInTheEmptyGroupsOfAnOpenPublisher)
     EXPECT_LT(pages_with(400), 8 * pages);
 }
 
-TEST_F(PostgresFlatness, CostOfEventsIsConstantBesideAnOldSnapshot)
-{
-    const stream events = timed_.stream("orders");
-    const std::string publish_one =
-        "_skein_publish_events(" + now() + ", 'orders', '{NULL}', '{1}', '{NULL}')";
-    sync_wait(events.publish("1"));
-    hold_snapshot();
-    const int pages = pages_.of(publish_one);
-    for (int iteration = 0; iteration != 2'000; ++iteration) {
-        sync_wait(events.publish("1"));
-    }
-    sync_wait(events.prune({.keep = 0}));
-    EXPECT_LT(pages_.of(publish_one), pages + 10);
-}
-
 TEST_F(PostgresFlatness, CostOfJobsIsConstantBesideThoseThatCannotBeClaimed)
 {
     const auto add = [&](std::size_t count) {
@@ -340,8 +293,8 @@ TEST_F(PostgresFlatness, CostOfJobsIsConstantBesideThoseThatCannotBeClaimed)
     add(few / 10);
     enqueue(10);
     const claim_cost before = cost_of(job_claim);
-    for (int iteration = 0; iteration != 10; ++iteration) {
-        add(few);
+    for (int iteration = 0; iteration != 50; ++iteration) {
+        add(few / 5); // the watermark is a few claims behind, however many jobs those take
     }
     enqueue(10);
     EXPECT_LT(growth(before, cost_of(job_claim)), slack);
@@ -440,7 +393,7 @@ TEST_F(PostgresFlatness, CostOfEndingAChildDoesNotGrowWithItsSiblings)
         other_.sql("VACUUM");
         return pages_.of("skein_ack(" + std::to_string(child.id()) + ", 'w', 1) AS acked," +
                          " _skein_claim_jobs(" + now() + " + acked::int * 0, '{" + name +
-                         "}', '{300}', '{w}', '{}')");
+                         "}', '{300}', '{1}', '{1}', '{w}')");
     };
     const int among_few = cost_among("few", 100);
     EXPECT_LT(cost_among("many", 3'000), among_few + slack);

@@ -190,8 +190,8 @@ TEST_F(PostgresMarks, AreRemovedWithTheirQueue)
     const auto time = std::make_shared<skein::testing::manual_clock>();
     const database db = open({.clock = time});
     const queue jobs = db.queue("q");
-    sync_wait(jobs.enqueue_many(std::vector<new_job>(50, new_job{"1"})));
-    sync_wait(jobs.ack_many(sync_wait(jobs.claim_many(50))));
+    sync_wait(jobs.enqueue_many(std::vector<new_job>(200, new_job{"1"})));
+    sync_wait(jobs.ack_many(sync_wait(jobs.claim_many(200))));
     const std::string count = "SELECT count(*) FROM \"" + schema_ + "\".skein_watermarks";
     EXPECT_EQ(other_.sql(count), "1");
     time->advance(25h);
@@ -211,8 +211,8 @@ TEST_F(PostgresMarks, LogTheTransactionThatHoldsThemBackOnceAMinute)
     const queue jobs = db.queue("q");
     const auto work = [&] {
         for (int round = 0; round != 6; ++round) {
-            sync_wait(jobs.enqueue_many(std::vector<new_job>(50, new_job{"1"})));
-            sync_wait(jobs.ack_many(sync_wait(jobs.claim_many(50))));
+            sync_wait(jobs.enqueue_many(std::vector<new_job>(200, new_job{"1"})));
+            sync_wait(jobs.ack_many(sync_wait(jobs.claim_many(200))));
         }
     };
     work();
@@ -259,6 +259,59 @@ TEST_F(PostgresMarks, HideNoGroupThatWasParkedWhileTheClockWasBehind)
     EXPECT_TRUE(sync_wait(held.nack(10s)));
     time->set_wall(now);
     EXPECT_TRUE(sync_wait(db.transport().try_claim()));
+}
+
+TEST_F(PostgresMarks, HideNoRequestThatIsCommittedAfterLaterSweeps)
+{
+    // Later than the server's time. The test ends before the next full sweep.
+    const auto time =
+        std::make_shared<skein::testing::manual_clock>(clock::wall_time{100'000'000min});
+    const database timed = open({.clock = time});
+    const queue jobs = timed.queue("q");
+    const std::int64_t first = sync_wait(timed.queue("other").enqueue("1")).id;
+    other_.sql("SET search_path TO \"" + schema_ + "\"; SELECT skein_claim('other', 'w')");
+    const std::vector dependencies{first};
+    sync_wait(jobs.enqueue("1", {.after = dependencies}));
+
+    for (const std::string& call :
+         {"skein_ack(" + std::to_string(first) + ", 'w', 1)",
+          std::string("skein_enqueue('q', '1', concurrency_key => 'k')")}) {
+        other_.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT " + call);
+        for (int second = 0; second != 3; ++second) {
+            time->advance(1s);
+            EXPECT_FALSE(sync_wait(jobs.try_claim()));
+        }
+        other_.sql("COMMIT");
+        time->advance(1s);
+        EXPECT_TRUE(sync_wait(sync_wait(jobs.try_claim()).value().ack())) << call;
+    }
+}
+
+TEST_F(PostgresMarks, HideNoLateJobFromTheDropsOfAFullQueue)
+{
+    const queue jobs = db_.queue("q");
+    sync_wait(jobs.try_claim()); // makes the tables
+    other_.sql("SET search_path TO \"" + schema_ + R"(";
+        SELECT skein_replace_settings('q', '{"max_jobs": 2, "when_full": "drop_oldest"}'))");
+    const std::int64_t late = std::stoll(other_.sql("BEGIN; SELECT skein_enqueue('q', '1')"));
+    for (int count = 0; count != 5; ++count) {
+        sync_wait(jobs.enqueue("1"));
+    }
+    other_.sql("COMMIT");
+    sync_wait(jobs.enqueue("1"));
+    EXPECT_FALSE(sync_wait(jobs.find(late)));
+    EXPECT_EQ(sync_wait(jobs.counts()).pending, 2U);
+}
+
+TEST_F(PostgresMarks, HideNoUsageAfterARestoreFromAServerWithHigherTransactionIds)
+{
+    const queue jobs = db_.queue("q");
+    sync_wait(jobs.try_claim()); // makes the tables
+    other_.sql("SET search_path TO \"" + schema_ + R"(";
+        SELECT skein_replace_settings('q', '{"max_jobs": 1, "when_full": "refuse"}');
+        UPDATE skein_usage SET transaction_id = 3e9, horizon = 3e9)");
+    other_.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT skein_enqueue('q', '1'); COMMIT");
+    EXPECT_THROW(sync_wait(jobs.enqueue("2")), error);
 }
 
 } // namespace

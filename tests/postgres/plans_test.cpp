@@ -115,7 +115,8 @@ constexpr std::array calls_in_transactions{
     " '{}', '{}', '{}')",
     "_skein_enqueue_batch(1000, '{f}', '{1}', '{0}', '{}', '{}', '{3}', '{}', '{}', '{}', '{}',"
     " '{}', '{}', '{}', '{}', after_numbers => '{1,1,1}', after_ids => '{12,15,16}')",
-    "_skein_save_step(1000, 12, 'w', 1, 1, 'children', 'c', '', 0, '{13}', '{13}', NULL, false)",
+    ("_skein_save_steps(1000, '{12,12}', '{w,w}', '{1,1}', '{1,1}', '{children,children}',"
+     " '{c,c}', '{v,v}', '{0,0}', '{}', '{f,t}', '{1}', '{13}', '{t}')"),
     "_skein_send_signal(1000, 'new', '1', 60)",
     "_skein_change('f', 11, 1000, '2', NULL, NULL, NULL, starts_over => true)",
     "_skein_pass_on_result(13, '1')",
@@ -136,11 +137,11 @@ constexpr std::array calls_in_transactions{
 };
 
 constexpr std::array other_calls{
-    "_skein_claim_jobs(1000, '{q}', '{300}', '{w}', '{}')",
-    "_skein_claim_jobs(1000, '{s}', '{300}', '{w,w}', '{}')",
-    "_skein_claim_jobs(1000, '{f}', '{300}', '{w}', '{}')",
-    "_skein_claim_from_each(1000, '{q,s,f}', '{1,1,1}', '{}', 'w', 300)",
-    "_skein_claim_from_each(1000, '{swept,empty}', '{1,1}', '{0,0}', 'w', 300)",
+    "_skein_claim_jobs(1000, '{q}', '{300}', '{1}', '{1}', '{w}')",
+    "_skein_claim_jobs(1000, '{s}', '{300}', '{1}', '{2}', '{w,w}')",
+    "_skein_claim_jobs(1000, '{f}', '{300}', '{1}', '{1}', '{w}')",
+    "_skein_claim_jobs(1000, '{q,s,f}', '{300,300,300}', '{1,2,3}', '{1,1,1}', '{w,w,w}')",
+    "_skein_claim_jobs(1000, '{swept,empty}', '{9,9}', '{1,2}', '{1,1}', '{w,w}', '{}', '{0,0}')",
     "_skein_poll_wait(1000, 12, 'w', 1, 1, 'signal', 'go', NULL)",
     "_skein_await_jobs(1000, 12, 'w', 1, 1, 'j', NULL, '{15,16}')",
     "_skein_end_wait(1000, 11)",

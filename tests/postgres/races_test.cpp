@@ -61,7 +61,7 @@ TEST_F(PostgresRace, WatermarkHidesNoJobOfAnEnqueueThatWaitsForAKey)
 TEST_F(PostgresRace, ClaimAndMoreUrgentJobKeepTheLimit)
 {
     const std::int64_t first = sync_wait(jobs_.enqueue("1", {.concurrency = {.key = "k"}})).id;
-    other_.sql("BEGIN; SELECT * FROM _skein_claim_jobs(NULL, '{q}', '{300}', '{w}', '{}')");
+    other_.sql("BEGIN; SELECT * FROM _skein_claim_jobs(NULL, '{q}', '{300}', '{1}', '{1}', '{w}')");
     auto urgent =
         begin([&] { sync_wait(jobs_.enqueue("2", {.priority = 1, .concurrency = {.key = "k"}})); });
     other_.sql("COMMIT");
@@ -76,7 +76,8 @@ TEST_F(PostgresRace, ClaimAndUniqueEnqueueLoseNoRequest)
     for (const bool replaces_payload : {false, true}) {
         const enqueue_options options{.unique = {.key = "k", .replaces_payload = replaces_payload}};
         sync_wait(jobs_.enqueue("1", options));
-        other_.sql("BEGIN; SELECT * FROM _skein_claim_jobs(NULL, '{q}', '{300}', '{w}', '{}')");
+        other_.sql(
+            "BEGIN; SELECT * FROM _skein_claim_jobs(NULL, '{q}', '{300}', '{1}', '{1}', '{w}')");
         auto again = begin([&] { return sync_wait(jobs_.enqueue("2", options)); });
         other_.sql("COMMIT");
         const enqueued_job second = again.get();

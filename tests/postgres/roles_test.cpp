@@ -1,4 +1,5 @@
-// The roles of the guide, and the settings that a role may inherit.
+// The roles of the guide, and the settings that a role may inherit. Their attacks are in
+// sql/security_test.py.
 
 #include "postgres/postgres_fixture.hpp"
 #include "postgres/stored_schema.hpp"
@@ -27,12 +28,12 @@ protected:
         other_.sql("CREATE ROLE " + owner_ + " LOGIN; CREATE ROLE " + role_ +
                    " LOGIN; CREATE SCHEMA " + owner_ + " AUTHORIZATION " + owner_ +
                    "; ALTER DEFAULT PRIVILEGES FOR ROLE " + owner_ +
-                   " REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC; SET search_path = " + owner_);
+                   " REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC; SET search_path = " + path_);
     }
 
     [[nodiscard]] std::string connection_of(const std::string& role) const
     {
-        return server_ + " user=" + role + " options=-csearch_path=" + owner_;
+        return server_ + " user=" + role + " options=-csearch_path=" + path_;
     }
 
     [[nodiscard]] database open_as(const std::string& role) const
@@ -43,6 +44,15 @@ protected:
     void run_as_owner(const std::string& statements) const
     {
         support::plain_server_connection(connection_of(owner_)).sql(statements);
+    }
+
+    void install_with_wrapper() const
+    {
+        other_.sql("CREATE SCHEMA " + owner_ + "_web AUTHORIZATION " + owner_);
+        std::string wrapper = support::guide_sql("enqueue_only.sql", owner_, role_);
+        wrapper.insert(wrapper.find("CREATE SCHEMA"), "-- "); // this owner may create none
+        run_as_owner(postgres::schema_text() + wrapper + "GRANT USAGE ON SCHEMA " + owner_ +
+                     " TO " + role_);
     }
 
     static void use_workflows(const database& db)
@@ -76,6 +86,7 @@ protected:
 
     const std::string owner_ = support::new_schema_name('_'); ///< also the name of the schema
     const std::string role_ = owner_ + "_user";
+    const std::string path_ = owner_ + ',' + owner_ + "_web";
 };
 
 TEST_F(PostgresRoles, GetTheirGrantsOnWhatIsCreatedLater)
@@ -100,40 +111,6 @@ TEST_F(PostgresRoles, GetTheirGrantsFromTheSchemaTextButNotThoseThatWereRevoked)
               "f");
 }
 
-TEST_F(PostgresRoles, RolesWithTheGrantsCannotRunCodeAsTheOwner)
-{
-    run_as_owner(postgres::schema_text() + support::guide_sql("grants.sql", owner_, role_));
-    const support::plain_server_connection attacker(connection_of(role_));
-    for (const std::string function : {"_skein_raise_sequences", "_skein_harel_lower_mark"}) {
-        for (const std::string table : {"skein_home", "harel_transport_groups"}) {
-            const std::string attempt = "CREATE TEMPORARY TABLE " + table + " (LIKE " + table +
-                                        "); CREATE TRIGGER own BEFORE INSERT ON " + table +
-                                        " FOR EACH ROW EXECUTE FUNCTION " + function +
-                                        "(); INSERT INTO " + table + " DEFAULT VALUES";
-            PQclear(PQexec(attacker.handle(), attempt.c_str()));
-            EXPECT_THAT(PQerrorMessage(attacker.handle()), HasSubstr("this trigger is only for"));
-        }
-    }
-}
-
-/// Returns the server's error, or an empty string.
-std::string error_from(const support::plain_server_connection& session, const std::string& sql)
-{
-    PQclear(PQexec(session.handle(), sql.c_str()));
-    return PQerrorMessage(session.handle());
-}
-
-TEST_F(PostgresRoles, RolesWithTheGrantsCannotChangeTheRecordedVersions)
-{
-    run_as_owner(postgres::schema_text() + support::guide_sql("grants.sql", owner_, role_));
-    const support::plain_server_connection attacker(connection_of(role_));
-    for (const char* const attack :
-         {"INSERT INTO skein_parts VALUES ('transport x_', 0, 0)",
-          "UPDATE skein_parts SET version = 1", "DELETE FROM skein_parts"}) {
-        EXPECT_THAT(error_from(attacker, attack), HasSubstr("can change skein_parts"));
-    }
-}
-
 TEST_F(PostgresRoles, AnUpgradeBuildsNoStatementFromAForgedModuleName)
 {
     support::restore_release_0_4(server_, owner_);
@@ -143,56 +120,9 @@ TEST_F(PostgresRoles, AnUpgradeBuildsNoStatementFromAForgedModuleName)
     EXPECT_EQ(other_.sql("SELECT version FROM skein_parts WHERE name LIKE '%loot%'"), "0");
 }
 
-TEST_F(PostgresRoles, AForgedSettingDoesNotRedirectAWrapperToAnotherJob)
-{
-    run_as_owner(postgres::schema_text() + support::guide_sql("enqueue_only.sql", owner_, role_) +
-                 R"(SELECT skein_enqueue('payments', '1');
-        CREATE FUNCTION refresh(payload TEXT) RETURNS BIGINT LANGUAGE sql SECURITY DEFINER AS $$
-            SELECT id FROM _skein_enqueue_batch(2000000000, '{q}', ARRAY[payload], '{0}', '{}', '{}',
-                '{3}', '{}', '{}', '{k}', '{}', '{}', '{replace_payload}', '{}', '{}') $$;
-        SELECT refresh('2'); GRANT EXECUTE ON FUNCTION refresh TO )" +
-                 role_);
-    support::plain_server_connection(connection_of(role_)).sql(R"sql(
-        SELECT set_config('skein.changed_job_' || (hashtext('q k') & 255), ARRAY[
-            ROW('skein_jobs'::regclass::oid, 2000000000, 'q', 'k', 'replace_payload')::text,
-            '1', '(0,1)']::text, true);
-        SELECT refresh('666'))sql");
-    EXPECT_EQ(other_.sql("SELECT string_agg(payload, ' ' ORDER BY id) FROM skein_jobs"), "1 666");
-}
-
-TEST_F(PostgresRoles, AForgedSettingDoesNotLetAWrapperExceedACapacity)
-{
-    run_as_owner(postgres::schema_text() + support::guide_sql("enqueue_only.sql", owner_, role_));
-    sync_wait(open_as(owner_).queue("emails").replace_settings({.max_jobs = 1}));
-    const support::plain_server_connection attacker(connection_of(role_));
-    attacker.sql("SELECT enqueue_email('1', 'ann')");
-    attacker.sql("SET skein.growth = '{\"" + other_.sql("SELECT _skein_claims_lock('emails')") +
-                 "\": [-9, -9]}'");
-    EXPECT_THAT(error_from(attacker, "SELECT enqueue_email('2', 'ann')"), HasSubstr("queue full"));
-}
-
-TEST_F(PostgresRoles, AForgedSettingDoesNotLetAWrapperKeepTheLockOfAKey)
-{
-    run_as_owner(postgres::schema_text() + support::guide_sql("enqueue_only.sql", owner_, role_));
-    sync_wait(open_as(owner_).queue("emails").enqueue("1", {.concurrency = {.key = "ann"}}));
-    const support::plain_server_connection attacker(connection_of(role_));
-    attacker.sql("SET skein.commits_at_once = on; BEGIN; SELECT enqueue_email('2', 'ann')");
-    EXPECT_EQ(other_.sql("SELECT key FROM skein_job_limits FOR UPDATE SKIP LOCKED"), "ann");
-}
-
-TEST_F(PostgresRoles, AForgedSettingDoesNotOpenAMovedSchema)
-{
-    run_as_owner(postgres::schema_text() + support::guide_sql("enqueue_only.sql", owner_, role_));
-    const support::temporary_directory folder;
-    sync_wait(postgres::transfer(folder / "app.db", connection_of(owner_)).to_file());
-    const support::plain_server_connection attacker(connection_of(role_));
-    EXPECT_THAT(error_from(attacker, "SET skein.is_mover = yes; SELECT enqueue_email('1', 'ann')"),
-                HasSubstr("moved"));
-}
-
 TEST_F(PostgresRoles, RolesThatMayOnlyEnqueueCanPassAConcurrencyKey)
 {
-    run_as_owner(postgres::schema_text() + support::guide_sql("enqueue_only.sql", owner_, role_));
+    install_with_wrapper();
     const support::plain_server_connection web(connection_of(role_));
     web.sql("BEGIN; SELECT enqueue_email('1', 'ann'); COMMIT");
     other_.sql("BEGIN; SET LOCAL ROLE " + role_ + "; SELECT enqueue_email('2', 'ann'); COMMIT");
@@ -212,8 +142,8 @@ TEST_F(PostgresRoles, RolesThatMayOnlyEnqueueCanPassAConcurrencyKey)
 
 TEST_F(PostgresRoles, RolesThatMayOnlyCallAWrapperCanClaimAndFinishJobsWithKeys)
 {
-    run_as_owner(postgres::schema_text() + support::guide_sql("enqueue_only.sql", owner_, role_) +
-                 "CREATE FUNCTION finish_one() RETURNS TEXT LANGUAGE sql SECURITY DEFINER AS $$"
+    install_with_wrapper();
+    run_as_owner("CREATE FUNCTION finish_one() RETURNS TEXT LANGUAGE sql SECURITY DEFINER AS $$"
                  " SELECT payload FROM skein_claim('emails', 'w')"
                  " WHERE skein_ack(id, 'w', claim_number) $$;"
                  "GRANT EXECUTE ON FUNCTION finish_one TO " +

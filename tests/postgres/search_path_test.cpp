@@ -60,17 +60,20 @@ TEST_F(PostgresSearchPath, PathWithoutAnInstallationGetsOneInItsFirstSchema)
     EXPECT_THAT(warnings_, ::testing::IsEmpty());
 }
 
-TEST_F(PostgresSearchPath, PathThatGainsAnEmptySchemaKeepsItsInstallationAndWarns)
+TEST_F(PostgresSearchPath, PathWhoseInstallationIsNotFirstIsRefused)
 {
-    support::restore_release_0_4(server_, second_);
+    install(second_);
     const database db = open_on_path();
-    sync_wait(db.queue("new").enqueue("1"));
-    EXPECT_EQ(jobs_in(second_), "1");
+    const queue jobs = db.queue("new");
+    const auto in_transaction = [&](transaction& tx) { return jobs.enqueue(tx, "1").id; };
+    for (const error& refusal :
+         {support::error_of(jobs.enqueue("1")), support::error_of(jobs.claim()),
+          support::error_of(db.transaction(in_transaction)), support::error_of(db.check())}) {
+        EXPECT_EQ(refusal.code(), errc::invalid_argument);
+        EXPECT_THAT(refusal.what(), ::testing::AllOf(HasSubstr(first_), HasSubstr(second_)));
+    }
+    EXPECT_EQ(jobs_in(second_), "0");
     EXPECT_EQ(objects_in(first_), "");
-    const auto names_both = ::testing::AllOf(HasSubstr(first_), HasSubstr(second_));
-    EXPECT_THAT(warnings_, ::testing::ElementsAre(names_both));
-    EXPECT_THAT(sync_wait(db.check()),
-                ::testing::Contains(::testing::Field(&finding::what, names_both)));
 }
 
 TEST_F(PostgresSearchPath, PathWithTwoInstallationsUpgradesOnlyTheFirstAndWarns)
@@ -82,6 +85,8 @@ TEST_F(PostgresSearchPath, PathWithTwoInstallationsUpgradesOnlyTheFirstAndWarns)
     EXPECT_EQ(jobs_in(first_), "1");
     EXPECT_EQ(objects_in(second_), before);
     EXPECT_THAT(warnings_, ::testing::ElementsAre(HasSubstr(second_)));
+    EXPECT_THAT(sync_wait(open_on_path().check()),
+                ::testing::Contains(::testing::Field(&finding::what, HasSubstr(second_))));
 }
 
 TEST_F(PostgresSearchPath, SchemaScriptUsesOneSchemaAndRestoresThePath)
@@ -101,10 +106,12 @@ TEST_F(PostgresSearchPath, SchemaScriptUsesOneSchemaAndRestoresThePath)
 
 TEST_F(PostgresSearchPath, IsResolvedOncePerDatabaseObject)
 {
+    other_.sql("DROP SCHEMA " + first_);
     install(second_);
     const database db = open_on_path();
     const queue jobs = db.queue("new");
     sync_wait(jobs.enqueue("1"));
+    other_.sql("CREATE SCHEMA " + first_);
     install(first_);
     const auto on_new_connection = [&](transaction& tx) { return jobs.enqueue(tx, "2").id; };
     sync_wait(db.transaction(on_new_connection));

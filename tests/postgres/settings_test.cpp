@@ -45,7 +45,7 @@ protected:
         const support::plain_server_connection own(server_);
         return std::stod(own.sql("SET search_path TO \"" + schema_ +
                                  "\"; SET skein.commits_at_once = on; SELECT pause FROM"
-                                 " _skein_claim_jobs(4e9, '{q}', '{300}', '{w}', '{}')"));
+                                 " _skein_claim_jobs(4e9, '{q}', '{300}', '{1}', '{1}', '{w}')"));
     }
 
     const queue jobs_ = db_.queue("q");
@@ -69,12 +69,40 @@ TEST_F(PostgresSettings, GiveEachPermitOnceUnderConcurrentClaims)
     EXPECT_EQ(claim_together(), 5U + 7U);
 }
 
-TEST_F(PostgresSettings, ClaimBacksOffWhileAnOpenTransactionClaimsFromALimitedQueue)
+TEST_F(PostgresSettings, LetAnOpenTransactionKeepOnlyThePlacesOfItsJobs)
+{
+    enqueue(9);
+    sync_wait(jobs_.replace_settings({.concurrency = 5}));
+    other_.sql("BEGIN; SELECT skein_claim('q', 'w'); SELECT skein_claim('q', 'w')");
+    enqueue(4, {.priority = 1});
+    const std::vector<job> running = sync_wait(jobs_.claim_many_within(0s, 9));
+    EXPECT_EQ(running.size(), 3U);
+    EXPECT_EQ(other_.sql("SELECT count(*) FROM skein_claim('q', 'w')"), "0");
+
+    other_.sql("ROLLBACK");
+    EXPECT_EQ(sync_wait(jobs_.claim_many_within(0s, 9)).size(), 2U);
+}
+
+TEST_F(PostgresSettings, CountAJobWhoseClaimWasOpenWhileManyOthersRan)
+{
+    enqueue(300);
+    other_.sql("BEGIN; SELECT skein_claim('q', 'w')");
+    sync_wait(jobs_.replace_settings({.concurrency = 60}));
+    const job oldest = sync_wait(jobs_.claim());
+    for (int round = 0; round != 3; ++round) {
+        std::vector<job> passing = sync_wait(jobs_.claim_many(50));
+        sync_wait(jobs_.ack_many(passing));
+    }
+    other_.sql("COMMIT");
+    EXPECT_EQ(sync_wait(jobs_.claim_many(99)).size(), 58U);
+}
+
+TEST_F(PostgresSettings, ClaimBacksOffWhileAnOpenTransactionHasTakenPermitsOfItsQueue)
 {
     enqueue(3);
-    sync_wait(jobs_.replace_settings({.concurrency = 2, .rate = paced(1, 1h, 2)}));
-    other_.sql("BEGIN; SELECT skein_claim('q', 'w', 2)");
-    EXPECT_EQ(pause_of_claim(), 1.0);
+    sync_wait(jobs_.replace_settings({.rate = paced(1, 1h, 2)}));
+    other_.sql("BEGIN; SELECT skein_claim('q', 'w')");
+    EXPECT_EQ(pause_of_claim(), 0.25);
     enqueue(1);
 
     other_.sql("ROLLBACK");
@@ -110,6 +138,30 @@ TEST_F(PostgresSettings, ClaimInSqlObeysAKeyLimitThatWasJustLowered)
         EXPECT_EQ(other_.sql("SELECT count(*) FROM skein_claim('q', 'w', 9)"), count);
     }
     EXPECT_EQ(sync_wait(jobs_.counts()).held, 2U);
+}
+
+TEST_F(PostgresSettings, ReachAKeyThatIsCreatedBeforeTheirCommit)
+{
+    sync_wait(jobs_.try_claim());
+    other_.sql(R"(BEGIN; SELECT skein_replace_settings('q', '{"key_concurrency":1}'),
+        skein_replace_key_settings('q', 'a', '{"concurrency":2}'), skein_claim('q', 'w'))");
+    enqueue(5, {.concurrency = {.key = "a", .limit = 5}});
+    enqueue(5, {.concurrency = {.key = "b", .limit = 5}});
+    other_.sql("COMMIT");
+    EXPECT_EQ(claim_together(), 2U + 1U);
+}
+
+TEST_F(PostgresSettings, ReachAKeyThatIsCommittedAfterThem)
+{
+    sync_wait(jobs_.try_claim());
+    other_.sql(
+        "BEGIN; SELECT skein_enqueue('q', '1', concurrency_key => key, concurrency_limit => 5)"
+        " FROM unnest('{a,a,a,b,b,b}'::text[]) AS key; SET CONSTRAINTS ALL IMMEDIATE");
+    sync_wait(jobs_.replace_settings({.key_concurrency = 1}));
+    sync_wait(jobs_.replace_settings("a", {.concurrency = 2}));
+    EXPECT_FALSE(sync_wait(jobs_.try_claim()));
+    other_.sql("COMMIT");
+    EXPECT_EQ(claim_together(), 2U + 1U);
 }
 
 TEST_F(PostgresSettings, ReleasingAHeldJobUsesUpAJobId)

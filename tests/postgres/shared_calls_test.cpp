@@ -1,4 +1,4 @@
-// Operations of different queues share calls and commits, but neither failures nor delays.
+// Operations of different queues and jobs share calls and commits, but neither failures nor delays.
 
 #include "postgres/postgres_fixture.hpp"
 #include "support/operation.hpp"
@@ -6,8 +6,10 @@
 #include <skein/testing/manual_clock.hpp>
 
 #include <algorithm>
+#include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace {
@@ -44,13 +46,13 @@ protected:
         return claims;
     }
 
-    void before_each_write_in_b(const std::string& statements) const
+    void before_each_write_in_b(const std::string& statements,
+                                const std::string& table = "skein_jobs") const
     {
-        other_.sql(
-            "CREATE FUNCTION interfere() RETURNS TRIGGER LANGUAGE plpgsql AS $$ BEGIN " +
-            statements +
-            "; RETURN NEW; END $$; CREATE TRIGGER interfere BEFORE INSERT OR UPDATE ON skein_jobs"
-            " FOR EACH ROW WHEN (NEW.queue = 'b') EXECUTE FUNCTION interfere()");
+        other_.sql("CREATE FUNCTION interfere() RETURNS TRIGGER LANGUAGE plpgsql AS $$ BEGIN " +
+                   statements +
+                   "; RETURN NEW; END $$; CREATE TRIGGER interfere BEFORE INSERT OR UPDATE ON " +
+                   table + " FOR EACH ROW WHEN (NEW.queue = 'b') EXECUTE FUNCTION interfere()");
     }
 
     [[nodiscard]] std::string commits_of_claims() const
@@ -76,17 +78,17 @@ TEST_F(PostgresSharedCalls, ClaimFromSeveralQueuesInOneCommit)
     EXPECT_EQ(commits_of_claims(), "1");
 }
 
-TEST_F(PostgresSharedCalls, ClaimFromAQueueWithAConcurrencyLimitSeparately)
+TEST_F(PostgresSharedCalls, IncludeAQueueWithAConcurrencyLimit)
 {
     sync_wait(db_.queue("b").replace_settings({.concurrency = 5}));
     const auto claims = claim_from_all();
-    EXPECT_EQ(commits_of_claims(), "2");
+    EXPECT_EQ(commits_of_claims(), "1");
 }
 
 TEST_F(PostgresSharedCalls, LeaveOutTheQueuesBehindASlowSweep)
 {
     other_.sql("DELETE FROM skein_sweeps WHERE queue <> 'a'");
-    before_each_write_in_b("PERFORM pg_sleep(0.06)");
+    before_each_write_in_b("PERFORM pg_sleep(0.06)", "skein_sweeps");
     const auto claims = claim_from_all();
     EXPECT_EQ(commits_of_claims(), "2");
 }
@@ -115,6 +117,113 @@ TEST_F(PostgresSharedCalls, DoNotKeepAnEnqueueWaitingUntilASlowCallEnds)
     finish(first);
     finish(second);
     EXPECT_FALSE(first.has_failed() || second.has_failed());
+}
+
+TEST_F(PostgresSharedCalls, KeepClaimsOnTheSessionThatHasPlannedThem)
+{
+    finish(support::operation(io_, hosted_.queue("b").enqueue("2")));
+    other_.sql("CREATE TABLE claimers (process INT)");
+    before_each_write_in_b("INSERT INTO claimers SELECT pg_backend_pid() WHERE OLD.attempts = 0");
+    const database fresh = open_hosted({.clock = std::make_shared<skein::testing::manual_clock>()});
+    const queue jobs = fresh.queue("b");
+    support::operation first(io_, jobs.try_claim());
+    finish(first);
+    job held = first.result().value();
+
+    // These two cannot share a batch, so they open a second connection.
+    const support::operation extension(io_, held.extend(std::chrono::minutes{10}));
+    finish(support::operation(io_, jobs.find(held.id())));
+    finish(extension);
+    const support::operation ack(io_, held.ack());
+    support::operation second(io_, jobs.try_claim());
+    finish(second);
+    finish(ack);
+    EXPECT_EQ(other_.sql("SELECT count(DISTINCT process) FROM claimers"), "1");
+    EXPECT_TRUE(second.result().has_value());
+}
+
+class PostgresSharedSteps : public PostgresSharedCalls {
+protected:
+    PostgresSharedSteps() { hold_all(); }
+
+    void hold_all()
+    {
+        for (support::operation<job>& claim : claim_from_all()) {
+            jobs_.push_back(claim.result());
+        }
+    }
+
+    /// Starts a step of each job. Its value is the job's id, plus `offset`.
+    std::vector<support::operation<std::string>> start_steps(const char* name, int offset = 0)
+    {
+        std::vector<support::operation<std::string>> steps;
+        for (job& held : jobs_) {
+            steps.emplace_back(io_, held.step(name, [value = held.id() + offset] {
+                return std::to_string(value);
+            }));
+        }
+        return steps;
+    }
+
+    /// The values of the steps, and 0 for those that fail.
+    std::vector<std::int64_t> run_steps(const char* name, int offset = 0)
+    {
+        std::vector<std::int64_t> values;
+        for (support::operation<std::string>& step : start_steps(name, offset)) {
+            finish(step);
+            values.push_back(step.has_failed() ? 0 : std::stoll(step.result()));
+        }
+        return values;
+    }
+
+    [[nodiscard]] std::string commits_of_steps() const
+    {
+        return other_.sql("SELECT count(DISTINCT xmin::text) FROM skein_steps");
+    }
+
+    using step_values = std::vector<std::int64_t>;
+
+    std::vector<job> jobs_;
+};
+
+TEST_F(PostgresSharedSteps, AreStoredInOneCommitEvenIfOneJobIsLost)
+{
+    EXPECT_EQ(run_steps("first"), (step_values{1, 2, 3}));
+    EXPECT_EQ(commits_of_steps(), "1");
+    other_.sql("UPDATE skein_jobs SET attempts = 2 WHERE queue = 'b'");
+    EXPECT_EQ(run_steps("second"), (step_values{1, 0, 3}));
+    EXPECT_EQ(commits_of_steps(), "2");
+    EXPECT_EQ(other_.sql("SELECT count(*) FROM skein_steps WHERE job_id = 2"), "1");
+}
+
+TEST_F(PostgresSharedSteps, AreReplayedToTheirOwnJobs)
+{
+    run_steps("first");
+    for (job& held : std::exchange(jobs_, {})) {
+        finish(support::operation(io_, held.release()));
+    }
+    hold_all();
+    other_.sql("UPDATE skein_jobs SET attempts = 9 WHERE queue = 'a';"
+               "DELETE FROM skein_steps WHERE job_id = 2");
+    EXPECT_EQ(run_steps("first", 10), (step_values{0, 12, 3}));
+}
+
+TEST_F(PostgresSharedSteps, FailAloneIfTheServerRefusesOne)
+{
+    before_each_write_in_b("IF NEW.is_in_workflow THEN RAISE 'refused'; END IF");
+    EXPECT_EQ(run_steps("first"), (step_values{1, 0, 3}));
+}
+
+TEST_F(PostgresSharedSteps, WaitAloneIfOneJobIsLocked)
+{
+    other_.sql("BEGIN; SELECT id FROM skein_jobs WHERE queue = 'b' FOR UPDATE");
+    auto steps = start_steps("first");
+    finish(steps[0]);
+    finish(steps[2]);
+    EXPECT_FALSE(steps[1].is_done());
+    other_.sql("COMMIT");
+    finish(steps[1]);
+    EXPECT_EQ(other_.sql("SELECT count(*) FROM skein_steps"), "3");
 }
 
 } // namespace

@@ -67,6 +67,7 @@ protected:
             "SELECT (SELECT count(*) FROM skein_steps) + (SELECT count(*) FROM skein_dependencies)"
             " + (SELECT count(*) FROM skein_dependency_ends)"
             " + (SELECT count(*) FROM skein_children)"
+            " + (SELECT count(*) FROM skein_watch_requests)"
             " + (SELECT count(*) FROM skein_review_requests)"
             " + (SELECT count(*) FROM skein_signal_deliveries)");
     }
@@ -321,18 +322,70 @@ TEST_F(PostgresWorkflows, DependencyOnAJobNewerThanTheSnapshotFailsWithBusy)
     }
 }
 
+TEST_F(PostgresWorkflows, WaitForALockedJobThatIsNewerThanTheSnapshot)
+{
+    other_.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
+    const std::array unseen{sync_wait(children_.enqueue("1")).id};
+    third_.sql("BEGIN; SELECT skein_claim('children', 'w')");
+    outbox_.enqueue("parents", "2", {.after = unseen});
+    other_.sql("COMMIT");
+    EXPECT_FALSE(claim_parent());
+    third_.sql(ack(unseen[0]) + "; COMMIT");
+    EXPECT_TRUE(claim_parent());
+}
+
 TEST_F(PostgresWorkflows, DoNotRefuseAFinishedJobBecauseOfALargeOpenTransaction)
 {
     const std::array finished{sync_wait(children_.enqueue("1")).id};
     EXPECT_TRUE(sync_wait(sync_wait(children_.claim()).ack()));
     third_.sql("BEGIN; SELECT skein_enqueue('children', '1') FROM generate_series(1, 20)");
-    EXPECT_THAT([&] { outbox_.enqueue("parents", "2", {.after = finished}); },
-                ::testing::Throws<error>(::testing::Property(&error::code, errc::busy)));
+    for (const std::string level : {"READ COMMITTED", "REPEATABLE READ"}) {
+        other_.sql("BEGIN ISOLATION LEVEL " + level);
+        outbox_.enqueue("parents", "2", {.after = finished});
+        other_.sql("COMMIT");
+        ASSERT_TRUE(claim_parent());
+        EXPECT_TRUE(sync_wait(parent_->ack()));
+    }
+}
+
+TEST_F(PostgresWorkflows, WaitForAJobOfALargeOpenTransaction)
+{
+    third_.sql("BEGIN; SELECT skein_enqueue('children', '1', n) FROM generate_series(1, 20) AS n");
+    other_.sql(R"(SELECT skein_enqueue('parents', '2', '{"after":[20]}'))");
+    EXPECT_FALSE(claim_parent());
     third_.sql("COMMIT");
-    other_.sql("BEGIN ISOLATION LEVEL REPEATABLE READ");
-    outbox_.enqueue("parents", "2", {.after = finished});
-    other_.sql("COMMIT");
+    EXPECT_FALSE(claim_parent());
+    EXPECT_TRUE(sync_wait(sync_wait(children_.claim()).ack()));
     EXPECT_TRUE(claim_parent());
+}
+
+/// Each order in which the enqueue (E), its commit (e), the end (A) and its commit (a) can come.
+TEST_F(PostgresWorkflows, LoseNoEndOfAJobThatAnOpenEnqueueWaitsFor)
+{
+    const auto race = [&](const std::string& level, std::string_view order, bool is_cancelled) {
+        const std::array awaited{sync_wait(children_.enqueue("1")).id};
+        const std::string cancel = "SELECT skein_cancel_job(" + std::to_string(awaited[0]) + ')';
+        third_.sql("SELECT skein_claim('children', 'w')");
+        for (const char event : order) {
+            EXPECT_FALSE(claim_parent());
+            if (event == 'E') {
+                other_.sql("BEGIN ISOLATION LEVEL " + level);
+                parent_id_ = outbox_.enqueue("parents", "2", {.after = awaited}).id;
+            } else if (event == 'A') {
+                third_.sql("BEGIN;" + (is_cancelled ? cancel : ack(awaited[0])));
+            } else {
+                (event == 'e' ? other_ : third_).sql("COMMIT");
+            }
+        }
+        other_.sql("SELECT skein_ack(id, 'w', 1) FROM skein_claim('parents', 'w')");
+        return other_.sql("SELECT outcome FROM skein_result(" + std::to_string(parent_id_) + ')');
+    };
+    for (const char* const level : {"READ COMMITTED", "REPEATABLE READ"}) {
+        for (const char* const order : {"EeAa", "EAea", "EAae", "AEea", "AEae", "AaEe"}) {
+            EXPECT_EQ(race(level, order, false), "finished") << level << ' ' << order;
+            EXPECT_EQ(race(level, order, true), "dead") << level << ' ' << order;
+        }
+    }
 }
 
 } // namespace

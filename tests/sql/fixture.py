@@ -6,6 +6,7 @@
 import json
 import os
 import shlex
+import sqlite3
 import subprocess
 import sys
 import tempfile
@@ -15,9 +16,6 @@ import urllib.parse
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path.append(str(ROOT / "examples/python"))
-import worker
-
 SKEIN, LIBRARY_WAY, ENGINE, ENGINE_FILE, LANGUAGE = (sys.argv.pop(1) for _ in range(5))
 SCHEMA = f"sql_{os.getpid()}"
 
@@ -30,9 +28,9 @@ def wait_until(condition):
     return value
 
 
-def server_uri(**more):
+def server_uri(file=ENGINE_FILE, **more):
     """The form of a connection string that every driver reads."""
-    words = dict(word.split("=", 1) for word in shlex.split(Path(ENGINE_FILE).read_text()))
+    words = dict(word.split("=", 1) for word in shlex.split(Path(file).read_text()))
     database = words.pop("dbname")
     return f"postgresql:///{database}?" + urllib.parse.urlencode(words | more, quote_via=urllib.parse.quote)
 
@@ -58,12 +56,17 @@ class Fixture(unittest.TestCase):
             self.addCleanup(drop_schema, owner)
             self.address = [server_uri(options=f"-c search_path={SCHEMA}", application_name=SCHEMA)]
         self.create_tables()
-        self.database = worker.connect(*self.address)
-        self.database.query("PRAGMA busy_timeout = 100000" if ENGINE == "sqlite" else "SELECT 1")
-        self.db = self.database.db
-        self.addCleanup(self.db.close)
+        self.open_database()
+
+    def open_database(self):
         if ENGINE == "sqlite":
-            self.addCleanup(self.value, "honker_update_watcher_close(?)", self.database.watcher)
+            self.db = sqlite3.connect(self.address[0], isolation_level=None, timeout=100)
+            self.db.enable_load_extension(True)
+            self.db.load_extension(ENGINE_FILE)
+        else:
+            import psycopg
+            self.db = psycopg.connect(self.address[0], autocommit=True)
+        self.addCleanup(self.db.close)
 
     def create_tables(self):
         self.skein("init")
@@ -83,8 +86,11 @@ class Fixture(unittest.TestCase):
         self.addCleanup(process.kill)
         return process
 
+    def query(self, statement, *values):
+        return self.db.execute(statement if ENGINE == "sqlite" else statement.replace("?", "%s"), values).fetchall()
+
     def rows(self, query, *values):
-        return self.database.query("SELECT " + query, *values)
+        return self.query("SELECT " + query, *values)
 
     def value(self, query, *values):
         return self.rows(query, *values)[0][0]

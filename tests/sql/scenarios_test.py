@@ -67,7 +67,7 @@ class Scenarios(Fixture):
         if self.node:
             return ask(self.node, statement_of(function, arguments))
         try:
-            return self.database.query(*statement_of(function, arguments))
+            return self.query(*statement_of(function, arguments))
         except Exception as error:
             return str(error).partition("\nCONTEXT")[0]
 

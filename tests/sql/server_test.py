@@ -113,6 +113,49 @@ class Server(Fixture):
         slow.commit()
         self.assertEqual(self.value("count(*) FROM skein_job_limits"), 0)
 
+    def enqueue_unwatched(self, dependency):
+        """A transaction with its own snapshot leaves it to a review to mark the dependency."""
+        with self.db.transaction():
+            self.db.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ")
+            return self.value("skein_enqueue('q', '2', ?::text)", json.dumps({"after": [dependency]}))
+
+    def test_a_job_follows_a_dependency_that_is_older_than_the_records_of_drops(self):
+        self.enqueue(1)
+        self.claim()
+        self.db.execute("INSERT INTO skein_dropped_jobs VALUES (100), (2000000)")
+        self.enqueue_unwatched(1)
+        self.value("skein_ack(1, 'w', 1)")
+        self.assertEqual(self.claim(), [2])
+
+    def test_a_wait_for_a_result_finds_that_an_unwatched_dependency_has_failed(self):
+        job = self.enqueue_unwatched(self.enqueue(1))
+        self.value("skein_cancel_job(1)")
+        self.records("result", job, "--wait", "1s")
+        self.assertEqual(self.value("outcome FROM skein_result(?)", job), "dead")
+
+    def test_the_dependents_of_a_locked_job_delay_no_other_dependent(self):
+        self.enqueue(1)
+        self.enqueue(2)
+        self.claim()
+        self.connect().execute("SELECT skein_ack(1, 'w', 1)")
+        self.rows("""skein_enqueue('q', '3', '{"after": [1]}') FROM generate_series(1, 500)""")
+        self.enqueue(4, """'{"after": [2]}'""")
+        self.value("skein_ack(2, 'w', 1)")
+        self.assertEqual(self.claim() + self.claim(), [4])
+
+    def test_a_lowered_limit_applies_to_a_key_that_a_transaction_keeps(self):
+        enqueue = "skein_enqueue('q', '1', concurrency_key => 'k', concurrency_limit => 9)"
+        self.rows(enqueue + " FROM generate_series(1, 3)")
+        keeper = self.connect()
+        keeper.execute(f"SELECT {enqueue}")
+        keeper.execute("SET CONSTRAINTS ALL IMMEDIATE")
+        self.value("""skein_replace_key_settings('q', 'k', '{"concurrency": 1}')""")
+        self.assertEqual(self.claim(), [1])
+        keeper.commit()
+        self.assertEqual(self.claim(), [])
+        self.value("skein_ack(1, 'w', 1)")
+        self.assertEqual(self.claim(), [1])
+
     def test_commits_do_not_deadlock_on_keys(self):
         def write(keys):
             writer = self.connect()
@@ -126,6 +169,23 @@ class Server(Fixture):
         with ThreadPoolExecutor() as threads:
             list(threads.map(write, ["abcdef", "fedcba"]))
         self.assertEqual(len(self.claim()), 6)
+
+    def test_many_jobs_lock_their_unique_keys_in_sorted_order(self):
+        both = """count(*) FROM skein_enqueue_many('q', '[1, 2]', '[{"unique_key":"b"}, {"unique_key":"a"}]')"""
+        with self.blocking(both, "SELECT skein_enqueue('q', '3', unique_key => 'a')") as (holder, count):
+            holder.execute("SELECT skein_enqueue('q', '4', unique_key => 'b')")
+        self.assertEqual(count.result(), 2)
+        self.assertEqual(self.claim(), [3, 4])
+
+    def test_changes_of_settings_do_not_deadlock_with_the_commits_of_other_keys(self):
+        tenants = {"a": self.connect(), "b": self.connect()}
+        for (key, tenant), other_key in zip(tenants.items(), "ba"):
+            tenant.execute("SET lock_timeout = '5s'")
+            tenant.execute("""SELECT skein_replace_key_settings('q', %s, '{"concurrency":2}')""", [key])
+            tenant.execute("SELECT skein_enqueue('q', '1', concurrency_key => %s) FROM generate_series(1, 3)", [other_key])
+        for tenant in tenants.values():
+            tenant.commit()
+        self.assertEqual(len(self.claim()), 4)
 
     def test_a_call_that_another_overtakes_still_gets_a_permit_of_the_burst(self):
         take_permit = """is_taken FROM skein_rate_limit_try('r', 1, 3600, '{"burst": 2}')"""

@@ -172,6 +172,19 @@ TEST_P(TransferOfWorkflows, LetsAParentWaitForItsLastChild)
     EXPECT_FALSE(sync_wait(db.queue("children").try_claim())) << "no child is enqueued again";
 }
 
+TEST_P(TransferOfWorkflows, TellsFinishedJobsFromForgottenOnes)
+{
+    const database before = source();
+    const queue jobs = before.queue("q");
+    sync_wait(jobs.enqueue_many(std::vector<new_job>(11'500, new_job{"1"})));
+    sync_wait(sync_wait(jobs.claim()).ack());
+    sync_wait(jobs.cancel_many({.all = true}));
+
+    const database db = move_everything();
+    EXPECT_EQ(sync_wait(db.results().wait(1)).outcome, job_outcome::finished);
+    EXPECT_EQ(sync_wait(db.results().wait(63)).outcome, job_outcome::gone);
+}
+
 TEST_P(TransferOfWorkflows, WakesAParentWhoseLastChildHasJustEnded)
 {
     std::vector<job_end> ends;

@@ -63,6 +63,8 @@ enum class finding_kind {
     older_program,    ///< a program that is too old shares the file
     open_transaction, ///< a transaction on the server stays open
     ambiguous_schema, ///< the search path may lead to the wrong installation
+    missing_jobs,     ///< a queue still counts or waits for jobs that were deleted by hand
+    unsafe_wrapper,   ///< a role can take over a SECURITY DEFINER function that calls skein
 };
 
 /// Returns the name of the enumerator, such as "no_worker".
@@ -101,7 +103,8 @@ struct check_options {
 };
 
 /// Returns the findings of `database::check` that follow from an inventory: all but those about
-/// `finding_subject::database`. It reads nothing, so a monitor can call it for every inventory.
+/// `finding_subject::database`, and `finding_kind::missing_jobs`. It reads nothing, so a monitor
+/// can call it for every inventory.
 ///
 /// Returns: the findings, the most severe first; empty when all is well.
 /// Throws: `errc::invalid_argument` for a negative threshold.

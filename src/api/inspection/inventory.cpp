@@ -1,5 +1,6 @@
 // `database::inspect`, `check` and `workers`: the facts that are put together above the engines.
 
+#include "api/bulk.hpp"
 #include "api/inspection/diagnosis.hpp"
 #include "api/inspection/listing.hpp"
 #include "backend/driver.hpp"
@@ -9,7 +10,6 @@
 #include <skein/database.hpp>
 
 #include <algorithm>
-#include <iterator>
 #include <set>
 #include <utility>
 
@@ -98,6 +98,15 @@ asio::awaitable<inventory> take_inventory(shared_driver driver)
     co_return contents;
 }
 
+/// More workers or more room would not help a queue that deleted jobs fill.
+bool is_due_to_missing_jobs(const finding& problem, const std::vector<finding>& causes)
+{
+    return problem.kind == finding_kind::queue_full &&
+           std::ranges::any_of(causes, [&](const finding& cause) {
+               return cause.kind == finding_kind::missing_jobs && cause.name == problem.name;
+           });
+}
+
 asio::awaitable<std::vector<finding>> run_checks(shared_driver driver, check_options options)
 {
     backend::storage_check check = co_await driver->check();
@@ -113,7 +122,11 @@ asio::awaitable<std::vector<finding>> run_checks(shared_driver driver, check_opt
             }
         }
         diagnose_storage(*check.contents, check.findings);
-        std::ranges::move(diagnose(*check.contents, options), std::back_inserter(check.findings));
+        for (finding& problem : diagnose(*check.contents, options)) {
+            if (!is_due_to_missing_jobs(problem, check.findings)) {
+                check.findings.push_back(std::move(problem));
+            }
+        }
     }
     sort_worst_first(check.findings);
     co_return std::move(check.findings);
@@ -174,6 +187,13 @@ asio::awaitable<std::vector<finding>> database::check(check_options options) con
     return runtime::await_verb(owner_->driver()->engine(), [&] {
         api::require_thresholds(options);
         return api::run_checks(owner_->driver(), options);
+    });
+}
+
+asio::awaitable<std::size_t> database::repair_queues() const
+{
+    return runtime::await_verb(owner_->driver()->engine(), [&] {
+        return api::run_bulk(owner_->driver()->engine(), owner_->driver()->repair_queues());
     });
 }
 

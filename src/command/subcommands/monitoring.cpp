@@ -50,7 +50,7 @@ void print_finding(const output& out, const finding& problem)
 }
 
 /// Repairs what can be repaired without a decision: groups that another program has left without
-/// their row, and jobs that have expired or have lost their last lease.
+/// their row, what is left of deleted jobs, and jobs that have expired or lost their last lease.
 asio::awaitable<void> repair_all(session ctx, skein::database db)
 {
     const inventory snapshot = co_await db.inspect();
@@ -62,6 +62,10 @@ asio::awaitable<void> repair_all(session ctx, skein::database db)
                           prefix + "'");
         }
     }
+    const std::size_t references = co_await db.repair_queues();
+    if (!ctx.out.is_json() && references != 0) {
+        ctx.out.print("repaired " + std::to_string(references) + " references to deleted jobs");
+    }
     for (const auto& [name, counts] : snapshot.queues) {
         const std::optional<skein::queue> queue = listed_queue(db, name);
         if (!queue) {
@@ -70,7 +74,7 @@ asio::awaitable<void> repair_all(session ctx, skein::database db)
         const std::size_t swept = co_await queue->sweep_expired();
         if (!ctx.out.is_json() && swept != 0) {
             ctx.out.print("moved " + std::to_string(swept) + " jobs of '" + without_controls(name) +
-                          "' to the dead letters; they had expired or lost their last lease");
+                          "' to the dead letters; they could never have run again");
         }
     }
 }
@@ -325,7 +329,7 @@ void add_check(const command_group& program)
         program.add("check", "Look for problems, and say how to fix them", args, check);
     command.group("Database");
     command.add_flag("--repair", args->is_repairing,
-                     "First repair groups without their row, and dead-letter expired jobs");
+                     "First repair groups and queues that lack rows, and dead-letter expired jobs");
     add_thresholds(command, args->thresholds);
     command.footer(
         R"text(A value above its threshold is a warning, and ten times as much is an error. The

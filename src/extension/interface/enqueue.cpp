@@ -15,6 +15,7 @@
 
 #include <algorithm>
 #include <array>
+#include <deque>
 #include <string>
 
 namespace skein::extension {
@@ -38,11 +39,16 @@ constexpr std::array enqueue_options{"run_at",
                                      "after",
                                      "even_if_failed"};
 
-/// The checked queue and options of an enqueue, which are its first and third argument.
+std::string_view options_of(const function_call& call)
+{
+    return call.count() > 2 ? call.text(2) : "{}";
+}
+
+/// The checked queue and options of an enqueue. The queue is its first argument.
 class enqueue_request {
 public:
-    explicit enqueue_request(function_call& call)
-        : call_(call), options_(call, 2, enqueue_options), keys_(read_keys(options_)),
+    enqueue_request(function_call& call, std::string_view options)
+        : call_(call), options_(call, options, enqueue_options), keys_(read_keys(options_)),
           headers_(stored_headers(options_.value("headers"))), after_(options_.numbers("after")),
           lifetime_(options_.seconds("expires_s"))
     {
@@ -64,8 +70,6 @@ public:
     }
     enqueue_request(const enqueue_request&) = delete;
     enqueue_request& operator=(const enqueue_request&) = delete;
-
-    [[nodiscard]] std::string_view queue() const noexcept { return job_.queue; }
 
     /// Call it under the write lock.
     enqueued_job add(std::string_view payload)
@@ -97,7 +101,7 @@ private:
 void enqueue_one(function_call& call)
 {
     const std::string_view payload = checked_json("payload", call.text(1));
-    enqueue_request request(call);
+    enqueue_request request(call, options_of(call));
     call.result(call.host().atomically_anywhere([&] { return request.add(payload).id; }));
 }
 
@@ -151,6 +155,24 @@ std::string outcome_name(enqueue_outcome outcome)
     return "created";
 }
 
+/// Returns one request for each job if the options are an array, and otherwise one for all.
+std::deque<enqueue_request> read_requests(function_call& call, std::size_t job_count)
+{
+    std::deque<enqueue_request> requests;
+    const std::string_view options = without_blanks(options_of(call));
+    if (!options.starts_with('[')) {
+        requests.emplace_back(call, options);
+        return requests;
+    }
+    for (const std::string_view element : elements_of(checked_json("options", options))) {
+        requests.emplace_back(call, element);
+    }
+    if (requests.size() != job_count) {
+        throw core::invalid_argument("an array of options must have one object for each payload");
+    }
+    return requests;
+}
+
 result_rows enqueue_many(function_call& call)
 {
     const std::string_view array = without_blanks(checked_json("payloads", call.text(1)));
@@ -158,14 +180,15 @@ result_rows enqueue_many(function_call& call)
         throw core::invalid_argument("payloads must be a JSON array");
     }
     const std::vector<std::string_view> payloads = elements_of(array);
-    enqueue_request request(call);
+    const std::string_view queue = checked_name("queue", call.text(0));
+    std::deque<enqueue_request> requests = read_requests(call, payloads.size());
     return call.host().atomically(call, [&] {
         std::vector<enqueued_job> jobs;
         jobs.reserve(payloads.size());
         for (const std::string_view payload : payloads) {
-            jobs.push_back(request.add(payload));
+            jobs.push_back(requests[requests.size() == 1 ? 0 : jobs.size()].add(payload));
         }
-        store::mark_dropped_jobs(call.host().tables(), request.queue(), jobs);
+        store::mark_dropped_jobs(call.host().tables(), queue, jobs);
         result_rows rows;
         for (const enqueued_job& job : jobs) {
             rows.push_back({job.id, outcome_name(job.outcome)});

@@ -43,7 +43,7 @@ std::size_t count_operations(const batch& groups) noexcept
 bool has_only_abandoned_reads(const batch& groups) noexcept
 {
     return !groups.empty() && std::ranges::all_of(groups, [](const call_group& group) {
-        return group.only_reads() && group.commands.front()->is_complete();
+        return group.only_reads() && std::ranges::all_of(group.commands, &command::is_complete);
     });
 }
 

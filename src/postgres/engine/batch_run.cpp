@@ -96,7 +96,7 @@ asio::awaitable<void> batch_run::complete_reads_without_tables()
         if (has_tables) {
             ++group;
         } else {
-            group->commands.front()->complete();
+            group->for_each([](op& member) { member.complete(); });
             group = pending_.groups.erase(group);
             engine_.outcomes().report_single(started_at, false);
         }

@@ -10,25 +10,6 @@ namespace {
 // More would save little, and the call would keep its locks for longer.
 constexpr std::size_t max_sharers = 64;
 
-/// The rows that a shared call has for one of its waiters; see `waiter::encode_shared`.
-result_splitter rows_of_sharer(const shared_result& result, std::size_t number) noexcept
-{
-    constexpr int owner_column = 2;
-    const auto is_own = [&](int row) {
-        return rows::number<std::size_t>(result.get(), row, owner_column) == number;
-    };
-    const int row_count = PQntuples(result.get());
-    int first = 0;
-    while (first != row_count && !is_own(first)) {
-        ++first;
-    }
-    int end = first;
-    while (end != row_count && is_own(end)) {
-        ++end;
-    }
-    return {result, first, end};
-}
-
 } // namespace
 
 call_plan::call_plan(const batch& groups)
@@ -45,11 +26,13 @@ call_plan::call_plan(const batch& groups)
         if (chosen == calls_.end()) {
             chosen = calls_.insert(chosen, {.first_group = places_.size(), .sharers = {}});
         }
+        const std::size_t size = can_share ? group.waiters.front()->size() : 0;
+        places_.push_back(
+            {static_cast<std::size_t>(std::distance(calls_.begin(), chosen)), chosen->size, size});
         if (can_share) {
             chosen->sharers.push_back(group.waiters.front());
+            chosen->size += size;
         }
-        places_.push_back({static_cast<std::size_t>(std::distance(calls_.begin(), chosen)),
-                           chosen->sharers.size()});
     }
 }
 
@@ -57,16 +40,16 @@ std::vector<call> call_plan::encode(const batch& groups) const
 {
     std::vector<call> encoded;
     encoded.reserve(calls_.size());
-    for (const auto& [first_group, sharers] : calls_) {
+    for (const auto& [first_group, sharers, size] : calls_) {
         encoded.push_back(sharers.empty() ? groups[first_group].encode()
-                                          : sharers.front()->encode_shared(sharers));
+                                          : sharers.front()->encode(sharers));
     }
     return encoded;
 }
 
 result_splitter call_plan::rows_of(std::size_t group, const shared_result& result) const noexcept
 {
-    return is_shared(group) ? rows_of_sharer(result, places_[group].number)
+    return is_shared(group) ? result_splitter(result, places_[group].offset, places_[group].size)
                             : result_splitter(result);
 }
 

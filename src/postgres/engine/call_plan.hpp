@@ -44,11 +44,13 @@ private:
     struct planned_call {
         std::size_t first_group = 0;
         std::vector<std::shared_ptr<waiter>> sharers; ///< empty unless it can be shared
+        std::size_t size = 0;                         ///< of all sharers together
     };
 
     struct place {
         std::size_t call_index = 0;
-        std::size_t number = 0; ///< among the sharers, counted from 1
+        std::size_t offset = 0; ///< the size of the sharers before it
+        std::size_t size = 0;
     };
 
     std::vector<planned_call> calls_;

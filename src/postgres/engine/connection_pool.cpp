@@ -1,5 +1,7 @@
 #include "postgres/engine/connection_pool.hpp"
 
+#include <tuple>
+
 namespace skein::postgres {
 
 std::size_t connection_pool::room_for(batch_role role) const noexcept
@@ -18,18 +20,23 @@ std::size_t connection_pool::room_for(batch_role role) const noexcept
     return limit - std::min(limit, running + (must_leave_one ? 1 : 0));
 }
 
-shared_connection connection_pool::take(batch_role role, const connector& source,
+/// A session must plan dozens of statements for its first claim, which takes as long as twenty
+/// later ones. So polls keep to the connections that have polled, and other batches avoid those.
+shared_connection connection_pool::take(const pending_batch& pending, const connector& source,
                                         const asio::any_io_executor& strand)
 {
-    auto chosen = std::ranges::find_if(
-        slots_, [](const slot& entry) { return !entry.role && entry.link->is_open(); });
-    if (chosen == slots_.end()) {
-        chosen = std::ranges::find_if(slots_, [](const slot& entry) { return !entry.role; });
+    const bool has_polls = std::ranges::any_of(
+        pending.groups, [](const call_group& group) { return !group.waiters.empty(); });
+    auto chosen = std::ranges::min_element(slots_, {}, [has_polls](const slot& entry) {
+        return std::tuple(entry.role.has_value(), !entry.link->is_open(),
+                          entry.has_polled != has_polls);
+    });
+    if (chosen == slots_.end() || chosen->role) {
+        chosen =
+            slots_.insert(slots_.end(), {source.make(strand, session::internal), pending.role});
     }
-    if (chosen == slots_.end()) {
-        chosen = slots_.insert(chosen, {source.make(strand, session::internal), role});
-    }
-    chosen->role = role;
+    chosen->role = pending.role;
+    chosen->has_polled = has_polls || (chosen->has_polled && chosen->link->is_open());
     return chosen->link;
 }
 

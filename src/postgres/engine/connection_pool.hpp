@@ -46,7 +46,7 @@ public:
     [[nodiscard]] std::size_t room_for(batch_role role) const noexcept;
 
     /// Returns a connection for a batch, which is open if any free one is.
-    [[nodiscard]] shared_connection take(batch_role role, const connector& source,
+    [[nodiscard]] shared_connection take(const pending_batch& pending, const connector& source,
                                          const asio::any_io_executor& strand);
     void give_back(const shared_connection& link) noexcept;
 
@@ -68,6 +68,7 @@ private:
     struct slot {
         shared_connection link;
         std::optional<batch_role> role; ///< of its batch; none while it is free
+        bool has_polled = false;
     };
 
     pool_limit limit_;

@@ -385,7 +385,7 @@ void server_engine::start_batch(pending_batch pending)
     if (pending.role != batch_role::leases) {
         was_last_blocked_ = pending.role == batch_role::blocked;
     }
-    shared_connection link = pool_.take(pending.role, connector_, strand());
+    shared_connection link = pool_.take(pending, connector_, strand());
     running_.push_back(
         std::make_shared<batch_run>(*this, std::move(pending), std::move(link), looked_at_));
     spawn(run_batch(running_.back()));

@@ -43,11 +43,6 @@ void waiter::add_to(server_engine& engine, std::shared_ptr<op> self)
     engine.add(std::static_pointer_cast<waiter>(std::move(self)));
 }
 
-call waiter::encode_shared(std::span<const std::shared_ptr<waiter>> /*waiters*/) const
-{
-    throw std::logic_error("this waiter cannot share a call with other wait queues");
-}
-
 void waiter::run_inside(server_transaction& tx, const std::shared_ptr<op>& self)
 {
     const auto alone = std::static_pointer_cast<waiter>(self);

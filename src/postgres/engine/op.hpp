@@ -85,8 +85,8 @@ public:
     /// that they occupy one connection and delay no other command. Empty for most commands.
     [[nodiscard]] virtual const std::string& lane() const noexcept;
 
-    /// Whether it only reads. It then shares no call, and neither creates nor upgrades tables. If
-    /// they are missing, it is not sent, and its result stays empty.
+    /// Whether it only reads. It then neither creates nor upgrades tables. If they are missing, it
+    /// is not sent, and its result stays empty.
     [[nodiscard]] virtual bool only_reads() const noexcept { return false; }
 
     /// Whether it extends, checks or ends a lease. Such commands share a batch with no others, and
@@ -155,7 +155,8 @@ public:
     /// The call for all `waiters`, of which this is the first.
     [[nodiscard]] virtual call encode(std::span<const std::shared_ptr<waiter>> waiters) const = 0;
 
-    /// Whether it may poll in one call with the waiters of other wait queues; see `call_plan`.
+    /// Whether it may poll in one call with the waiters of other wait queues; see `call_plan`. If
+    /// such a call has no row for it, it gets a call of its own next.
     [[nodiscard]] virtual bool can_share_call() const noexcept { return false; }
 
     /// Whether it fits into the call of `others`, which is not empty.
@@ -164,12 +165,6 @@ public:
     {
         return false;
     }
-
-    /// That call for all `waiters`, of which this is the first. The third column of its result says
-    /// whose each row is, counted from 1, and the rows of one waiter follow each other. A waiter
-    /// without any row needs a call of its own.
-    [[nodiscard]] virtual call
-    encode_shared(std::span<const std::shared_ptr<waiter>> waiters) const;
 
     /// Reads this waiter's rows of the result. Returns false if it keeps waiting.
     [[nodiscard]] virtual bool decode(rows row) = 0;

@@ -215,6 +215,11 @@ public:
         return postgres::prune_finished_jobs(server_);
     }
 
+    backend::bulk_operation repair_queues() const override
+    {
+        return postgres::repair_queues(server_);
+    }
+
     backend::bulk_operation prune_unique_keys() const override
     {
         return postgres::prune_unique_keys(server_);

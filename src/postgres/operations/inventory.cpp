@@ -13,6 +13,7 @@
 #include "postgres/sql/schema.hpp"
 #include "postgres/sql/transport.hpp"
 #include "runtime/await.hpp"
+#include "runtime/errors.hpp"
 #include "runtime/time.hpp"
 
 #include <chrono>
@@ -210,6 +211,37 @@ asio::awaitable<transaction_descriptions> find_lasting_writers(shared_engine eng
     co_return lasting;
 }
 
+/// `check` has an inventory, and must outlive the coroutine.
+asio::awaitable<void> find_missing_jobs(shared_engine engine, backend::storage_check* check)
+{
+    sql::inventory::damaged_queues_parameters parameters{};
+    for (const auto& queue : check->contents.value().queues) {
+        parameters.queues.add(queue.first);
+    }
+    auto request = sql::inventory::damaged_queues.unprepared(parameters);
+    const auto damaged = co_await fetch(engine, std::move(request));
+    for (const auto& row : damaged) {
+        check->findings.push_back(
+            {finding_kind::missing_jobs, log_level::error,
+             "the queue \"" + runtime::in_one_line(row.queue) + "\" " + row.description,
+             "run `skein check --repair`, and from now on remove jobs with `skein cancel`",
+             finding_subject::queue, row.queue});
+    }
+}
+
+asio::awaitable<void> find_unsafe_wrappers(shared_engine engine, backend::storage_check* check)
+{
+    auto request = sql::inventory::unsafe_wrappers.unprepared();
+    const auto wrappers = co_await fetch_if_allowed(engine, std::move(request));
+    for (const auto& row : wrappers) {
+        check->findings.push_back(
+            {finding_kind::unsafe_wrapper, log_level::warning,
+             "the role " + row.caller + " may call both skein's functions and " + row.wrapper +
+                 ", and so can run its own code as the owner of that function",
+             "revoke EXECUTE on one of the two from that role and from PUBLIC; see SECURITY.md"});
+    }
+}
+
 } // namespace
 
 asio::awaitable<inventory> take_inventory(std::shared_ptr<server_engine> engine)
@@ -264,12 +296,16 @@ asio::awaitable<backend::storage_check> check_server(std::shared_ptr<server_engi
     try {
         inventory contents = co_await take_inventory(engine);
         check.contents = std::move(contents);
+        if (check.contents->additions.contains("queues")) {
+            co_await find_missing_jobs(engine, &check);
+        }
     } catch (const error& failure) {
         if (failure.code() != errc::busy ||
             writers.empty()) { // one of them has locked a whole table
             throw;
         }
     }
+    co_await find_unsafe_wrappers(engine, &check);
     auto hours_call = sql::inventory::hours_of_oldest_transaction.unprepared();
     const std::optional<std::int64_t> hours =
         co_await fetch_if_allowed(engine, std::move(hours_call));

@@ -1,6 +1,7 @@
 #include "postgres/operations/maintenance.hpp"
 
 #include "postgres/operations/bulk.hpp"
+#include "postgres/operations/schema.hpp"
 #include "postgres/sql/maintenance.hpp"
 #include "postgres/sql/schema.hpp"
 #include "postgres/sql/wrong_clock.hpp"
@@ -93,6 +94,30 @@ backend::bulk_operation prune_unique_keys(const std::shared_ptr<server_engine>& 
         return make_query(nullptr,
                           sql::maintenance::prune_keys.unprepared(
                               {.queue = queue, .clock = server->clock_argument()}),
+                          read);
+    };
+    return {{find_last, run_slice}};
+}
+
+backend::bulk_operation repair_queues(const std::shared_ptr<server_engine>& server)
+{
+    const auto find_last = [] {
+        return make_read(queue_schema(), sql::maintenance::last_job_id.unprepared(),
+                         [](std::optional<std::int64_t> last) {
+                             return last ? backend::row_position{.id = *last}
+                                         : backend::row_position();
+                         });
+    };
+    const auto run_slice = [server](const backend::slice_range& range) {
+        const auto read = [last = range.last.id](const auto& slice) {
+            const std::int64_t end = slice.value().last_id.value_or(last);
+            return backend::slice_result{.count = static_cast<std::size_t>(slice->repairs),
+                                         .has_more = end < last,
+                                         .end = {.id = end}};
+        };
+        return make_query(queue_schema(),
+                          sql::maintenance::repair_queues.unprepared(
+                              {.after_id = range.after.id, .clock = server->clock_argument()}),
                           read);
     };
     return {{find_last, run_slice}};

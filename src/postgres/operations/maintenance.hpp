@@ -19,5 +19,6 @@ namespace skein::postgres {
 prune_finished_jobs(const std::shared_ptr<server_engine>& server);
 [[nodiscard]] backend::bulk_operation
 prune_unique_keys(const std::shared_ptr<server_engine>& server);
+[[nodiscard]] backend::bulk_operation repair_queues(const std::shared_ptr<server_engine>& server);
 
 } // namespace skein::postgres

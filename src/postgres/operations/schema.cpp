@@ -28,17 +28,22 @@
 #include "postgres/sql/functions/queues/keys.hpp"
 #include "postgres/sql/functions/queues/leases.hpp"
 #include "postgres/sql/functions/queues/low_watermarks.hpp"
+#include "postgres/sql/functions/queues/newest_rows.hpp"
 #include "postgres/sql/functions/queues/passed_jobs.hpp"
 #include "postgres/sql/functions/queues/permits.hpp"
+#include "postgres/sql/functions/queues/places.hpp"
+#include "postgres/sql/functions/queues/preparation.hpp"
+#include "postgres/sql/functions/queues/repair.hpp"
 #include "postgres/sql/functions/queues/results.hpp"
 #include "postgres/sql/functions/queues/reviews.hpp"
 #include "postgres/sql/functions/queues/settings.hpp"
-#include "postgres/sql/functions/queues/shared_claims.hpp"
 #include "postgres/sql/functions/queues/signals.hpp"
+#include "postgres/sql/functions/queues/slot_requests.hpp"
 #include "postgres/sql/functions/queues/slots.hpp"
 #include "postgres/sql/functions/queues/steps.hpp"
 #include "postgres/sql/functions/queues/sweep.hpp"
 #include "postgres/sql/functions/queues/turns.hpp"
+#include "postgres/sql/functions/queues/usage.hpp"
 #include "postgres/sql/functions/queues/waiting_lists.hpp"
 #include "postgres/sql/functions/queues/wrong_clock.hpp"
 #include "postgres/sql/functions/rate_limits/rate_limits.hpp"
@@ -126,7 +131,8 @@ const shared_module& queue_schema()
          .tables = {sql::tables::jobs::statements, sql::tables::keys::statements,
                     sql::tables::settings::statements, sql::tables::workflows::statements},
          // A function in the language SQL must come after those that it calls.
-         .functions = {functions::admission::statements,
+         .functions = {functions::newest_rows::statements,
+                       functions::admission::statements,
                        functions::begun_jobs::statements,
                        functions::capacity::statements,
                        functions::claim::statements,
@@ -142,15 +148,19 @@ const shared_module& queue_schema()
                        functions::low_watermarks::statements,
                        functions::passed_jobs::statements,
                        functions::permits::statements,
+                       functions::places::statements,
+                       functions::preparation::statements,
+                       functions::repair::statements,
                        functions::results::statements,
                        functions::reviews::statements,
                        functions::settings::statements,
-                       functions::shared_claims::statements,
                        functions::signals::statements,
+                       functions::slot_requests::statements,
                        functions::slots::statements,
                        functions::steps::statements,
                        functions::sweep::statements,
                        functions::turns::statements,
+                       functions::usage::statements,
                        functions::waiting_lists::statements,
                        functions::wrong_clock::statements,
                        sql::functions::interface::enqueue::statements,

@@ -37,13 +37,15 @@ skein_jobs j WHERE j.queue = t.name AND j.state = _skein_pending() AND j.worker 
 
 -- fragment: oldest_of_low_priorities
 WITH RECURSIVE levels (level) AS (
-    (SELECT j.priority FROM {{pending_jobs}} ORDER BY 1 LIMIT 1)
+    (SELECT ~j.priority FROM {{pending_jobs}} ORDER BY _skein_ready_position(j) DESC LIMIT 1)
     UNION ALL
-    SELECT (SELECT j.priority FROM {{pending_jobs}} AND j.priority > level ORDER BY 1 LIMIT 1)
+    SELECT (SELECT ~j.priority FROM {{pending_jobs}} AND _skein_ready_position(j) < ARRAY[level]
+        ORDER BY _skein_ready_position(j) DESC LIMIT 1)
     FROM levels WHERE level IS NOT NULL
 )
-SELECT min((SELECT j.run_at FROM {{pending_jobs}} AND j.priority = level
-    AND _skein_ready_time(j) >= start ORDER BY _skein_ready_time(j) LIMIT 1))
+SELECT min((SELECT j.run_at FROM {{pending_jobs}}
+    AND _skein_ready_position(j) BETWEEN ARRAY[level, start] AND ARRAY[level, NULL]
+    ORDER BY _skein_ready_position(j) LIMIT 1))
 FROM (SELECT level FROM levels LIMIT :priorities) AS lowest,
     (VALUES (_skein_min_bigint()), (0)) AS with_and_without_begun_jobs (start)
 
@@ -59,7 +61,7 @@ FROM unnest(:names::text[], :parts::text[]) WITH ORDINALITY AS t (name, part, nu
 CROSS JOIN LATERAL (
     SELECT count(*), min(run_at) AS earliest, min(due_at) AS due_at FROM (
         (SELECT j.run_at, NULL::bigint AS due_at FROM {{pending_jobs}} AND t.part = 'pending'
-        ORDER BY j.priority DESC)
+        ORDER BY _skein_ready_position(j))
         UNION ALL
         (SELECT j.run_at, j.due_at FROM skein_jobs j WHERE t.part = 'due' AND j.queue = t.name
             AND j.state = _skein_scheduled() AND j.run_at <= :now::bigint + 1 AND {{is_due}}

@@ -78,3 +78,37 @@ WHERE (SELECT true FROM pg_sleep(:pause::float8)) AND l.granted
     AND c.relnamespace = (SELECT oid FROM pg_namespace WHERE nspname = current_schema())
     AND c.relname ~ '^skein_|_transport_(groups|messages)$'
 GROUP BY l.virtualtransaction, l.pid;
+
+-- name: damaged_queues(queues: text[]) -> many (queue: text, description: text)
+SELECT damage.queue, string_agg(DISTINCT CASE damage.kind
+    WHEN 'capacity' THEN 'counts deleted jobs towards its capacity'
+    WHEN 'dependency' THEN 'has jobs that wait for deleted jobs'
+    ELSE 'has jobs that wait for a concurrency key that no job occupies'
+    END, ', and ') AS description
+FROM unnest(:queues::text[]) AS name, _skein_find_damage(_skein_ids_to_check(name)) AS damage
+GROUP BY 1 ORDER BY 1;
+
+-- name: unsafe_wrappers() -> many (wrapper: text, caller: text)
+-- The SECURITY DEFINER functions that name this installation, each with a lesser role that can run
+-- both them and skein's functions; see SECURITY.md. A trigger runs without the privilege EXECUTE.
+WITH own AS MATERIALIZED (
+    SELECT p.oid, p.pronamespace FROM pg_proc p
+    WHERE p.pronamespace = to_regnamespace(quote_ident(current_schema()))
+        AND p.proname ~ '^_?skein_' AND p.prosrc LIKE '%DECLARE%' AND NOT p.prosecdef
+        AND p.prorettype <> 'trigger'::regtype
+), wrappers AS MATERIALIZED (
+    SELECT p.oid, p.proowner, p.prorettype FROM pg_proc p
+    WHERE p.prosecdef AND NOT starts_with(p.proname, '_skein_') AND (
+        strpos(replace(p.prosrc, '"', ''), current_schema() || '.skein_') > 0
+        OR strpos(p.prosrc, 'skein_') > 0 AND (p.pronamespace IN (SELECT pronamespace FROM own)
+            OR current_schema() = ANY (regexp_split_to_array(
+                array_to_string(p.proconfig, ','), '[=", ]+')))
+        OR EXISTS (SELECT FROM pg_depend d WHERE d.classid = 'pg_proc'::regclass
+            AND d.objid = p.oid AND d.refobjid IN (SELECT oid FROM own)))
+)
+SELECT w.oid::regprocedure::text AS wrapper, min(r.rolname::text) AS caller
+FROM wrappers w, pg_roles r
+WHERE CASE WHEN NOT starts_with(r.rolname, 'pg_') AND NOT pg_has_role(r.oid, w.proowner, 'MEMBER')
+        AND (w.prorettype = 'trigger'::regtype OR has_function_privilege(r.oid, w.oid, 'EXECUTE'))
+    THEN EXISTS (SELECT FROM own WHERE has_function_privilege(r.oid, own.oid, 'EXECUTE')) END
+GROUP BY w.oid ORDER BY 1;

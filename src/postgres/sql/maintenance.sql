@@ -54,3 +54,12 @@ SELECT _skein_prune_finished(_skein_now(:clock), :max_count);
 -- Checks the next keys of a queue, and removes those that no job uses. Returns how many unique
 -- keys.
 SELECT _skein_forget_keys(:queue, _skein_now(:clock));
+
+-- name: last_job_id() -> one int
+-- The highest id that `_skein_ids_to_repair` finds, or 0.
+SELECT greatest(0, (SELECT max(id) FROM skein_jobs), (SELECT max(id) FROM skein_bounded_jobs),
+    (SELECT max(id) FROM skein_children), (SELECT max(job_id) FROM skein_steps),
+    (SELECT greatest(max(job_id), max(dependency_id + 0)) FROM skein_dependencies));
+
+-- name: repair_queues(after_id: int, clock: real?) -> one (repairs: int, last_id: int?)
+SELECT repairs, last_id FROM _skein_repair_slice(:after_id, :clock);

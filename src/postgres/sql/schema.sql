@@ -2,9 +2,11 @@
 
 -- name: search_path() -> many (schema: text, has_installation: bool)
 -- The schemas of the session's search path that exist and that its role may use, in their order.
+-- session.sql says why functions are qualified.
 SELECT nspname AS schema,
-    to_regclass(format('%I.skein_parts', nspname)) IS NOT NULL AS has_installation
-FROM unnest(current_schemas(false)) WITH ORDINALITY AS path (nspname, number) ORDER BY number;
+    to_regclass(pg_catalog.format('%I.skein_parts', nspname)) IS NOT NULL AS has_installation
+FROM pg_catalog.unnest(current_schemas(false)) WITH ORDINALITY AS path (nspname, number)
+ORDER BY number;
 
 -- name: versions() -> many (name: text, version: int, min_version: int)
 -- The oldest schemas lack `min_version`. `to_jsonb` lets this query run, so that they get a clear
@@ -21,7 +23,7 @@ ON CONFLICT (name) DO UPDATE SET version = EXCLUDED.version, min_version = EXCLU
 SELECT _skein_grant_new_objects();
 
 -- name: has_versions(schema: text) -> one bool
-SELECT to_regclass(concat(quote_ident(nullif(:schema::text, '')) || '.',
+SELECT to_regclass(pg_catalog.concat(quote_ident(nullif(:schema::text, '')) || '.',
     'skein_parts')) IS NOT NULL;
 
 -- name: has_schema() -> one bool

@@ -1,4 +1,8 @@
 -- The settings of a connection, and other statements that concern a session and no table.
+--
+-- Until skein has set its own search path, another role may have functions on the path, and the
+-- server prefers one whose parameters match better. So a statement that runs that early qualifies
+-- each function whose parameters have other types than its arguments.
 
 -- name: use_read_committed()
 -- Each statement of a function must see the commit for which the statement before it has waited.
@@ -18,16 +22,17 @@ SET transaction_isolation = 'read committed';
 -- * The server ends a statement whose client has gone. On some other systems than Linux it refuses
 --   that setting.
 -- * The functions in common/wake.sql and queues/slots.sql explain skein's own settings.
-SELECT count(set_config(name, value, :is_local::bool)) FROM (VALUES
+SELECT pg_catalog.count(set_config(name, value, :is_local::bool)) FROM (VALUES
     ('enable_seqscan', 'off', :is_engine::bool),
     ('enable_bitmapscan', 'off', :is_engine),
     ('enable_hashjoin', 'off', :is_engine),
     ('enable_mergejoin', 'off', :is_engine),
+    ('enable_memoize', 'off', :is_engine),
     ('jit', 'off', :is_engine),
     ('plan_cache_mode', 'force_generic_plan', :is_engine),
     ('default_transaction_isolation', 'read committed', :is_engine),
     ('extra_float_digits', '3', true),
-    ('search_path', concat_ws(', ', quote_ident(:schema::text),
+    ('search_path', pg_catalog.concat_ws(', ', quote_ident(:schema::text),
         CASE WHEN NOT :is_engine THEN nullif(current_setting('search_path'), '') END),
         :schema <> ''),
     ('synchronous_commit', CASE WHEN NOT :is_durable::bool THEN 'off'

@@ -18,7 +18,7 @@ SELECT q.name AS queue, sample.*
 FROM unnest(:queues::text[], :have_held::boolean[]) AS q (name, has_held) CROSS JOIN LATERAL (
     SELECT 'live', {{totals}} FROM ({{sizes}}
         WHERE j.queue = q.name AND j.state = _skein_pending()
-        ORDER BY j.priority {{limit}}) AS s
+        ORDER BY _skein_ready_position(j) DESC {{limit}}) AS s
     UNION ALL
     SELECT 'live', {{totals}} FROM ({{sizes}}
         WHERE j.queue = q.name AND j.state = _skein_scheduled()

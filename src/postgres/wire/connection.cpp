@@ -327,7 +327,8 @@ asio::awaitable<std::vector<connection::sent_call>> connection::send(std::span<c
         std::vector<step> steps = steps_of(std::move(request));
         const step& own = steps.back();
         sent.push_back({static_cast<int>(steps.size()) - (own.prepares ? 0 : 1),
-                        own.prepares ? own.request.prepared->name : std::string()});
+                        own.prepares ? own.request.prepared->name : std::string(),
+                        own.request.sources});
         if (own.prepares) {
             prepared_.insert(own.request.prepared->name);
         }
@@ -357,6 +358,7 @@ asio::awaitable<outcome> connection::receive(sent_call sent)
     const bool is_unconfirmed = std::exchange(has_unconfirmed_, false);
     answer.log_line = std::exchange(log_line_, {});
     answer.sources = std::exchange(sources_, {});
+    answer.sources.insert(answer.sources.end(), sent.sources.begin(), sent.sources.end());
     answer.warnings = std::exchange(warnings_, {});
     if (early_failure) {
         prepared_.erase(sent.prepared_name);

@@ -107,6 +107,7 @@ private:
     struct sent_call {
         int early_results = 0;     ///< of what came before its own statement, in its transaction
         std::string prepared_name; ///< of the statement that it prepares, if any
+        std::vector<std::string> sources;
     };
 
     static void on_notice(void* self, const PGresult* notice);

@@ -115,26 +115,45 @@ public:
     {
     }
 
-    /// Divides only the rows from `first` up to, but not including, `end`.
-    result_splitter(shared_result result, int first, int end) noexcept
-        : result_(std::move(result)), next_(first), end_(end)
+    /// Divides only the rows that answer the `size` elements after the first `offset`. Those rows
+    /// must follow each other, but may be anywhere in the result.
+    result_splitter(const shared_result& result, std::size_t offset, std::size_t size) noexcept
+        : result_(result), end_(0), taken_(static_cast<std::int64_t>(offset))
     {
+        const auto is_own = [&](int row) {
+            const std::int64_t number = number_of(row);
+            return number > taken_ && std::cmp_less_equal(number, offset + size);
+        };
+        const int row_count = PQntuples(result.get());
+        while (next_ != row_count && !is_own(next_)) {
+            ++next_;
+        }
+        end_ = next_;
+        while (end_ != row_count && is_own(end_)) {
+            ++end_;
+        }
     }
 
     [[nodiscard]] bool is_empty() const noexcept { return next_ == end_; }
 
-    /// The seconds after which polling again may help. The result for waiters may end with a row
-    /// that has the number 0, and these seconds in its second column.
+    /// The seconds after which polling again may help. They are in the second column of the last
+    /// row, if that column is named "pause", or if that row has the number 0 and so belongs to no
+    /// waiter.
     [[nodiscard]] std::optional<double> take_pause() noexcept
     {
         constexpr int pause_column = 1;
-        if (next_ == end_ || number_of(end_ - 1) != 0) {
+        if (is_empty()) {
             return std::nullopt;
         }
-        --end_;
-        rows row(result_, end_, end_ + 1);
-        return row.next() && !row.is_null(pause_column) ? std::optional(row.real(pause_column))
-                                                        : std::nullopt;
+        rows last(result_, end_ - 1, end_);
+        const char* const name = PQfname(result_.get(), pause_column);
+        if (number_of(end_ - 1) == 0) {
+            --end_;
+        } else if (name == nullptr || std::string_view(name) != "pause") {
+            return std::nullopt;
+        }
+        const bool has_pause = last.next() && !last.is_null(pause_column);
+        return has_pause ? std::optional(last.real(pause_column)) : std::nullopt;
     }
 
     /// Whether the last row answers the last of `size` elements.

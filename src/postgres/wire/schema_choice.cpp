@@ -3,6 +3,8 @@
 #include "postgres/sql/schema.hpp"
 #include "postgres/wire/call.hpp"
 
+#include <skein/error.hpp>
+
 #include <cstddef>
 #include <utility>
 #include <vector>
@@ -24,11 +26,14 @@ schema_choice choose_schema(rows search_path)
     if (installed.empty()) {
         return {.name = first};
     }
-    schema_choice choice{.name = installed.front(), .is_first = installed.front() == first};
-    std::string doubts;
-    if (!choice.is_first) {
-        doubts = ", although the search path begins with " + quote_identifier(first);
+    if (installed.front() != first) {
+        throw error(errc::invalid_argument,
+                    "schema: the search path begins with " + quote_identifier(first) +
+                        ", but skein is installed in " + quote_identifier(installed.front()) +
+                        "; " + ambiguity_remedy);
     }
+    schema_choice choice{.name = first};
+    std::string doubts;
     for (std::size_t index = 1; index != installed.size(); ++index) {
         doubts += ", and ignores the one in " + quote_identifier(installed[index]);
     }

@@ -188,7 +188,8 @@ asio::awaitable<void> monitor::check_loop(pointer self)
         try {
             std::vector<finding> found = co_await self->db.check();
             std::erase_if(found, [](const finding& problem) {
-                return problem.subject != finding_subject::database;
+                return problem.subject != finding_subject::database &&
+                       problem.kind != finding_kind::missing_jobs;
             });
             self->storage_findings = std::move(found);
             self->is_checked = true;

@@ -43,6 +43,20 @@ TEST_F(AfterOtherJobs, AJobIsHeldUntilAllHaveFinished)
     EXPECT_EQ(waiting.result().id(), id);
 }
 
+TEST_F(AfterOtherJobs, ManyLaterCancellationsDoNotChangeWhetherAJobHasFinished)
+{
+    EXPECT_TRUE(db_.run(others_.cancel(both_[0])));
+    finish_other();
+    db_.run(others_.enqueue_many(std::vector<new_job>(11'500, new_job{"1"})));
+    db_.run(others_.cancel_many({.all = true}));
+    const job_ids finished{both_[1]};
+    const std::int64_t doomed = enqueue("1", {.after = both_});
+    const std::int64_t id = enqueue("2", {.after = finished});
+    EXPECT_EQ(db_.run(queue_.try_claim()).value().id(), id);
+    EXPECT_EQ(state_of(doomed),
+              death_by(both_[0], "has ended, and the database no longer knows how"));
+}
+
 TEST_F(AfterOtherJobs, JobRunsAtOnceIfItsDependenciesHaveFinished)
 {
     finish_other();

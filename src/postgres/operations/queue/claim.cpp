@@ -12,6 +12,9 @@
 #include "postgres/operations/scheduler.hpp"
 #include "postgres/operations/schema.hpp"
 #include "postgres/operations/workers.hpp"
+#include "postgres/wire/escaped_text.hpp"
+
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <span>
@@ -53,12 +56,24 @@ public:
 
     call encode(std::span<const std::shared_ptr<waiter>> waiters) const override
     {
-        if (owner_->engine()->has_observer()) {
-            return sql::queue::claim::claim_observed(
-                arguments_for<sql::queue::claim::claim_observed_parameters>(waiters));
+        sql::queue::claim::claim_parameters arguments{};
+        arguments.clock = first_queue().clock_argument();
+        arguments.is_observed = owner_->engine()->has_observer();
+        if (request_.prefetch) {
+            arguments.max_bytes = request_.prefetch->max_bytes;
+            arguments.spare_attempts = request_.prefetch->spare_attempts;
         }
-        return sql::queue::claim::claim(
-            arguments_for<sql::queue::claim::claim_parameters>(waiters));
+        for (const std::shared_ptr<waiter>& member : waiters) {
+            const auto& request = static_cast<const job_claim&>(*member).request_;
+            for (std::size_t count = 0; count != request.max_count; ++count) {
+                arguments.workers.add(request.worker);
+                arguments.lease_lengths.add_optional(request.visibility);
+            }
+        }
+        for (const claim_share& share : shares_of(waiters)) {
+            share.leader->add_queues(arguments, share);
+        }
+        return sql::queue::claim::claim(arguments);
     }
 
     bool can_share_call() const noexcept override { return targets_.queues.size() == 1; }
@@ -72,21 +87,8 @@ public:
             return static_cast<const job_claim&>(*other).first_queue().name() ==
                    first_queue().name();
         };
-        return first != nullptr && first->request_.worker == request_.worker &&
-               first->request_.prefetch == request_.prefetch &&
-               first->lease_length_in(first->first_queue()) == lease_length_in(first_queue()) &&
+        return first != nullptr && first->request_.prefetch == request_.prefetch &&
                std::ranges::none_of(others, has_this_queue);
-    }
-
-    call encode_shared(std::span<const std::shared_ptr<waiter>> waiters) const override
-    {
-        if (owner_->engine()->has_observer()) {
-            return sql::queue::claim::claim_from_each_observed(
-                shared_arguments_for<sql::queue::claim::claim_from_each_observed_parameters>(
-                    waiters));
-        }
-        return sql::queue::claim::claim_from_each(
-            shared_arguments_for<sql::queue::claim::claim_from_each_parameters>(waiters));
     }
 
     bool decode(rows answer) override
@@ -94,15 +96,11 @@ public:
         const runtime::suspect_gate::pass pass = take_pass();
         swept_.clear();
         for (auto& row : sql::queue::claim::claim.read(std::move(answer))) {
-            // In a shared call, the index is that of the claim.
-            const server_queue& queue =
-                can_share_call() ? first_queue()
-                                 : *targets_.queues[static_cast<std::size_t>(row.queue_index) - 1];
-            if (row.number != 0) {
-                add_job(queue, std::move(row), pass);
-            } else { // a new dead letter, with its error in place of the payload
-                swept_.add({queue.name(), row.id, row.dead_payload.value_or("")}, row.attempts,
-                           row.payload);
+            if (row.dead_letters) {
+                add_dead_letters(*row.dead_letters);
+            }
+            if (const std::optional<std::int64_t> id = row.id) {
+                add_job(*id, std::move(row), pass);
             }
         }
         return !result.empty();
@@ -127,50 +125,46 @@ public:
     std::vector<job> result;
 
 private:
-    template <class Parameters>
-    Parameters arguments_for(std::span<const std::shared_ptr<waiter>> waiters) const
+    /// The waiters of one wait queue, which the server serves as one claim, and the numbers of
+    /// their requests.
+    struct claim_share {
+        const job_claim* leader;
+        std::span<const std::shared_ptr<waiter>> waiters;
+        std::int64_t first_number;
+        std::int64_t last_number;
+    };
+
+    /// The shares are sorted by queue, which is the order in which calls lock concurrency keys.
+    static std::vector<claim_share> shares_of(std::span<const std::shared_ptr<waiter>> waiters)
     {
-        Parameters arguments{};
-        arguments.clock = first_queue().clock_argument();
+        std::vector<claim_share> shares;
+        std::int64_t last_number = 0;
+        for (const std::shared_ptr<waiter>& member : waiters) {
+            if (shares.empty() || shares.back().leader->wait_key() != member->wait_key()) {
+                shares.push_back({static_cast<const job_claim*>(member.get()),
+                                  {&member, 1},
+                                  last_number + 1,
+                                  0});
+            }
+            last_number += static_cast<std::int64_t>(member->size());
+            shares.back().waiters = {shares.back().waiters.data(), &member + 1};
+            shares.back().last_number = last_number;
+        }
+        std::ranges::sort(shares, {}, [](const claim_share& share) -> const std::string& {
+            return share.leader->first_queue().name();
+        });
+        return shares;
+    }
+
+    void add_queues(sql::queue::claim::claim_parameters& arguments, const claim_share& share) const
+    {
+        const std::optional<std::int64_t> max_suspects = reserve_suspects(share.waiters);
         for (const server_queue* const queue : targets_.queues) {
             arguments.queues.add(queue->name());
             arguments.visibilities.add(queue->settings().lease_length(request_.has_heartbeats));
-        }
-        for (const std::shared_ptr<waiter>& claim : waiters) {
-            const auto& request = static_cast<const job_claim&>(*claim).request_;
-            for (std::size_t count = 0; count != request.max_count; ++count) {
-                arguments.workers.add(request.worker);
-                arguments.lease_lengths.add_optional(request.visibility);
-            }
-        }
-        add_prefetch_limits(arguments);
-        arguments.max_suspects = reserve_suspects(waiters);
-        return arguments;
-    }
-
-    template <class Parameters>
-    Parameters shared_arguments_for(std::span<const std::shared_ptr<waiter>> waiters) const
-    {
-        Parameters arguments{};
-        arguments.clock = first_queue().clock_argument();
-        for (const std::shared_ptr<waiter>& member : waiters) {
-            const auto& claim = static_cast<const job_claim&>(*member);
-            arguments.queues.add(claim.first_queue().name());
-            arguments.counts.add(static_cast<std::int64_t>(claim.request_.max_count));
-            arguments.max_suspects.add_optional(claim.reserve_suspects({&member, 1}));
-        }
-        arguments.worker = request_.worker;
-        arguments.lease_length = lease_length_in(first_queue());
-        add_prefetch_limits(arguments);
-        return arguments;
-    }
-
-    template <class Parameters>
-    void add_prefetch_limits(Parameters& arguments) const noexcept
-    {
-        if (request_.prefetch) {
-            arguments.max_bytes = request_.prefetch->max_bytes;
-            arguments.spare_attempts = request_.prefetch->spare_attempts;
+            arguments.first_numbers.add(share.first_number);
+            arguments.counts.add(share.last_number - share.first_number + 1);
+            arguments.max_suspects.add_optional(max_suspects);
         }
     }
 
@@ -191,15 +185,23 @@ private:
 
     const server_queue& first_queue() const noexcept { return *targets_.queues.front(); }
 
-    std::int64_t lease_length_in(const server_queue& queue) const noexcept
+    void add_dead_letters(const std::string& report)
     {
-        return request_.visibility.value_or(queue.settings().lease_length(request_.has_heartbeats));
+        for (const nlohmann::json& letter : nlohmann::json::parse(report)) {
+            const auto text_of = [&](const char* name) {
+                return unescaped(letter.at(name).get_ref<const std::string&>());
+            };
+            swept_.add({text_of("queue"), letter.at("id").get<std::int64_t>(), text_of("payload")},
+                       letter.at("lapsed_attempt").get<std::int64_t>(), text_of("error"));
+        }
     }
 
-    void add_job(const server_queue& queue, sql::queue::claim::claim_row&& row,
+    void add_job(std::int64_t id, sql::queue::claim::claim_row&& row,
                  const runtime::suspect_gate::pass& pass)
     {
-        core::claimed_job claimed{.fence = {row.id, request_.worker, row.attempts},
+        const server_queue& queue =
+            **std::ranges::find(targets_.queues, row.queue, &server_queue::name);
+        core::claimed_job claimed{.fence = {id, request_.worker, row.attempts},
                                   .payload = std::move(row.payload),
                                   .max_attempts = row.max_attempts,
                                   .claimed_at = row.claimed_at,
@@ -209,7 +211,8 @@ private:
                                   .metadata = {std::move(row.headers), std::move(row.checkpoint)},
                                   .history = {row.uncounted, row.lapses},
                                   .has_begun = row.has_begun};
-        const std::int64_t length = lease_length_in(queue);
+        const std::int64_t length =
+            request_.visibility.value_or(queue.settings().lease_length(request_.has_heartbeats));
         auto lease = std::make_shared<backend::job_lease>(queue.self(), std::move(claimed), length);
         lease->note_grant(polled_at, duration(length));
         lease->held_since = queue.engine()->observed_now();

@@ -16,6 +16,7 @@
 
 #include <algorithm>
 #include <concepts>
+#include <set>
 #include <span>
 #include <utility>
 
@@ -120,12 +121,16 @@ public:
         const auto has_waits = [](const std::shared_ptr<command>& member) {
             return static_cast<const job_finish&>(*member).has_waits_;
         };
+        call request;
         if (std::ranges::any_of(commands, has_waits)) {
-            return sql::queue::finish::finish_with_waits(
+            request = sql::queue::finish::finish_with_waits(
                 arguments_for<parameters_with_waits>(commands));
+        } else {
+            request = sql::queue::finish::finish(
+                arguments_for<sql::queue::finish::finish_parameters>(commands));
         }
-        return sql::queue::finish::finish(
-            arguments_for<sql::queue::finish::finish_parameters>(commands));
+        request.sources = sources_of(commands);
+        return request;
     }
 
     void decode(rows answer) override
@@ -188,6 +193,22 @@ private:
             }
         }
         return arguments;
+    }
+
+    /// The sources of those who wait for the end of one of the jobs, or for room in its queue.
+    static std::vector<std::string> sources_of(std::span<const std::shared_ptr<command>> commands)
+    {
+        std::set<std::string_view> queues;
+        std::vector<std::string> sources;
+        for (const std::shared_ptr<command>& member : commands) {
+            for (const auto& [lease, action] : static_cast<const job_finish&>(*member).updates_) {
+                const std::string& queue = lease->queue->name();
+                if (action.what != action_kind::extend && queues.insert(queue).second) {
+                    sources.push_back("jobs of " + queue);
+                }
+            }
+        }
+        return sources;
     }
 
     [[nodiscard]] bool was_extended(std::size_t index) const noexcept

@@ -14,6 +14,7 @@
 #include "postgres/sql/wrong_clock.hpp"
 #include "runtime/time.hpp"
 
+#include <algorithm>
 #include <span>
 #include <utility>
 
@@ -142,25 +143,123 @@ bool to_flag(std::optional<bool> answer) noexcept
     return answer.value_or(false);
 }
 
-/// Makes a query report that the lease is lost if its result is false or empty.
-template <class Query>
-Query reporting_loss(std::shared_ptr<backend::job_lease> lease, Query fenced)
+void report_if_lost(runtime::event_sink& sink, const backend::job_lease& lease, bool is_held)
 {
-    fenced->on_report = [lease = std::move(lease)](runtime::event_sink& sink, const auto& result) {
-        if (!result) {
-            backend::emit_lease_lost(sink, backend::reported_claim(*lease), "step");
-        }
-    };
-    return fenced;
+    if (!is_held) {
+        backend::emit_lease_lost(sink, backend::reported_claim(lease), "step");
+    }
 }
 
+/// A query that reports that the lease is lost if its result is false or empty.
 template <class Result, class Convert>
 auto make_step_query(std::shared_ptr<backend::job_lease> lease, typed_call<Result> request,
                      Convert convert)
 {
-    return reporting_loss(std::move(lease),
-                          make_query(queue_schema(), std::move(request), convert));
+    auto fenced = make_query(queue_schema(), std::move(request), convert);
+    fenced->on_report = [lease = std::move(lease)](runtime::event_sink& sink, const auto& result) {
+        report_if_lost(sink, *lease, static_cast<bool>(result));
+    };
+    return fenced;
 }
+
+template <class Parameters>
+void add_step_fence(Parameters& arguments, const core::job_fence& fence)
+{
+    arguments.ids.add(fence.id);
+    arguments.workers.add(fence.worker_id);
+    arguments.attempts.add_optional(fence.attempts);
+}
+
+/// Reads the steps of a job.
+class workflow_load final : public command {
+public:
+    explicit workflow_load(std::shared_ptr<backend::job_lease> lease)
+        : command(queue_schema()), lease_(std::move(lease))
+    {
+    }
+
+    const void* kind() const noexcept override { return &workflow_sql::load; }
+    bool only_reads() const noexcept override { return true; }
+    std::size_t size() const noexcept override { return 1; }
+
+    call encode(std::span<const std::shared_ptr<command>> commands) const override
+    {
+        workflow_sql::load_parameters arguments{};
+        for (const std::shared_ptr<command>& member : commands) {
+            add_step_fence(arguments, static_cast<const workflow_load&>(*member).lease_->fence);
+        }
+        return workflow_sql::load(arguments);
+    }
+
+    void decode(rows answer) override
+    {
+        result = to_stored_workflow(workflow_sql::load.read(std::move(answer)));
+    }
+
+    void report(runtime::event_sink& sink) const override
+    {
+        report_if_lost(sink, *lease_, result.has_value());
+    }
+
+    std::optional<backend::stored_workflow> result;
+
+private:
+    const std::shared_ptr<backend::job_lease> lease_;
+};
+
+/// Stores a step of a job.
+class step_save final : public command {
+public:
+    step_save(const server_engine& engine, std::shared_ptr<backend::job_lease> lease,
+              core::finished_step step)
+        : command(queue_schema()), engine_(engine), lease_(std::move(lease)), step_(std::move(step))
+    {
+        std::ranges::sort(step_.created_children);
+    }
+
+    const void* kind() const noexcept override { return &workflow_sql::save_steps; }
+    std::size_t size() const noexcept override { return 1; }
+    std::size_t bytes() const noexcept override { return step_.value.size(); }
+
+    call encode(std::span<const std::shared_ptr<command>> commands) const override
+    {
+        workflow_sql::save_steps_parameters arguments{};
+        arguments.clock = engine_.clock_argument();
+        std::int64_t number = 0;
+        for (const std::shared_ptr<command>& member : commands) {
+            static_cast<const step_save&>(*member).add_step(arguments, ++number);
+        }
+        return workflow_sql::save_steps(arguments);
+    }
+
+    void decode(rows answer) override { result = workflow_sql::save_steps.read(std::move(answer)); }
+    void report(runtime::event_sink& sink) const override { report_if_lost(sink, *lease_, result); }
+
+    bool result = false;
+
+private:
+    /// `number`: its place in the call, counted from 1.
+    void add_step(workflow_sql::save_steps_parameters& arguments, std::int64_t number) const
+    {
+        add_step_fence(arguments, lease_->fence);
+        arguments.numbers.add(step_.key.number);
+        arguments.kinds.add(core::text_of(step_.key.kind));
+        arguments.names.add(step_.key.name);
+        arguments.new_values.add(step_.value);
+        arguments.durations.add(step_.elapsed);
+        arguments.errors.add_optional(optional_view(step_.error));
+        arguments.are_repeated.add(step_.is_repeated);
+        for (const std::int64_t child_id : step_.children) {
+            arguments.parent_numbers.add(number);
+            arguments.child_ids.add(child_id);
+            arguments.are_created.add(std::ranges::binary_search(step_.created_children, child_id));
+        }
+    }
+
+    const server_engine& engine_; ///< used only by `encode`, which the engine itself calls
+    const std::shared_ptr<backend::job_lease> lease_;
+    core::finished_step step_;
+};
 
 class server_workflows final : public backend::workflows {
 public:
@@ -178,30 +277,13 @@ public:
     runtime::request<std::optional<backend::stored_workflow>>
     load(std::shared_ptr<backend::job_lease> lease) const override
     {
-        auto read = workflow_sql::load({.id = lease->fence.id,
-                                        .worker = lease->fence.worker_id,
-                                        .attempt = lease->fence.attempts});
-        return reporting_loss(std::move(lease),
-                              make_read(queue_schema(), std::move(read), to_stored_workflow));
+        return std::make_shared<workflow_load>(std::move(lease));
     }
 
     runtime::request<bool> save_step(std::shared_ptr<backend::job_lease> lease,
                                      core::finished_step step) const override
     {
-        auto save = workflow_sql::save_step({.clock = engine_->clock_argument(),
-                                             .id = lease->fence.id,
-                                             .worker = lease->fence.worker_id,
-                                             .attempt = lease->fence.attempts,
-                                             .number = step.key.number,
-                                             .kind = core::text_of(step.key.kind),
-                                             .name = step.key.name,
-                                             .value = step.value,
-                                             .elapsed = step.elapsed,
-                                             .children = to_id_array(step.children),
-                                             .created_children = to_id_array(step.created_children),
-                                             .error = optional_view(step.error),
-                                             .is_repeated = step.is_repeated});
-        return make_step_query(std::move(lease), std::move(save), to_flag);
+        return std::make_shared<step_save>(*engine_, std::move(lease), std::move(step));
     }
 
     runtime::request<std::optional<core::wait_status>>

@@ -89,17 +89,13 @@ SELECT c.id, {{cancelled_payload}} FROM _skein_cancel(:queue, ARRAY(
 --     clock: real?, payload: text?, priority: int?, run_at: int?, delay: real?, starts_over: bool)
 --     -> many (id: int, is_changed: bool)
 -- A worker that ends a job locks its concurrency key, and then the next job of that key. To avoid
--- a deadlock, this also locks the keys first, and before them takes the lock that a change of their
--- settings takes first; the counts force that order. It leaves out jobs with a valid lease, which
--- cannot be changed and whose heartbeats a lock would delay.
-WITH keys_lock AS MATERIALIZED (
-    SELECT pg_advisory_xact_lock_shared(_skein_keys_lock(:queue))
-), keys AS MATERIALIZED (
+-- a deadlock, this also locks the keys first; the count forces that order. It leaves out jobs with
+-- a valid lease, which cannot be changed and whose heartbeats a lock would delay.
+WITH keys AS MATERIALIZED (
     SELECT FROM skein_job_limits l WHERE l.queue = :queue AND l.key = ANY (ARRAY(
         SELECT j.limit_key FROM {{jobs_in_slice}}
             AND (j.state <> _skein_processing() OR j.leased_until < (SELECT _skein_now(:clock)))
         ORDER BY j.id LIMIT :limit))
-        AND (SELECT count(*) FROM keys_lock) > 0
     ORDER BY l.key COLLATE "default" FOR NO KEY UPDATE
 ), slice AS MATERIALIZED (
     SELECT j.id, j.limit_key FROM {{jobs_in_slice}}

@@ -59,9 +59,6 @@ SELECT c.*, {{exact_times}} FROM (
 --
 -- `s` is the row of `subject`.
 
--- fragment: ready_order
-_skein_ready_time(j), coalesce(j.release_number, j.id)
-
 -- fragment: place_when_due
 ARRAY[~j.priority, _skein_sort_time(j.has_begun, j.run_at), j.id]
 
@@ -69,15 +66,15 @@ ARRAY[~j.priority, _skein_sort_time(j.has_begun, j.run_at), j.id]
 -- The job that was asked about. `place` sorts in the order of claims.
 SELECT j.queue, j.state, j.limit_key,
     j.queue IN (SELECT queue FROM skein_paused_queues) AS is_paused,
-    CASE WHEN j.state = _skein_pending() THEN ARRAY[~j.priority, {{ready_order}}]
+    CASE WHEN j.state = _skein_pending() THEN _skein_ready_position(j)
         ELSE {{place_when_due}} END AS place
 FROM skein_jobs j WHERE j.id = :id OFFSET 0
 
 -- fragment: pending_ahead
 SELECT count(*) FILTER (WHERE is_ahead) AS ahead FROM (
-    SELECT ARRAY[~j.priority, {{ready_order}}] < s.place AS is_ahead FROM skein_jobs j
+    SELECT _skein_ready_position(j) < s.place AS is_ahead FROM skein_jobs j
     WHERE NOT s.is_paused AND j.queue = s.queue AND j.state = _skein_pending() AND j.worker IS NULL
-    ORDER BY j.priority DESC, {{ready_order}} LIMIT :limit) AS front
+    ORDER BY _skein_ready_position(j) LIMIT :limit) AS front
 
 -- fragment: due_ahead
 -- Scheduled jobs are not in the order of claims, so an unchecked one may also be ahead.

@@ -148,6 +148,9 @@ WHERE s.walks AND (:state IS NULL
         OR :state = CASE WHEN s.is_paused THEN _skein_shown_scheduled()
             ELSE _skein_shown_pending() END)
     AND j.queue = s.queue AND j.state = _skein_pending() AND j.worker IS NULL
+    AND _skein_ready_position(j) > CASE :after_turn WHEN _skein_turn_scheduled() THEN '{}'
+        WHEN _skein_turn_pending() THEN ARRAY[~ :after_priority, :after_time, :after_id] END
+ORDER BY _skein_ready_position(j)
 
 -- fragment: sort_others
 -- The jobs of a key, or else the claimed ones, whose heartbeats keep any index from having their
@@ -185,14 +188,7 @@ WITH positions (turn, turn_priority, turn_time, turn_number, id) AS (
         UNION ALL
         ({{walk_held}})
         UNION ALL
-        ({{walk_pending}} AND :after_turn = _skein_turn_scheduled()
-            ORDER BY j.priority DESC, {{ready_order}})
-        UNION ALL
-        ({{walk_pending}} AND :after_turn = _skein_turn_pending() AND j.priority = :after_priority
-            AND ({{ready_order}}) > (:after_time, :after_id) ORDER BY {{ready_order}})
-        UNION ALL
-        ({{walk_pending}} AND :after_turn = _skein_turn_pending() AND j.priority < :after_priority
-        ORDER BY j.priority DESC, {{ready_order}})
+        ({{walk_pending}})
         UNION ALL
         ({{sort_others}})
         LIMIT {{max_checked}}) AS walked

@@ -2,11 +2,12 @@
 -- NULL for the server's. The files `steps.sql` and `signals.sql` in `functions/queues` describe the
 -- calls.
 
--- name: save_step(clock: real?, id: int, worker: text, attempt: int?, number: int, kind: text,
---     name: text, value: text, elapsed: int, children: int[], created_children: int[],
---     error: text?, is_repeated: bool) -> one bool
-SELECT _skein_save_step(:clock, :id, :worker, :attempt, :number, :kind, :name, :value, :elapsed,
-    :children, :created_children, :error, :is_repeated);
+-- name: save_steps(clock: real?, ids: int[], workers: text[], attempts: int[], numbers: int[],
+--     kinds: text[], names: text[], new_values: text[], durations: int[], errors: text[],
+--     are_repeated: bool[], parent_numbers: int[], child_ids: int[], are_created: bool[])
+--     -> exists
+SELECT * FROM _skein_save_steps(:clock, :ids, :workers, :attempts, :numbers, :kinds, :names,
+    :new_values, :durations, :errors, :are_repeated, :parent_numbers, :child_ids, :are_created);
 
 -- name: poll_wait(clock: real?, id: int, worker: text, attempt: int?, number: int, kind: text,
 --     name: text, limit: int?) -> one (has_ended: bool, value: text?, time_left: int?)
@@ -64,16 +65,20 @@ SELECT 'step' AS part, s.number, s.kind, s.name, s.began_at, s.ended_at, s.deadl
     0::bigint AS awaited_count, s.error
 FROM skein_steps s WHERE s.job_id = :id ORDER BY s.number
 
--- name: load(id: int, worker: text, attempt: int?)
---     -> many (priority: int, checkpoint_step: int?, has_step: bool, number: int, kind: text,
---     name: text, began_at: int, ended_at: int?, deadline: int?, value: text?, error: text?)
--- Returns at least one row if the fence holds.
-SELECT j.priority, j.checkpoint_step, s.number IS NOT NULL AS has_step, s.number, s.kind, s.name,
-    s.began_at, s.ended_at, s.deadline, s.value, s.error
-FROM skein_jobs j LEFT JOIN skein_steps s ON s.job_id = j.id
-WHERE j.id = :id AND (j.worker = :worker AND j.attempts = :attempt
-    AND j.state IN (_skein_pending(), _skein_processing())) IS TRUE
-ORDER BY s.number;
+-- name: load(ids: int[], workers: text[], attempts: int[])
+--     -> many (fence_number: index, priority: int, checkpoint_step: int?, has_step: bool,
+--     number: int, kind: text, name: text, began_at: int, ended_at: int?, deadline: int?,
+--     value: text?, error: text?)
+-- Returns at least one row for each fence that holds.
+SELECT f.fence_number, j.priority, j.checkpoint_step, s.number IS NOT NULL AS has_step, s.number,
+    s.kind, s.name, s.began_at, s.ended_at, s.deadline, s.value, s.error
+FROM unnest(:ids::bigint[], :workers::text[], :attempts::bigint[]) WITH ORDINALITY
+    AS f (id, worker, attempt, fence_number)
+CROSS JOIN LATERAL (SELECT priority, checkpoint_step FROM skein_jobs
+    WHERE id = f.id AND (worker = f.worker AND attempts = f.attempt
+        AND state IN (_skein_pending(), _skein_processing())) IS TRUE OFFSET 0) AS j
+LEFT JOIN LATERAL (SELECT * FROM skein_steps WHERE job_id = f.id OFFSET 0) AS s ON true
+ORDER BY f.fence_number, s.number;
 
 -- name: find(id: int, limit: int) -> many workflow_row
 -- One statement reads all parts, so that they belong to the same moment.

@@ -33,7 +33,8 @@ CREATE TABLE IF NOT EXISTS skein_watermarks (
     ranges skein_ranges NOT NULL DEFAULT '{(,)}',
     proposed skein_ranges, -- replaces `ranges` once all older writers have ended
     is_published BOOLEAN NOT NULL DEFAULT false,
-    generation BIGINT NOT NULL DEFAULT 0
+    generation BIGINT NOT NULL DEFAULT 0,
+    previous_generation BIGINT NOT NULL DEFAULT 0
 );
 
 COMMENT ON TABLE skein_watermarks IS
@@ -49,6 +50,14 @@ CREATE TABLE IF NOT EXISTS skein_watermark_requests (
 
 COMMENT ON TABLE skein_watermark_requests IS
     'Internal: ranges that writers have asked the next claim to add to skein_watermarks.';
+
+CREATE TABLE IF NOT EXISTS skein_cleanups (
+    list TEXT PRIMARY KEY, -- such as 'results'
+    start BIGINT NOT NULL,
+    minute BIGINT NOT NULL -- the only one in which `start` counts
+);
+
+COMMENT ON TABLE skein_cleanups IS 'Internal: where the removal of old rows goes on, by table.';
 
 -- ---- Leases; see functions/common/lease_extensions.sql ------------------------------------------
 

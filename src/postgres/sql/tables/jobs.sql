@@ -98,7 +98,8 @@ CREATE TABLE IF NOT EXISTS skein_jobs (
     grace_end BIGINT,
     lapsed_before_grace BOOLEAN,
 
-    true_start BIGINT -- of a delay that has begun again; see functions/queues/due_times.sql
+    true_start BIGINT, -- of a delay that has begun again; see functions/queues/due_times.sql
+    claimed_in BIGINT NOT NULL DEFAULT 0 -- the id of the transaction that last claimed it
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
 
 COMMENT ON TABLE skein_jobs IS
@@ -112,10 +113,11 @@ LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$
     SELECT CASE WHEN has_begun THEN greatest(second, 0) - 9223372036854775807 ELSE second END
 $$;
 
--- Each state has its own partial index, so that a claim reads only jobs that it can take.
+-- Each state has its own partial index, so that a claim reads only jobs that it can take. This one
+-- has `_skein_ready_position` as one value, so that a scan can begin and end at any position.
 CREATE INDEX IF NOT EXISTS skein_jobs_ready
-ON skein_jobs (queue, priority DESC, coalesce(released_at, _skein_sort_time(has_begun, run_at)),
-    coalesce(release_number, id))
+ON skein_jobs (queue, (ARRAY[~priority, coalesce(released_at, _skein_sort_time(has_begun, run_at)),
+    coalesce(release_number, id)]))
 WHERE state = _skein_pending();
 
 CREATE INDEX IF NOT EXISTS skein_jobs_scheduled ON skein_jobs (queue, run_at, id)
@@ -144,7 +146,11 @@ WHERE state = _skein_finished();
 -- The following indexes overlap with those above. `IS TRUE`, `+ 0` and a collation each make an
 -- index match only the queries that are written in the same form, so that a plan has no choice.
 
--- Counts the lapsed jobs, with and without a key, for a limit on the whole queue.
+-- Finds the jobs that have been claimed since a snapshot; see functions/queues/places.sql.
+CREATE INDEX IF NOT EXISTS skein_jobs_running ON skein_jobs (queue, claimed_in)
+WHERE (state < _skein_finished() AND worker IS NOT NULL) IS TRUE;
+
+-- Finds the lapsed jobs, with and without a key.
 CREATE INDEX IF NOT EXISTS skein_jobs_lapsed ON skein_jobs (queue, num_nonnulls(limit_key))
 WHERE (state = _skein_pending() AND worker IS NOT NULL) IS TRUE;
 
@@ -177,6 +183,41 @@ WHERE (state IN (_skein_held(), _skein_waiting())) IS TRUE;
 
 -- ---- Claims -------------------------------------------------------------------------------------
 
+-- The search of one queue by a claim; see functions/queues/claim.sql.
+-- A flag that is NULL counts as false.
+DO $$
+BEGIN
+    IF to_regtype(quote_ident(current_schema()) || '.skein_search') IS NOT NULL THEN
+        RETURN;
+    END IF;
+    CREATE TYPE skein_search AS (
+        queue TEXT,
+        first_number BIGINT,
+        max_jobs BIGINT,
+        max_suspects BIGINT,
+        max_bytes BIGINT, -- is reduced by each payload that is chosen
+        ranges skein_ranges, -- where in the index to search
+        raises_watermark BOOLEAN,
+        has_chores BOOLEAN,
+
+        -- What the chores have found.
+        is_paused BOOLEAN,
+        is_paced BOOLEAN, -- whether the queue or one of its keys has a rate
+        has_swept BOOLEAN,
+        is_unfinished BOOLEAN, -- whether a chore has stopped at the end of a slice
+        retry_at BIGINT, -- the microsecond at which a job that was refused may be taken
+        dead_ids BIGINT[], -- the jobs that they have made dead letters
+
+        -- The jobs that were chosen.
+        ids BIGINT[], -- in claim order, or NULL
+        lapsed_ids BIGINT[], -- those that had another worker
+        first_priority BIGINT,
+        last_position BIGINT[],
+        is_stopped BOOLEAN -- whether the claim has got its suspect, or a prefetch its limit
+    );
+    COMMENT ON TYPE skein_search IS 'Internal: the search of one queue by a claim.';
+END $$;
+
 -- See functions/queues/leases.sql.
 CREATE TABLE IF NOT EXISTS skein_heartbeats (
     id BIGINT,
@@ -208,7 +249,9 @@ CREATE INDEX IF NOT EXISTS skein_passed_jobs_by_time ON skein_passed_jobs (passe
 -- See functions/queues/sweep.sql.
 CREATE TABLE IF NOT EXISTS skein_sweeps (
     queue TEXT PRIMARY KEY,
-    swept_at BIGINT NOT NULL DEFAULT -9223372036854775808 -- never
+    swept_at BIGINT NOT NULL DEFAULT -9223372036854775808, -- never
+    horizon BIGINT NOT NULL DEFAULT 0, -- see `_skein_request_horizon`
+    keys_due_at BIGINT -- the earliest `look_at` of the keys that were due in that sweep
 );
 
 COMMENT ON TABLE skein_sweeps IS
@@ -239,6 +282,16 @@ CREATE TABLE IF NOT EXISTS skein_job_ends (
 
 COMMENT ON TABLE skein_job_ends IS
     'Internal: the latest cancelled jobs and removed dead letters, for callers that wait for them.';
+
+-- A job is bit `id % 64` of the block `id / 64`. Nothing is known about the jobs before the first
+-- block.
+CREATE TABLE IF NOT EXISTS skein_forgotten_jobs (
+    block BIGINT PRIMARY KEY,
+    bits BIGINT NOT NULL
+) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
+
+COMMENT ON TABLE skein_forgotten_jobs IS
+    'Internal: the jobs that have not finished, and whose rows in skein_job_ends were pruned.';
 
 -- Dropped jobs can be very many, so they do not share `skein_job_ends`.
 CREATE TABLE IF NOT EXISTS skein_dropped_jobs (

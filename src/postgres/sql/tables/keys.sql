@@ -60,8 +60,8 @@ CREATE TABLE IF NOT EXISTS skein_slot_requests (
 COMMENT ON TABLE skein_slot_requests IS
     'Internal: concurrency keys whose slots a commit or the next claim must assign.';
 
-CREATE INDEX IF NOT EXISTS skein_slot_requests_for_claims ON skein_slot_requests (queue)
-WHERE is_for_claims;
+CREATE INDEX IF NOT EXISTS skein_slot_requests_for_claims
+ON skein_slot_requests (queue, transaction_id) WHERE is_for_claims;
 
 CREATE INDEX IF NOT EXISTS skein_slot_requests_for_commits ON skein_slot_requests (transaction_id)
 WHERE NOT is_for_claims;

@@ -15,10 +15,12 @@ CREATE INDEX IF NOT EXISTS skein_rate_windows_by_start ON skein_rate_windows ((s
 
 CREATE TABLE IF NOT EXISTS skein_paced_limits (
     key TEXT PRIMARY KEY,
-    arrival BIGINT NOT NULL -- when the whole burst is available again, in epoch microseconds
+    arrival BIGINT NOT NULL, -- when the whole burst is available again, in epoch microseconds
+    -- With an index on `arrival` itself, each permit would check the key against its dead versions.
+    arrival_minute BIGINT GENERATED ALWAYS AS (arrival / 60000000) STORED
 );
 
 COMMENT ON TABLE skein_paced_limits IS
     'Internal: paced rate limits, which follow the generic cell rate algorithm.';
 
-CREATE INDEX IF NOT EXISTS skein_paced_limits_by_time ON skein_paced_limits (arrival);
+CREATE INDEX IF NOT EXISTS skein_paced_limits_by_time ON skein_paced_limits (arrival_minute);

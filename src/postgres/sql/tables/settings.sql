@@ -53,6 +53,19 @@ CREATE INDEX IF NOT EXISTS skein_key_settings_paced
 ON skein_key_settings (queue COLLATE "POSIX", (arrival - spacing * burst))
 WHERE permits IS NOT NULL;
 
+-- See functions/queues/places.sql.
+CREATE TABLE IF NOT EXISTS skein_place_watermarks (
+    queue TEXT,
+    server_started_at TIMESTAMPTZ, -- another server has other transaction ids
+    next_transaction BIGINT, -- this transaction and all later ones had not ended
+    open_transactions BIGINT[] NOT NULL, -- the earlier ones that had not ended
+    ids BIGINT[] NOT NULL, -- the jobs that were running
+    PRIMARY KEY (queue, server_started_at, next_transaction)
+) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
+
+COMMENT ON TABLE skein_place_watermarks IS
+    'Internal: where to look for the running jobs of each queue that has a concurrency limit.';
+
 -- ---- Capacities; see functions/queues/capacity.sql ----------------------------------------------
 
 CREATE TABLE IF NOT EXISTS skein_capacities (
@@ -91,9 +104,14 @@ CREATE TABLE IF NOT EXISTS skein_usage (
     bytes BIGINT NOT NULL DEFAULT 0,
     dead_letters BIGINT NOT NULL DEFAULT 0,
     dropped_jobs BIGINT NOT NULL DEFAULT 0,
-    dropped_dead_letters BIGINT NOT NULL DEFAULT 0
+    dropped_dead_letters BIGINT NOT NULL DEFAULT 0,
+    transaction_id BIGINT NOT NULL DEFAULT txid_current(),
+    horizon BIGINT NOT NULL DEFAULT 0, -- the queue has no row with a lower `transaction_id`
+    -- Low watermarks: no job or letter that this row has counted has a lower `(rank, id)`.
+    first_job BIGINT[] DEFAULT '{-9223372036854775808,0}',
+    first_letter BIGINT[] DEFAULT '{-9223372036854775808,0}'
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
 
 COMMENT ON TABLE skein_usage IS 'Internal: the usage of a bounded queue is the sum of its rows.';
 
-CREATE INDEX IF NOT EXISTS skein_usage_by_queue ON skein_usage (queue);
+CREATE INDEX IF NOT EXISTS skein_usage_by_queue ON skein_usage (queue, transaction_id);

@@ -80,17 +80,29 @@ COMMENT ON TABLE skein_dependency_ends IS 'Internal: how dependencies have ended
 CREATE INDEX IF NOT EXISTS skein_dependency_ends_fatal
 ON skein_dependency_ends ((~job_id), (dependency_id + 0)) WHERE is_fatal;
 
+-- See functions/queues/dependencies.sql. Only a transaction that has locked the job writes its row.
+CREATE TABLE IF NOT EXISTS skein_watch_requests (
+    job_id BIGINT PRIMARY KEY,
+    dependency_ids BIGINT[] NOT NULL,
+    is_for_commit BOOLEAN NOT NULL -- whether its own commit tries to serve it, before any review
+) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
+
+COMMENT ON TABLE skein_watch_requests IS
+    'Internal: dependencies that may end without telling the job that depends on them.';
+
 -- See functions/queues/reviews.sql. A needless request does no harm.
 CREATE TABLE IF NOT EXISTS skein_review_requests (
     id UUID PRIMARY KEY DEFAULT gen_random_uuid(),
     queue TEXT NOT NULL,
-    job_id BIGINT NOT NULL
+    job_id BIGINT NOT NULL,
+    transaction_id BIGINT NOT NULL DEFAULT txid_current()
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
 
 COMMENT ON TABLE skein_review_requests IS
     'Internal: jobs whose dependencies the next claim of their queue must check.';
 
-CREATE INDEX IF NOT EXISTS skein_review_requests_by_queue ON skein_review_requests (queue);
+CREATE INDEX IF NOT EXISTS skein_review_requests_by_queue
+ON skein_review_requests (queue, transaction_id);
 
 -- See functions/queues/signals.sql.
 CREATE TABLE IF NOT EXISTS skein_signals (
@@ -111,8 +123,12 @@ CREATE TABLE IF NOT EXISTS skein_signal_deliveries (
     value TEXT NOT NULL,
     sent_at BIGINT,
     expires_at BIGINT,
+    transaction_id BIGINT NOT NULL DEFAULT txid_current(),
     PRIMARY KEY (name, sent_at)
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
 
 COMMENT ON TABLE skein_signal_deliveries IS
     'Internal: copies of the signals that may not have reached all waiting steps yet.';
+
+CREATE INDEX IF NOT EXISTS skein_signal_deliveries_by_age
+ON skein_signal_deliveries (transaction_id);

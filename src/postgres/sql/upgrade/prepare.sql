@@ -7,14 +7,16 @@ SELECT set_config('skein.user_path', current_setting('search_path'), true);
 
 -- Limits the search path to its first schema, so that no statement finds an object of another
 -- installation. Unless the path names the temporary schema, PostgreSQL searches that one first.
--- Also notes which objects exist, for functions/common/installation.sql.
+-- Also notes which objects exist, for functions/common/installation.sql. session.sql says why
+-- functions are qualified.
 DO $$
 DECLARE
-    own_schema CONSTANT TEXT := quote_ident(current_schema());
+    own_schema CONSTANT TEXT := pg_catalog.quote_ident(current_schema());
     other_schemas CONSTANT TEXT := (
-        SELECT string_agg(quote_ident(nspname), ', ') FROM unnest(current_schemas(false)) AS nspname
+        SELECT string_agg(pg_catalog.quote_ident(nspname), ', ')
+        FROM pg_catalog.unnest(current_schemas(false)) AS nspname
         WHERE nspname <> current_schema()
-            AND to_regclass(format('%I.skein_parts', nspname)) IS NOT NULL);
+            AND to_regclass(pg_catalog.format('%I.skein_parts', nspname)) IS NOT NULL);
 BEGIN
     IF own_schema IS NULL THEN
         RETURN; -- the next statement reports that

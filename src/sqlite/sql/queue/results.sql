@@ -96,6 +96,9 @@ WHERE block = :id >> 6 AND bits & (1 << (:id & 63))
 UNION ALL
 SELECT outcome, died_at FROM _skein_removed_jobs WHERE id = :id
 UNION ALL
+SELECT 'gone', NULL WHERE :id >> 6 < (SELECT min(block) FROM _skein_forgotten_jobs)
+    OR (SELECT bits FROM _skein_forgotten_jobs WHERE block = :id >> 6) & (1 << (:id & 63))
+UNION ALL
 SELECT 'not removed', NULL WHERE :id > (SELECT min(id) FROM _skein_removed_jobs) AND NOT EXISTS (
     SELECT 1 FROM _skein_dropped_jobs
     WHERE block > :id >> 6

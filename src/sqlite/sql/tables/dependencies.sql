@@ -211,6 +211,9 @@ UPDATE _skein_dependencies SET
         (SELECT 'dropped' FROM _skein_dropped_jobs
         WHERE block = dependency_id >> 6 AND bits & (1 << (dependency_id & 63))),
         (SELECT removed.outcome FROM _skein_removed_jobs AS removed WHERE id = dependency_id),
+        (SELECT 'gone' WHERE dependency_id >> 6 < (SELECT min(block) FROM _skein_forgotten_jobs)),
+        (SELECT 'gone' FROM _skein_forgotten_jobs
+        WHERE block = dependency_id >> 6 AND bits & (1 << (dependency_id & 63))),
         iif(dependency_id > (SELECT min(id) FROM _skein_removed_jobs), 'finished', 'gone')),
     (died_at, error) = (
         SELECT dead.died_at, dead.last_error FROM _honker_dead AS dead WHERE id = dependency_id)

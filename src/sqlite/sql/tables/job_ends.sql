@@ -2,7 +2,7 @@
 
 -- Jobs that were cancelled, or whose dead letter was removed; outcome is 'cancelled' or 'dead'. An
 -- ack writes nothing here, so a job that is gone and has no row has finished, unless it was
--- dropped.
+-- dropped or forgotten.
 CREATE TABLE IF NOT EXISTS _skein_removed_jobs (
     id INTEGER PRIMARY KEY,
     outcome TEXT,
@@ -24,14 +24,37 @@ BEGIN
         AND NOT EXISTS (SELECT 1 FROM _honker_live WHERE id = OLD.id);
 END;
 
--- Keeps about the newest 10,000 rows. With a prime, the trigger also fires if only every second or
--- every tenth job is removed.
+-- The jobs whose rows above have been pruned: bit id % 64 of the block id / 64. Nothing is known
+-- about the jobs before the first block.
+CREATE TABLE IF NOT EXISTS _skein_forgotten_jobs (
+    block INTEGER PRIMARY KEY,
+    bits INTEGER NOT NULL
+);
+
+-- Keeps the first row and about the newest 10,000, and the blocks of ten million ids. The new row
+-- stays, because a redrive takes it back. With a prime, the trigger also fires if only every second
+-- or every tenth job is removed.
 CREATE TRIGGER IF NOT EXISTS _skein_limit_removed_jobs
 AFTER INSERT ON _skein_removed_jobs
-WHEN NEW.id % 997 = 0
+WHEN NEW.id % 997 = 0 AND EXISTS (SELECT 1 FROM _skein_removed_jobs LIMIT 1 OFFSET 10000)
 BEGIN
-    DELETE FROM _skein_removed_jobs WHERE id < (
-        SELECT id FROM _skein_removed_jobs ORDER BY id DESC LIMIT 1 OFFSET 10000);
+    INSERT INTO _skein_forgotten_jobs (block, bits)
+    SELECT id >> 6, ~(-2 << (id & 63)) FROM (SELECT min(id) AS id FROM _skein_removed_jobs)
+    WHERE NOT EXISTS (SELECT 1 FROM _skein_forgotten_jobs);
+
+    INSERT INTO _skein_forgotten_jobs (block, bits)
+    SELECT id >> 6, 1 << (id & 63) FROM _skein_removed_jobs
+    WHERE id >> 6 >= (SELECT min(block) FROM _skein_forgotten_jobs) AND id <> NEW.id
+        AND id < (SELECT id FROM _skein_removed_jobs ORDER BY id DESC LIMIT 1 OFFSET 10000)
+    ON CONFLICT (block) DO UPDATE SET bits = bits | excluded.bits;
+
+    DELETE FROM _skein_removed_jobs
+    WHERE id > (SELECT min(id) FROM _skein_removed_jobs) AND id <> NEW.id
+        AND id < (SELECT id FROM _skein_removed_jobs ORDER BY id DESC LIMIT 1 OFFSET 10000);
+
+    DELETE FROM _skein_forgotten_jobs WHERE block < (
+        SELECT max(block) FROM _skein_forgotten_jobs
+        WHERE block < (SELECT max(block) FROM _skein_forgotten_jobs) - 10000000 / 64);
 END;
 
 -- The jobs that full queues have dropped: bit id % 64 of the block id / 64. They can be very many,

@@ -64,8 +64,8 @@ struct stored_job_end {
 /// `nullopt` while the job is live and has no result. A result ends a job in any state.
 ///
 /// An ack leaves no record, so a job that is gone has finished unless `_skein_removed_jobs` says
-/// otherwise. That table covers about the newest 10,000 removed jobs. `_skein_dropped_jobs` does
-/// the same for drops.
+/// otherwise. That table covers about the newest 10,000 removed jobs, and `_skein_forgotten_jobs`
+/// the older ones. `_skein_dropped_jobs` does the same for drops.
 ///
 /// Needs no transaction: whatever others commit meanwhile, it misses no result and no death.
 [[nodiscard]] std::optional<stored_job_end> find_job_end(session& db, std::int64_t id,

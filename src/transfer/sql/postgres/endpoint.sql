@@ -61,7 +61,8 @@ WHERE locked_by <> '__parked__' AND lock_expiry >= extract(epoch FROM clock_time
 
 -- text: create_refusal
 -- The function of the triggers below. Their argument, <reason>, is the error as a literal.
-CREATE OR REPLACE FUNCTION _skein_refuse_moved() RETURNS TRIGGER LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION _skein_refuse_moved() RETURNS TRIGGER LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp AS $$
 BEGIN
     -- Any role can write the setting.
     IF current_setting('skein.is_mover', true) IS DISTINCT FROM 'yes' OR NOT has_schema_privilege(
@@ -86,7 +87,7 @@ EXECUTE FUNCTION _skein_refuse_moved(<reason>);
 
 -- text: list_tables
 -- All that must be closed, except those that transports share with other programs.
-SELECT relname FROM pg_class
+SELECT quote_ident(relname) FROM pg_class
 WHERE relkind = 'r' AND relname LIKE 'skein\_%'
     AND relname NOT IN ('skein_transfer', 'skein_parts', 'skein_wakes', 'skein_wake_secret')
     AND relnamespace = (SELECT oid FROM pg_namespace WHERE nspname = current_schema())
@@ -95,6 +96,14 @@ ORDER BY relname;
 -- text: refuse_changes
 CREATE OR REPLACE TRIGGER skein_moved_changes BEFORE INSERT OR UPDATE OR DELETE ON <table>
 FOR EACH STATEMENT EXECUTE FUNCTION _skein_refuse_moved(<reason>);
+
+-- text: refuse_always
+-- Otherwise the trigger would not fire under `session_replication_role = replica`.
+ALTER TABLE <table> ENABLE ALWAYS TRIGGER skein_moved_changes;
+
+-- text: serve_watch_requests
+-- Records the ends of dependencies that no claim has looked up yet.
+SELECT _skein_watch_dependencies(NULL, job_id, '{}', true) FROM skein_watch_requests;
 
 -- text: drop_refusals
 -- Drops the triggers with their function. The second name is that in a schema of 0.4.

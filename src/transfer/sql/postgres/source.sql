@@ -76,6 +76,9 @@ SELECT id, result, created_at, expires_at FROM skein_job_results ORDER BY id;
 -- text: removed_jobs
 SELECT id, died_at FROM skein_job_ends ORDER BY id;
 
+-- text: forgotten_jobs
+SELECT block, bits FROM skein_forgotten_jobs ORDER BY block;
+
 -- text: dropped_jobs
 SELECT id >> 6, bit_or(1::bigint << (id & 63)::int) FROM skein_dropped_jobs GROUP BY 1 ORDER BY 1;
 

@@ -24,6 +24,9 @@ COPY skein_job_results (id, result, created_at, expires_at) FROM STDIN;
 -- text: removed_jobs
 COPY skein_job_ends (id, died_at) FROM STDIN;
 
+-- text: forgotten_jobs
+COPY skein_forgotten_jobs (block, bits) FROM STDIN;
+
 -- text: dropped_jobs
 COPY skein_dropped_jobs (id) FROM STDIN;
 

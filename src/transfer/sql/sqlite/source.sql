@@ -98,6 +98,14 @@ FROM _honker_results WHERE value IS NOT NULL ORDER BY job_id;
 SELECT id, iif(outcome = 'dead', coalesce(died_at, 0), NULL)
 FROM _skein_removed_jobs WHERE outcome IS NOT NULL ORDER BY id;
 
+-- text: forgotten_jobs
+-- Until the first job is forgotten, only `_skein_removed_jobs` says where the record begins.
+SELECT block, bits FROM _skein_forgotten_jobs
+UNION ALL
+SELECT id >> 6, ~(-2 << (id & 63)) FROM (SELECT min(id) AS id FROM _skein_removed_jobs)
+WHERE id > 0 AND NOT EXISTS (SELECT 1 FROM _skein_forgotten_jobs)
+ORDER BY 1;
+
 -- text: dropped_jobs
 SELECT block * 64 + bit FROM _skein_dropped_jobs CROSS JOIN (
     WITH RECURSIVE positions (bit) AS (SELECT 0 UNION ALL SELECT bit + 1 FROM positions LIMIT 64)

@@ -40,6 +40,9 @@ VALUES (:job_id, :value, :created_at, :expires_at);
 INSERT OR REPLACE INTO _skein_removed_jobs (id, outcome, died_at)
 VALUES (:id, iif(:died_at IS NULL, 'cancelled', 'dead'), :died_at);
 
+-- text: forgotten_jobs(block, bits)
+INSERT INTO _skein_forgotten_jobs (block, bits) VALUES (:block, :bits);
+
 -- text: dropped_jobs(block, bits)
 INSERT INTO _skein_dropped_jobs (block, bits) VALUES (:block, :bits);
 

@@ -39,7 +39,7 @@ DECLARE
 BEGIN
     SELECT to_regclass(p.pronamespace::regnamespace || '.skein_home') INTO own_table
     FROM pg_trigger t JOIN pg_proc p ON p.oid = t.tgfoid
-    WHERE t.tgrelid = TG_RELID AND t.tgname = TG_NAME
+    WHERE t.tgrelid = TG_RELID AND t.tgname = TG_NAME AND p.proname = '_skein_raise_sequences'
         AND pg_get_userbyid(p.proowner) = current_user; -- an old snapshot may show another function
     IF NOT FOUND THEN -- the transaction's snapshot is older than the installation of this trigger
         RETURN NEW;
@@ -104,8 +104,13 @@ END $$;
 
 REVOKE ALL ON FUNCTION _skein_raise_sequences() FROM PUBLIC;
 
+-- It fires under any `session_replication_role`, but not for the rows that a copy receives.
 CREATE OR REPLACE TRIGGER skein_home_moved BEFORE INSERT ON skein_home
-FOR EACH ROW EXECUTE FUNCTION _skein_raise_sequences();
+FOR EACH ROW
+WHEN (NEW.started_at = pg_postmaster_start_time() AND NEW.table_oid = 'skein_home'::regclass)
+EXECUTE FUNCTION _skein_raise_sequences();
+
+ALTER TABLE skein_home ENABLE ALWAYS TRIGGER skein_home_moved;
 
 -- Every function that uses a sequence calls this first.
 CREATE OR REPLACE FUNCTION _skein_need_new_numbers() RETURNS VOID LANGUAGE plpgsql AS $$

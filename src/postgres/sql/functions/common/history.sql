@@ -37,7 +37,7 @@ BEGIN
     END IF;
     RETURN (SELECT count(*) FROM (
         (SELECT FROM skein_jobs j WHERE j.queue = queue_name AND j.state = _skein_pending()
-            ORDER BY j.priority DESC)
+            ORDER BY _skein_ready_position(j))
         UNION ALL
         (SELECT FROM skein_jobs j WHERE j.queue = queue_name AND j.state = _skein_scheduled()
             AND j.run_at <= now

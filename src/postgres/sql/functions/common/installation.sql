@@ -32,6 +32,21 @@ BEGIN
     END IF;
 END $$;
 
+-- Gives new tables, views, types and sequences to that owner, too. Sequences come last, because
+-- that of a column can only follow its table.
+CREATE OR REPLACE FUNCTION _skein_give_relations(relations OID[], owner REGROLE) RETURNS VOID
+LANGUAGE plpgsql AS $$
+DECLARE
+    target RECORD;
+BEGIN
+    FOR target IN
+        SELECT CASE c.relkind WHEN 'c' THEN 'TYPE' ELSE 'TABLE' END AS kind, c.oid::regclass AS name
+        FROM pg_class c WHERE c.oid = ANY (relations) ORDER BY c.relkind = 'S'
+    LOOP
+        EXECUTE format('ALTER %s %s OWNER TO %s', target.kind, target.name, owner);
+    END LOOP;
+END $$;
+
 -- Gives what this transaction has created to the roles that use the installation, so that their
 -- services can go on. `skein_parts`, its oldest table, shows who they are:
 --
@@ -43,9 +58,7 @@ END $$;
 CREATE OR REPLACE FUNCTION _skein_grant_new_objects() RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
     creator CONSTANT OID := quote_ident(current_user)::regrole;
-    -- An upgrade gives its new tables to this role.
-    owner CONSTANT OID := (SELECT relowner FROM pg_class WHERE oid = to_regclass('skein_jobs')
-        AND pg_has_role(relowner, 'USAGE'));
+    owner CONSTANT REGROLE := (SELECT relowner FROM pg_class WHERE oid = 'skein_parts'::regclass);
     new_objects CONSTANT OID[] := ARRAY(
         SELECT objid FROM pg_depend
         WHERE refclassid = 'pg_namespace'::regclass
@@ -53,12 +66,16 @@ DECLARE
         EXCEPT SELECT unnest(current_setting('skein.old_objects')::oid[]));
     -- The names and the owner exclude what other sessions have created meanwhile.
     new_functions CONSTANT OID[] := ARRAY(SELECT p.oid FROM pg_proc p
-        WHERE p.oid = ANY (new_objects) AND p.proowner = creator AND p.proname ~ '^_?skein_'
-            AND NOT p.prosecdef);
+        WHERE p.oid = ANY (new_objects) AND p.proowner = creator AND p.proname ~ '^_?skein_');
+    new_relations CONSTANT OID[] := ARRAY(SELECT c.oid FROM pg_class c
+        WHERE (c.oid = ANY (new_objects) OR c.reltype = ANY (new_objects)) AND c.relowner = creator
+            AND c.relname ~ '^skein_|_transport_(groups|messages)');
     model RECORD;
     target RECORD;
 BEGIN
     PERFORM _skein_align_function(p.oid) FROM pg_proc p WHERE p.oid = ANY (new_functions);
+    PERFORM _skein_give_relations(new_relations, owner)
+    WHERE owner <> creator AND pg_has_role(owner, 'USAGE');
     FOR model IN
         SELECT a.privilege_type AS privilege,
             CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END AS grantee
@@ -69,12 +86,11 @@ BEGIN
             SELECT CASE c.relkind WHEN 'S' THEN 'USAGE' ELSE model.privilege END AS privilege,
                 c.oid::regclass::text AS name
             FROM pg_class c
-            WHERE c.oid = ANY (new_objects) AND c.relowner IN (creator, owner)
-                AND c.relname ~ '^skein_|_transport_(groups|messages)'
+            WHERE c.oid = ANY (new_relations)
                 AND (c.relkind IN ('r', 'v') OR c.relkind = 'S' AND model.privilege = 'INSERT')
             UNION ALL
             SELECT 'EXECUTE', 'FUNCTION ' || p.oid::regprocedure FROM pg_proc p
-            WHERE p.oid = ANY (new_functions) AND model.privilege = 'SELECT'
+            WHERE p.oid = ANY (new_functions) AND model.privilege = 'SELECT' AND NOT p.prosecdef
                 AND NOT has_function_privilege('public', p.oid, 'EXECUTE')
         LOOP
             EXECUTE format('GRANT %s ON %s TO %s', target.privilege, target.name, model.grantee);

@@ -29,23 +29,29 @@
 -- afterwards.
 --
 -- Each adoption begins a generation. Requests older than the previous one have all been merged, so
--- nobody walks over their dead rows.
+-- nobody walks over their dead rows. A generation is numbered with the server's microsecond, so a
+-- writer whose snapshot hides the current one can still name one that is no older.
+
+CREATE OR REPLACE FUNCTION _skein_new_generation() RETURNS BIGINT LANGUAGE sql AS $$
+    SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint
+$$;
 
 -- Finds the row of a list. Beside an old snapshot it has many dead versions, which the index lists
 -- in the order of their places in the table. A backward scan therefore meets the live one first.
 CREATE OR REPLACE FUNCTION _skein_find_watermark(its_list TEXT)
-RETURNS TABLE (tid TID, ranges skein_ranges, proposed skein_ranges, generation BIGINT)
+RETURNS TABLE (tid TID, ranges skein_ranges, proposed skein_ranges, generation BIGINT,
+    previous_generation BIGINT)
 LANGUAGE sql STABLE AS $$
-    SELECT m.ctid, m.ranges, m.proposed, m.generation FROM skein_watermarks m
+    SELECT m.ctid, m.ranges, m.proposed, m.generation, m.previous_generation FROM skein_watermarks m
     WHERE m.list BETWEEN its_list AND its_list ORDER BY m.list DESC LIMIT 1
 $$;
 
--- The first requests of a list, as one value, and their number.
+-- The first requests of a list from a generation on, as one value, and their number.
 CREATE OR REPLACE FUNCTION _skein_requested_ranges(its_list TEXT, its_generation BIGINT)
 RETURNS TABLE (ranges skein_ranges, count BIGINT) LANGUAGE sql STABLE AS $$
     SELECT coalesce(range_agg(oldest.range), '{}'), count(*) FROM (
         SELECT r.range FROM skein_watermark_requests r
-        WHERE r.list = its_list AND r.generation >= its_generation - 1
+        WHERE r.list = its_list AND r.generation >= its_generation
         LIMIT _skein_max_ranges()) AS oldest
 $$;
 
@@ -55,7 +61,7 @@ RETURNS TABLE (ranges skein_ranges, needs_merge BOOLEAN) LANGUAGE sql STABLE AS 
     SELECT coalesce(CASE WHEN r.count < _skein_max_ranges() THEN m.ranges + r.ranges END, '{(,)}'),
         r.count >= _skein_max_ranges() / 4
     FROM (SELECT) AS one_row LEFT JOIN _skein_find_watermark(its_list) AS m ON true,
-        _skein_requested_ranges(its_list, m.generation) AS r
+        _skein_requested_ranges(its_list, m.previous_generation) AS r
     OFFSET 0
 $$;
 
@@ -86,14 +92,16 @@ BEGIN
             RETURN;
         END IF;
         IF (SELECT r.ranges @> needed
-            FROM _skein_requested_ranges(its_list, watermark.generation) r)
+            FROM _skein_requested_ranges(its_list, watermark.previous_generation) r)
         THEN
             RETURN;
         END IF;
     END IF;
     INSERT INTO skein_watermark_requests (list, generation, range)
-    VALUES (its_list, CASE WHEN is_current THEN watermark.generation ELSE _skein_max_bigint() END,
-        needed);
+    VALUES (its_list, CASE WHEN is_current THEN watermark.generation
+        WHEN NOT is_permanent AND _skein_new_generation() > watermark.generation
+            THEN _skein_new_generation()
+        ELSE _skein_max_bigint() END, needed); -- the clock may have been set back
 END $$;
 
 -- True about once for every `period` claimed rows. `number` rises from call to call, like the id of
@@ -137,7 +145,8 @@ BEGIN
         watermark.proposed := skein_ranges(range_merge(watermark.proposed));
     END IF;
     UPDATE skein_watermarks m SET ranges = watermark.ranges, proposed = watermark.proposed,
-        is_published = watermark.is_published, generation = watermark.generation
+        is_published = watermark.is_published, generation = watermark.generation,
+        previous_generation = watermark.previous_generation
     WHERE m.ctid = (SELECT tid FROM _skein_find_watermark(watermark.list));
 EXCEPTION WHEN no_data_found THEN
     RAISE;
@@ -175,8 +184,9 @@ BEGIN
 
     SELECT m.xmin, pg_current_snapshot() INTO version, snapshot FROM skein_watermarks m
     WHERE m.ctid = (SELECT tid FROM _skein_find_watermark(its_list));
-    IF age(version) <= age(pg_snapshot_xmax(snapshot)::xid) THEN
-        -- A row that seems to come from the future is so old that transaction ids have wrapped.
+    IF age(version) < age(pg_snapshot_xmax(snapshot)::xid) - 1000 THEN
+        -- A row that seems to come from the future is so old that transaction ids have wrapped. One
+        -- that this transaction has written is only a little ahead of its snapshot.
         watermark.proposed := NULL;
     END IF;
     can_step := CASE
@@ -191,7 +201,7 @@ BEGIN
     WITH merged AS (
         DELETE FROM skein_watermark_requests WHERE ctid = ANY (ARRAY(
             SELECT r.ctid FROM skein_watermark_requests r
-            WHERE r.list = its_list AND r.generation >= watermark.generation - 1
+            WHERE r.list = its_list AND r.generation >= watermark.previous_generation
             LIMIT max_requests))
         RETURNING range
     )
@@ -221,7 +231,37 @@ BEGIN
         watermark.ranges := watermark.proposed + seen;
         watermark.proposed := seen;
         watermark.is_published := false;
-        watermark.generation := watermark.generation + 1;
+        watermark.previous_generation := watermark.generation;
+        watermark.generation := greatest(watermark.generation + 1, _skein_new_generation());
     END IF;
     PERFORM _skein_write_watermark(watermark);
+END $$;
+
+-- ---- Cleanups -----------------------------------------------------------------------------------
+
+-- Where the removal of a table's old rows goes on. Unlike a claim, a cleanup may miss a row for a
+-- while. So it waits for no writer, and instead begins at the front again once a minute.
+CREATE OR REPLACE FUNCTION _skein_cleanup_start(its_list TEXT, now BIGINT) RETURNS BIGINT
+LANGUAGE plpgsql STABLE AS $$
+BEGIN
+    RETURN coalesce((SELECT CASE WHEN c.minute = now / 60 THEN c.start END FROM skein_cleanups c
+        WHERE c.list BETWEEN its_list AND its_list ORDER BY c.list DESC LIMIT 1),
+        _skein_min_bigint());
+END $$;
+
+-- Moves that start, unless the write could wait for another transaction, or fail because of one.
+CREATE OR REPLACE FUNCTION _skein_advance_cleanup(its_list TEXT, now BIGINT, old_start BIGINT,
+    new_start BIGINT)
+RETURNS VOID LANGUAGE plpgsql STRICT AS $$
+BEGIN
+    IF new_start <> old_start AND current_setting('transaction_isolation') = 'read committed'
+        AND _skein_may_create_row('skein_cleanups', its_list)
+    THEN
+        UPDATE skein_cleanups SET start = new_start, minute = now / 60
+        WHERE ctid = (SELECT c.ctid FROM skein_cleanups c
+            WHERE c.list BETWEEN its_list AND its_list ORDER BY c.list DESC LIMIT 1);
+        IF NOT FOUND THEN
+            INSERT INTO skein_cleanups VALUES (its_list, new_start, now / 60);
+        END IF;
+    END IF;
 END $$;

@@ -4,13 +4,13 @@
 -- The current second.
 CREATE OR REPLACE FUNCTION _skein_now(given DOUBLE PRECISION) RETURNS BIGINT
 LANGUAGE sql AS $$
-    SELECT floor(coalesce(given, extract(epoch FROM clock_timestamp())))::bigint
+    SELECT floor(coalesce(given, date_part('epoch', clock_timestamp())))::bigint
 $$;
 
 -- The current time, with the fraction of the second.
 CREATE OR REPLACE FUNCTION _skein_instant(given DOUBLE PRECISION) RETURNS DOUBLE PRECISION
 LANGUAGE sql AS $$
-    SELECT coalesce(given, extract(epoch FROM clock_timestamp()))
+    SELECT coalesce(given, date_part('epoch', clock_timestamp()))
 $$;
 
 -- Saturating addition.

@@ -42,24 +42,42 @@ BEGIN
     RETURN CASE WHEN pg_try_advisory_lock(key) THEN NOT pg_advisory_unlock(key) ELSE true END;
 END $$;
 
+-- The same for an exclusive lock. Sessions that ask this at once do not see each other.
+CREATE OR REPLACE FUNCTION _skein_is_locked_alone(key BIGINT) RETURNS BOOLEAN LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN CASE WHEN pg_try_advisory_lock_shared(key) THEN NOT pg_advisory_unlock_shared(key)
+        ELSE true END;
+END $$;
+
 -- Removes rows that were committed before the latest 2,000 were written. A caller that has written
 -- or read `row_count` rows does so with a chance of one in 256 for each.
 CREATE OR REPLACE FUNCTION _skein_prune_wakes(row_count BIGINT) RETURNS VOID LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
+DECLARE
+    start BIGINT;
+    next_start BIGINT;
 BEGIN
     IF get_byte(uuid_send(gen_random_uuid()), 0) < row_count -- `random` belongs to the application
         AND current_setting('transaction_isolation') = 'read committed' -- others could fail
         AND current_setting('transaction_read_only') = 'off'
         AND has_table_privilege('skein_wakes', 'DELETE')
         AND has_table_privilege('skein_wakes', 'UPDATE')
+        AND has_table_privilege('skein_cleanups', 'UPDATE')
     THEN
-        DELETE FROM skein_wakes WHERE ctid = ANY (ARRAY(
-            SELECT w.ctid FROM skein_wakes w
-            WHERE w.transaction_id < (SELECT kept.horizon FROM skein_wakes kept
-                -- This excludes rows that were restored from a dump.
-                WHERE kept.transaction_id < pg_snapshot_xmax(pg_current_snapshot())
-                ORDER BY kept.transaction_id DESC OFFSET 2000 LIMIT 1)
-            ORDER BY w.transaction_id DESC LIMIT 1000 + row_count FOR UPDATE SKIP LOCKED));
+        start := greatest(_skein_cleanup_start('wakes', _skein_now(NULL)), 0);
+        WITH removed AS (
+            DELETE FROM skein_wakes WHERE ctid = ANY (ARRAY(
+                SELECT w.ctid FROM skein_wakes w
+                WHERE w.transaction_id >= start::text::xid8
+                    AND w.transaction_id < (SELECT kept.horizon FROM skein_wakes kept
+                        -- This excludes rows that were restored from a dump.
+                        WHERE kept.transaction_id < pg_snapshot_xmax(pg_current_snapshot())
+                        ORDER BY kept.transaction_id DESC OFFSET 2000 LIMIT 1)
+                ORDER BY w.transaction_id LIMIT 1000 + row_count FOR UPDATE SKIP LOCKED))
+            RETURNING transaction_id
+        )
+        SELECT max(transaction_id::text::bigint) INTO next_start FROM removed;
+        PERFORM _skein_advance_cleanup('wakes', _skein_now(NULL), start, next_start);
     END IF;
 END $$;
 
@@ -77,8 +95,9 @@ BEGIN
     END CASE;
 END $$;
 
+-- Any role can have its plans printed, and those of this function and the next have the secret.
 CREATE OR REPLACE FUNCTION _skein_record_wake(schema_channel TEXT, source TEXT) RETURNS VOID
-LANGUAGE plpgsql STRICT AS $$
+LANGUAGE plpgsql STRICT SET debug_print_plan = off AS $$
 DECLARE
     -- The trigger sees this setting only if the transaction has made its constraints immediate.
     is_recording TEXT := set_config('skein.is_recording_wake', 'on', true);
@@ -98,7 +117,7 @@ END $$;
 -- or rolls back. It uses nothing of the schema, because the role that commits may have no privilege
 -- there.
 CREATE OR REPLACE FUNCTION _skein_wake_sleepers() RETURNS TRIGGER LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp AS $$
+SET search_path = pg_catalog, pg_temp SET debug_print_plan = off AS $$
 DECLARE
     channel TEXT;
 BEGIN

@@ -149,12 +149,13 @@ BEGIN
     RETURN _skein_escaped(convert_from(substr(bytes, 1, kept), getdatabaseencoding()));
 END $$;
 
+-- Errors end up in logs, so this and the next functions do not quote what they refuse.
 CREATE OR REPLACE FUNCTION _skein_parsed_json(argument TEXT, value TEXT) RETURNS JSONB
 LANGUAGE plpgsql STRICT AS $$
 BEGIN
     RETURN value::jsonb;
 EXCEPTION WHEN data_exception OR statement_too_complex THEN
-    PERFORM _skein_refuse(argument, value, 'valid JSON');
+    PERFORM _skein_refuse(argument, 'this text', 'valid JSON');
 END $$;
 
 -- Refuses JSON that some decoders cannot read; see `core::require_json`.
@@ -173,7 +174,7 @@ BEGIN
         AND (parsed @? 'strict $.**{128} ? (@.type() == "array" || @.type() == "object")'
             OR parsed @? 'strict $.** ? (@.abs() > 1.7976931348623158e308)')
     THEN
-        PERFORM _skein_refuse(argument, value,
+        PERFORM _skein_refuse(argument, 'this text',
             'JSON of up to 128 levels, with numbers that fit a double,');
     END IF;
     RETURN _skein_escaped(value);
@@ -194,7 +195,7 @@ BEGIN
         INTO stored, is_refused FROM jsonb_each(headers) AS h;
     END IF;
     IF is_refused OR octet_length(stored) > 8192 THEN
-        PERFORM _skein_refuse('headers', headers::text,
+        PERFORM _skein_refuse('headers', 'this text',
             'an object of named strings, up to 8192 bytes,');
     END IF;
     RETURN _skein_escaped(stored);

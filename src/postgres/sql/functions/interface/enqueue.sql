@@ -28,50 +28,62 @@ BEGIN
     slots := coalesce(_skein_number_option(options, 'concurrency_limit', 1), 1);
 END $$;
 
--- Enqueues payloads that have been checked, all with the same options.
-CREATE OR REPLACE FUNCTION _skein_enqueue_checked(queue TEXT, payloads TEXT[], options TEXT)
-RETURNS TABLE (id BIGINT, outcome TEXT) LANGUAGE plpgsql AS $$
-DECLARE
-    stored_queue CONSTANT TEXT := _skein_required_name('queue', queue);
-    given CONSTANT JSONB := _skein_checked_options(options,
+-- The other options of an enqueue. `given` has all of them.
+CREATE OR REPLACE FUNCTION _skein_enqueue_options(options TEXT, OUT given JSONB,
+    OUT run_at DOUBLE PRECISION, OUT delay DOUBLE PRECISION, OUT max_wait DOUBLE PRECISION,
+    OUT after_ids BIGINT[], OUT even_if_failed BOOLEAN)
+LANGUAGE plpgsql AS $$
+BEGIN
+    given := _skein_checked_options(options,
         '{run_at, delay_s, priority, max_attempts, expires_s, unique_key,
         unique_holds_while_running, unique_period_s, unique_replaces_payload, unique_moves_due_time,
         unique_max_wait_s, concurrency_key, concurrency_limit, headers, after, even_if_failed}');
-    job CONSTANT RECORD := _skein_job_options(given);
-    run_at CONSTANT DOUBLE PRECISION := _skein_seconds_option(given, 'run_at');
-    max_wait CONSTANT DOUBLE PRECISION :=
-        _skein_seconds_option(given, 'unique_max_wait_s', 'more than zero');
-    size CONSTANT INTEGER[] := ARRAY[cardinality(payloads)];
-    job_numbers BIGINT[];
-    dependencies BIGINT[];
-BEGIN
+    run_at := _skein_seconds_option(given, 'run_at');
+    delay := _skein_seconds_option(given, 'delay_s');
     PERFORM _skein_refuse_together(given, 'run_at', 'delay_s');
-    IF max_wait IS NOT NULL AND job.on_conflict NOT LIKE '%move%' THEN
+    max_wait := _skein_seconds_option(given, 'unique_max_wait_s', 'more than zero');
+    IF max_wait IS NOT NULL AND given ->> 'unique_key' IS NOT NULL
+        AND NOT _skein_flag_option(given, 'unique_moves_due_time')
+    THEN
         PERFORM _skein_refuse('unique_moves_due_time', 'false',
             'with unique_max_wait_s, only true');
     END IF;
-    SELECT array_agg(n ORDER BY n, d.id), array_agg(d.id ORDER BY n, d.id)
-    INTO job_numbers, dependencies
-    FROM generate_series(1, size[1]) AS n,
-        (SELECT DISTINCT _skein_whole_number('after', element::numeric) AS id
-            FROM unnest(_skein_array_option(given, 'after', 'number')) AS element) AS d;
-    FOR id, outcome IN SELECT added.id, added.outcome FROM _skein_enqueue_batch(clock => NULL,
-        queues => array_fill(stored_queue, size), payloads => payloads,
-        priorities => array_fill(job.priority, size),
-        all_max_attempts => array_fill(job.max_attempts, size),
-        all_headers => array_fill(job.headers, size),
-        run_ats => array_fill(ceil(run_at)::bigint, size),
-        exact_run_ats => array_fill(CASE WHEN abs(run_at) < 4e12 THEN (run_at * 1e6)::bigint END,
-            size),
-        delays => '{}', exact_delays => array_fill(_skein_seconds_option(given, 'delay_s'), size),
-        lifetimes => '{}', exact_lifetimes => array_fill(job.lifetime, size),
-        unique_keys => array_fill(job.unique_key, size),
-        are_unique_running => array_fill(job.is_unique_running, size), unique_periods => '{}',
-        exact_unique_periods => array_fill(job.unique_period, size),
-        on_conflicts => array_fill(job.on_conflict, size), max_waits => array_fill(max_wait, size),
-        limit_keys => array_fill(job.limit_key, size), limits => array_fill(job.slots, size),
-        after_numbers => job_numbers, after_ids => dependencies,
-        even_if_faileds => array_fill(_skein_flag_option(given, 'even_if_failed'), size)) AS added
+    after_ids := ARRAY(SELECT DISTINCT _skein_whole_number('after', element::numeric)
+        FROM unnest(_skein_array_option(given, 'after', 'number')) AS element);
+    even_if_failed := _skein_flag_option(given, 'even_if_failed');
+END $$;
+
+-- Enqueues payloads that have been checked. `all_options` has one element for each, or one for all.
+CREATE OR REPLACE FUNCTION _skein_enqueue_checked(queue TEXT, payloads TEXT[],
+    VARIADIC all_options TEXT[])
+RETURNS TABLE (id BIGINT, outcome TEXT) LANGUAGE plpgsql
+SET plan_cache_mode = force_generic_plan SET jit = off AS $$
+DECLARE
+    stored_queue CONSTANT TEXT := _skein_required_name('queue', queue);
+BEGIN
+    FOR id, outcome IN WITH jobs AS (
+        SELECT generate_series(n, n + cardinality(payloads) - cardinality(all_options)) AS number,
+            own.run_at, own.delay, own.max_wait, own.after_ids, own.even_if_failed, common.*
+        FROM unnest(all_options) WITH ORDINALITY AS o (options, n),
+            _skein_enqueue_options(options) AS own, _skein_job_options(own.given) AS common
+    ), dependencies AS (
+        SELECT number, unnest(after_ids) AS after_id FROM jobs
+    )
+    SELECT (added).id, (added).outcome FROM (SELECT _skein_enqueue_batch(clock => NULL,
+        queues => array_agg(stored_queue), payloads => payloads, priorities => array_agg(priority),
+        all_max_attempts => array_agg(max_attempts), all_headers => array_agg(headers),
+        run_ats => array_agg(ceil(run_at)::bigint),
+        exact_run_ats => array_agg(CASE WHEN abs(run_at) < 4e12 THEN (run_at * 1e6)::bigint END),
+        delays => '{}', exact_delays => array_agg(delay),
+        lifetimes => '{}', exact_lifetimes => array_agg(lifetime),
+        unique_keys => array_agg(unique_key), are_unique_running => array_agg(is_unique_running),
+        unique_periods => '{}', exact_unique_periods => array_agg(unique_period),
+        on_conflicts => array_agg(on_conflict), max_waits => array_agg(max_wait),
+        limit_keys => array_agg(limit_key), limits => array_agg(slots),
+        after_numbers => (SELECT array_agg(d.number) FROM dependencies d),
+        after_ids => (SELECT array_agg(d.after_id) FROM dependencies d),
+        even_if_faileds => array_agg(even_if_failed)) AS added
+        FROM jobs HAVING count(*) > 0) AS batch
     LOOP
         IF outcome = 'unknown' THEN
             PERFORM _skein_refuse('after', id::text,
@@ -175,15 +187,24 @@ LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
+    stored_payloads TEXT[];
+    all_options TEXT[] := ARRAY[options::text];
 BEGIN
     IF _skein_checked_payload('payloads',
         _skein_required('payloads', payloads::text)) !~ E'^\\s*\\['
     THEN
-        PERFORM _skein_refuse('payloads', payloads::text, 'a JSON array');
+        PERFORM _skein_refuse('payloads', 'this text', 'a JSON array');
     END IF;
-    RETURN QUERY SELECT * FROM _skein_enqueue_checked(queue,
-        ARRAY(SELECT _skein_escaped(json_array_elements(payloads::text::json)::text)),
-        options::text);
+    stored_payloads :=
+        ARRAY(SELECT _skein_escaped(json_array_elements(payloads::text::json)::text));
+    IF jsonb_typeof(_skein_parsed_json('options', options::text)) = 'array' THEN
+        all_options := ARRAY(SELECT json_array_elements(options::text::json)::text);
+        IF cardinality(all_options) <> cardinality(stored_payloads) THEN
+            PERFORM _skein_refuse('options', options::text,
+                'a JSON object, or an array with one for each payload,');
+        END IF;
+    END IF;
+    RETURN QUERY SELECT * FROM _skein_enqueue_checked(queue, stored_payloads, VARIADIC all_options);
 END $$;
 
 COMMENT ON FUNCTION skein_enqueue_many(TEXT, ANYCOMPATIBLE, ANYCOMPATIBLE, REGCLASS) IS

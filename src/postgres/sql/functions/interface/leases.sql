@@ -12,28 +12,26 @@ CREATE OR REPLACE FUNCTION skein_claim(queue TEXT, worker TEXT, max_count BIGINT
     options ANYCOMPATIBLE = '{}', anchor REGCLASS = 'skein_parts')
 RETURNS TABLE (id BIGINT, payload TEXT, claim_number BIGINT, max_claims BIGINT, headers TEXT)
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off
+SET enable_seqscan = off SET enable_bitmapscan = off SET enable_memoize = off SET jit = off
 SET enable_hashjoin = off SET enable_mergejoin = off SET plan_cache_mode = force_generic_plan AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
-    is_job BOOLEAN;
     pause DOUBLE PRECISION;
 BEGIN
     PERFORM _skein_require_read_committed();
-    FOR is_job, pause, id, payload, claim_number, max_claims, headers IN
-        SELECT job.number > 0, job.pause, job.id, _skein_unescaped(job.payload), job.attempts,
+    FOR pause, id, payload, claim_number, max_claims, headers IN
+        SELECT job.pause, job.id, _skein_unescaped(job.payload), job.attempts,
             job.max_attempts, _skein_unescaped(job.headers)
         FROM _skein_claim_jobs(NULL, ARRAY[_skein_required_name('queue', queue)],
-            ARRAY[_skein_visibility_of(options::text)],
+            ARRAY[_skein_visibility_of(options::text)], '{1}', ARRAY[max_count],
             array_fill(_skein_escaped(_skein_required('worker', worker)),
-                ARRAY[_skein_checked_number('max_count', max_count, 1, 1000)::integer]),
-                '{}') AS job
+                ARRAY[_skein_checked_number('max_count', max_count, 1, 1000)::integer])) AS job
     LOOP
-        CONTINUE WHEN NOT is_job;
+        CONTINUE WHEN id IS NULL;
         RETURN NEXT;
     END LOOP;
-    PERFORM _skein_note_next_claim(CASE WHEN is_job THEN 0 ELSE pause END);
+    PERFORM _skein_note_next_claim(pause);
 END $$;
 
 COMMENT ON FUNCTION skein_claim(TEXT, TEXT, BIGINT, ANYCOMPATIBLE, REGCLASS) IS
@@ -46,6 +44,8 @@ CREATE OR REPLACE FUNCTION _skein_finish_one(job_id BIGINT, worker TEXT, claim_n
     result_ttl DOUBLE PRECISION = NULL, OUT is_dead BOOLEAN, OUT is_stopping BOOLEAN)
 LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
+DECLARE
+    queue_name CONSTANT TEXT := (SELECT j.queue FROM skein_jobs j WHERE j.id = job_id);
 BEGIN
     SELECT f.is_dead, f.is_stopping INTO is_dead, is_stopping
     FROM _skein_finish(NULL, ARRAY[_skein_required('id', job_id)],
@@ -53,9 +53,11 @@ BEGIN
         ARRAY[_skein_required('claim_number', claim_number)], ARRAY[action],
         ARRAY[ceil(seconds)::bigint],
         ARRAY[coalesce(_skein_storable_error(error), '')], ARRAY[delay], ARRAY[max_delay],
-        ARRAY[CASE WHEN max_delay IS NOT NULL THEN random() END],
-        ARRAY(SELECT j.queue FROM skein_jobs j WHERE j.id = job_id AND action = 'ack'),
+        ARRAY[CASE WHEN max_delay IS NOT NULL THEN random() END], ARRAY[queue_name],
         ARRAY[result], ARRAY[ceil(result_ttl)::bigint], '{}', '{}') AS f;
+    IF FOUND AND action <> 'extend' THEN
+        PERFORM _skein_wake('jobs of ' || queue_name);
+    END IF;
 END $$;
 
 CREATE OR REPLACE FUNCTION skein_extend(id BIGINT, worker TEXT, claim_number BIGINT,

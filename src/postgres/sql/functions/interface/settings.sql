@@ -28,22 +28,22 @@ DECLARE
     max_bytes CONSTANT BIGINT := _skein_number_option(given, 'max_bytes', 1);
     when_full CONSTANT TEXT :=
         _skein_choice_option(given, 'when_full', '{wait,refuse,drop_oldest}');
-    has_changed BOOLEAN;
+    has_new_capacity BOOLEAN;
 BEGIN
     PERFORM _skein_require_read_committed();
     IF when_full <> 'wait' AND max_jobs IS NULL AND max_bytes IS NULL THEN
         PERFORM _skein_refuse('when_full', when_full, 'without max_jobs or max_bytes, only wait');
     END IF;
-    has_changed := greatest( -- unlike OR, it calls both functions
-        _skein_set_queue_settings(NULL, stored_queue, _skein_number_option(given, 'concurrency', 1),
-            _skein_number_option(given, 'key_concurrency', 1), rate.permits, rate.per, rate.burst,
-            ceil(_skein_seconds_option(given, 'keep_finished_s', 'more than zero'))::bigint),
-        _skein_set_capacity(stored_queue, max_jobs, max_bytes, when_full,
-            _skein_number_option(given, 'max_dead_letters', 1)));
-    LOOP
+    -- The capacity comes first, so that the commit locks jobs before keys, as an ack does.
+    has_new_capacity := _skein_set_capacity(stored_queue, max_jobs, max_bytes, when_full,
+        _skein_number_option(given, 'max_dead_letters', 1));
+    WHILE NOT (has_new_capacity AND _skein_can_defer()) OR _skein_commits_at_once() LOOP
         EXIT WHEN NOT _skein_count_earlier_jobs(stored_queue);
     END LOOP;
-    RETURN has_changed;
+    RETURN greatest(has_new_capacity, -- unlike OR, it always calls the function
+        _skein_set_queue_settings(NULL, stored_queue, _skein_number_option(given, 'concurrency', 1),
+            _skein_number_option(given, 'key_concurrency', 1), rate.permits, rate.per, rate.burst,
+            ceil(_skein_seconds_option(given, 'keep_finished_s', 'more than zero'))::bigint));
 END $$;
 
 COMMENT ON FUNCTION skein_replace_settings(TEXT, ANYCOMPATIBLE, REGCLASS) IS

@@ -73,16 +73,27 @@ END $$;
 
 -- Moves saved offsets forward. Returns the array index of each one that has moved.
 CREATE OR REPLACE FUNCTION _skein_save_offsets(topics TEXT[], names TEXT[], offsets BIGINT[])
-RETURNS SETOF BIGINT LANGUAGE plpgsql AS $$
+RETURNS SETOF BIGINT LANGUAGE plpgsql
+SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
     request RECORD;
+    locked_row TID;
 BEGIN
     FOR request IN SELECT * FROM unnest(topics, names, offsets) WITH ORDINALITY
         AS r (topic, name, saved, number) ORDER BY r.topic, r.name, r.number
     LOOP
-        INSERT INTO skein_consumers AS c VALUES (request.topic, request.name, request.saved)
-        ON CONFLICT (topic, name) DO UPDATE SET saved = EXCLUDED.saved
-        WHERE EXCLUDED.saved > c.saved;
+        -- An upsert alone would read all dead versions of the row; see `_skein_find_watermark`.
+        SELECT c.ctid INTO locked_row FROM skein_consumers c
+        WHERE c.topic = request.topic AND c.name BETWEEN request.name AND request.name
+        ORDER BY c.name DESC LIMIT 1 FOR NO KEY UPDATE;
+        IF FOUND THEN
+            UPDATE skein_consumers c SET saved = request.saved
+            WHERE c.ctid = locked_row AND request.saved > c.saved;
+        ELSE
+            INSERT INTO skein_consumers AS c VALUES (request.topic, request.name, request.saved)
+            ON CONFLICT (topic, name) DO UPDATE SET saved = EXCLUDED.saved
+            WHERE EXCLUDED.saved > c.saved;
+        END IF;
         IF FOUND THEN
             RETURN NEXT request.number;
         END IF;

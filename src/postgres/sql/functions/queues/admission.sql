@@ -1,116 +1,55 @@
 -- Decides which pending jobs a claim may take from a queue with stored settings.
 --
--- Other claims cannot see the jobs and permits that a claim has taken until it commits. So the
--- claims of a queue with a limit or a rate wait for each other, and a claim locks the bucket of
--- each key that has a rate. It may be part of a long transaction, so the others wait only briefly
--- for the queue, and not at all for a bucket. They then return without those jobs, and look again
--- after `_skein_locked_pause`.
+-- Other claims cannot see the permits that a claim has taken until it commits, so it locks the
+-- bucket of each rate. It may be part of a long transaction, so the others do not wait for a locked
+-- bucket. They go without the jobs that need its permits, and are woken by the commit.
 
--- In microseconds.
+-- The microseconds after which a claim looks again if another transaction was in its way, since a
+-- rollback wakes nobody.
 CREATE OR REPLACE FUNCTION _skein_locked_pause()
-RETURNS BIGINT LANGUAGE sql IMMUTABLE AS 'SELECT 1000000';
+RETURNS BIGINT LANGUAGE sql IMMUTABLE AS 'SELECT 250000';
 
--- Whether a claim has to ask `_skein_admit_jobs`. The slots of keys already obey their limits.
-CREATE OR REPLACE FUNCTION _skein_needs_admission(queue_name TEXT) RETURNS SETOF BOOLEAN
-LANGUAGE sql STABLE AS $$
-    SELECT EXISTS (SELECT FROM skein_queue_settings s
-            WHERE s.queue = queue_name
-                AND num_nonnulls(s.concurrency, s.permits, s.next_key) > 0 OFFSET 0)
-        OR EXISTS (SELECT FROM skein_key_settings s
-            WHERE s.queue COLLATE "POSIX" = queue_name AND s.permits IS NOT NULL OFFSET 0)
-$$;
-
--- Does what the settings leave to claims. `checks_keys` says that a key may have more pending jobs
--- than a lowered `key_concurrency` allows, and `is_unfinished` that the next claim can go on.
-CREATE OR REPLACE FUNCTION _skein_prepare_admission(queue_name TEXT, clock DOUBLE PRECISION,
-    OUT checks_keys BOOLEAN, OUT is_unfinished BOOLEAN)
-LANGUAGE plpgsql AS $$
-BEGIN
-    checks_keys := EXISTS (SELECT FROM skein_queue_settings s
-        WHERE s.queue = queue_name AND s.next_key IS NOT NULL);
-    is_unfinished := false;
-    IF checks_keys AND pg_try_advisory_xact_lock(_skein_claims_lock(queue_name)) THEN
-        is_unfinished := _skein_apply_key_concurrency(queue_name, clock);
-    END IF;
-    is_unfinished := _skein_wake_paced_keys(queue_name, clock) OR is_unfinished;
-END $$;
-
--- Takes the lock of a queue's claims, and returns false if another transaction keeps it for too
--- long.
-CREATE OR REPLACE FUNCTION _skein_lock_claims(queue_name TEXT) RETURNS BOOLEAN
-LANGUAGE plpgsql SET lock_timeout = '150ms' AS $$
-BEGIN
-    IF pg_try_advisory_xact_lock(_skein_claims_lock(queue_name)) THEN
-        RETURN true;
-    END IF;
-    BEGIN
-        PERFORM pg_advisory_xact_lock(_skein_claims_lock(queue_name));
-        RETURN true;
-    EXCEPTION WHEN lock_not_available OR deadlock_detected THEN
-        RETURN false;
-    END;
-END $$;
-
--- What the settings of the queue itself allow: how many more jobs may be processing, and how many
--- may take a permit. NULL is no limit. `retry_at` is the microsecond at which there may be more
--- `permits`. A claim without permits may take jobs that have begun, but only if it `is_locked`.
---
--- It looks first without the lock, and takes that only if the claim may get a job. Otherwise a
--- claim that goes on to its next queue would keep the lock, and could wait for one that has the
--- opposite order.
-CREATE OR REPLACE FUNCTION _skein_queue_allowance(queue_name TEXT, clock DOUBLE PRECISION,
-    checks_keys BOOLEAN, OUT places BIGINT, OUT permits BIGINT, OUT retry_at BIGINT,
-    OUT is_locked BOOLEAN)
+-- The permits that the rate of a queue has at hand, and the microsecond at which it may have more.
+-- If there are any, the bucket stays locked. `settings` need not be the newest version of its row.
+CREATE OR REPLACE FUNCTION _skein_lock_queue_permits(settings skein_queue_settings,
+    clock DOUBLE PRECISION, OUT permits BIGINT, OUT retry_at BIGINT)
 LANGUAGE plpgsql AS $$
 DECLARE
-    settings skein_queue_settings;
-    now BIGINT;
-    has_clock_gone_back BOOLEAN;
+    now BIGINT := _skein_exact_now(clock);
+    filling CONSTANT BIGINT := now - (settings.arrival - settings.spacing * settings.burst);
 BEGIN
-    is_locked := false;
-    LOOP
-        SELECT * INTO settings FROM skein_queue_settings s WHERE s.queue = queue_name;
-        now := _skein_exact_now(clock);
-        has_clock_gone_back := (settings.arrival - settings.spacing * settings.burst > now) IS TRUE;
-        SELECT * INTO permits, retry_at
-        FROM _skein_bucket(settings.arrival, settings.spacing, settings.burst, now);
-        places := CASE WHEN settings.concurrency IS NOT NULL THEN settings.concurrency - (
-            SELECT count(*) FROM skein_jobs j
-            WHERE j.queue = queue_name AND j.state = _skein_processing()) END;
-        EXIT WHEN is_locked;
-
-        IF settings.concurrency IS NULL AND settings.permits IS NULL AND NOT checks_keys
-            OR NOT has_clock_gone_back AND (places <= 0
-                OR permits <= 0 AND NOT EXISTS (SELECT FROM _skein_begun_jobs(queue_name, 1)))
-        THEN
-            RETURN;
-        END IF;
-        is_locked := _skein_lock_claims(queue_name);
-        IF NOT is_locked THEN
-            SELECT NULL, 0, _skein_exact_now(clock) + _skein_locked_pause()
-            INTO places, permits, retry_at;
-            RETURN;
-        END IF;
-    END LOOP;
-    IF has_clock_gone_back THEN
+    IF filling BETWEEN 0 AND settings.spacing - 1 THEN
+        SELECT 0, now + settings.spacing - filling INTO permits, retry_at;
+        RETURN;
+    END IF;
+    SELECT * INTO settings FROM skein_queue_settings s
+    WHERE s.ctid = (SELECT * FROM _skein_find_settings_tid(settings.queue))
+    FOR NO KEY UPDATE SKIP LOCKED;
+    now := _skein_exact_now(clock);
+    IF NOT FOUND THEN
+        SELECT 0, now + _skein_locked_pause() INTO permits, retry_at;
+        RETURN;
+    ELSIF filling < 0 THEN -- the clock has gone back
         UPDATE skein_queue_settings s
         SET arrival = _skein_arrival_after(0, s.arrival, s.spacing, s.burst, now)
-        WHERE s.queue = queue_name;
+        WHERE s.queue = settings.queue;
     END IF;
+    SELECT * INTO permits, retry_at
+    FROM _skein_bucket(settings.arrival, settings.spacing, settings.burst, now);
 END $$;
 
 -- Whether the rate of a key allows one more job after `taken` others. If it does, the bucket stays
 -- locked. If it does not, `retry_at` is the microsecond at which it may.
 CREATE OR REPLACE FUNCTION _skein_lock_key_permit(queue_name TEXT, key_name TEXT, taken BIGINT,
-    clock DOUBLE PRECISION, OUT has_rate BOOLEAN, OUT retry_at BIGINT)
+    clock DOUBLE PRECISION, OUT retry_at BIGINT)
 LANGUAGE plpgsql AS $$
 DECLARE
     settings skein_key_settings;
     now BIGINT;
 BEGIN
-    has_rate := EXISTS (SELECT FROM skein_key_settings s
-        WHERE s.queue = queue_name AND s.key = key_name AND (s.permits IS NOT NULL) IS TRUE);
-    IF has_rate THEN
+    IF EXISTS (SELECT FROM skein_key_settings s
+        WHERE s.queue = queue_name AND s.key = key_name AND (s.permits IS NOT NULL) IS TRUE)
+    THEN
         SELECT * INTO settings FROM skein_key_settings s
         WHERE s.queue = queue_name AND s.key = key_name FOR NO KEY UPDATE SKIP LOCKED;
         now := _skein_exact_now(clock);
@@ -128,7 +67,7 @@ BEGIN
     RETURN (SELECT coalesce(
             (SELECT s.concurrency FROM skein_key_settings s
                 WHERE s.queue = queue_name AND s.key = key_name),
-            (SELECT s.key_concurrency FROM skein_queue_settings s WHERE s.queue = queue_name),
+            (SELECT s.key_concurrency FROM _skein_find_settings(queue_name) AS s),
             l.slot_count)
         - (SELECT count(*)
             FROM _skein_jobs_of_key(l.queue, l.key, l.first, _skein_processing(), NULL))
@@ -165,75 +104,106 @@ BEGIN
     RETURN false;
 END $$;
 
--- Locks up to `max_jobs` of the jobs in `scanned` that the settings admit, and returns a range for
--- each, which begins with that job. `ids` and `paced_keys` are for `_skein_take_permits`.
--- `retry_at` is the microsecond at which time alone may admit another job, and `began_at` that in
--- which the claim began.
---
--- With `has_more_dead` or `checks_keys`, any number of jobs may be refused, so it stops after some.
-CREATE OR REPLACE FUNCTION _skein_admit_jobs(queue_name TEXT, scanned skein_ranges,
-    clock DOUBLE PRECISION, began_at BIGINT, max_jobs BIGINT, skips_suspects BOOLEAN,
-    has_more_dead BOOLEAN, checks_keys BOOLEAN, OUT ranges skein_ranges, OUT ids BIGINT[],
-    OUT paced_keys TEXT[], OUT retry_at BIGINT)
+-- Narrows a search down to the jobs that the settings admit, one by one. `free_places` and
+-- `permits` are those of the queue, or NULL. `counts_keys` is NULL if the slots of all keys obey
+-- their limits. Otherwise it says whether this is the one claim that may count and take their jobs.
+CREATE OR REPLACE FUNCTION _skein_narrow_search(INOUT search skein_search, clock DOUBLE PRECISION,
+    now BIGINT, free_places BIGINT, permits BIGINT, counts_keys BOOLEAN)
 LANGUAGE plpgsql AS $$
 DECLARE
-    now CONSTANT BIGINT := _skein_to_seconds(began_at);
+    -- While keys are counted, any number of jobs may be refused.
     max_candidates CONSTANT BIGINT :=
-        CASE WHEN has_more_dead OR checks_keys THEN max_jobs + _skein_sweep_size() END;
-    allowance RECORD;
-    unreserved_places BIGINT; -- those that no job with a lapsed lease keeps
+        CASE WHEN counts_keys IS NOT NULL THEN search.max_jobs + _skein_sweep_size() END;
     candidates REFCURSOR;
     is_full BOOLEAN := false;
     job RECORD;
-    permit RECORD;
+    retry_at BIGINT;
+    ids BIGINT[] := '{}';
+    paced_keys TEXT[] := '{}'; -- of the admitted jobs that need a permit
     started_keys TEXT[] := '{}'; -- of the admitted jobs that were not running before
 BEGIN
-    SELECT '{}', '{}', '{}', _skein_next_key_wake(queue_name, began_at)
-    INTO ranges, ids, paced_keys, retry_at;
-    IF NOT EXISTS (SELECT FROM _skein_first_jobs(queue_name, scanned, 1)) THEN
-        RETURN; -- without the lock, which others would have to wait for
-    END IF;
-    allowance := _skein_queue_allowance(queue_name, clock, checks_keys);
-    IF allowance.places IS NOT NULL THEN
-        unreserved_places := allowance.places - (SELECT count(*)
-            FROM _skein_lapsed_jobs(queue_name));
-    END IF;
-    OPEN candidates FOR SELECT * FROM _skein_first_jobs(queue_name, scanned, max_candidates);
-    WHILE cardinality(ids) < least(max_jobs, allowance.places) LOOP
-        IF NOT is_full AND cardinality(started_keys) >= unreserved_places THEN
+    OPEN candidates FOR
+        SELECT * FROM _skein_first_jobs(search.queue, search.ranges, max_candidates);
+    search.ranges := '{}';
+    WHILE cardinality(ids) < search.max_jobs LOOP
+        IF NOT is_full AND cardinality(started_keys) >= free_places THEN
             is_full := true; -- only a job that occupies a place can still be taken
             CLOSE candidates;
-            OPEN candidates FOR SELECT * FROM _skein_lapsed_jobs(queue_name) AS j
+            OPEN candidates FOR SELECT * FROM _skein_lapsed_jobs(search.queue) AS j
                 ORDER BY j.job_position;
         END IF;
         FETCH candidates INTO job;
         EXIT WHEN NOT FOUND;
-        CONTINUE WHEN job.expires_at <= now OR skips_suspects AND job.is_suspect
+        CONTINUE WHEN job.expires_at <= now OR search.max_suspects = 0 AND job.is_suspect
             OR job.id = ANY (ids);
-        IF allowance.permits <= 0 AND NOT (job.has_begun AND allowance.is_locked) THEN
-            retry_at := least(retry_at, allowance.retry_at);
-            EXIT WHEN NOT allowance.is_locked;
+        IF cardinality(paced_keys) >= permits AND NOT job.has_begun THEN
             CONTINUE WHEN is_full;
             CLOSE candidates;
-            OPEN candidates FOR SELECT * FROM _skein_begun_jobs(queue_name, max_candidates);
+            OPEN candidates FOR SELECT * FROM _skein_begun_jobs(search.queue, max_candidates);
             CONTINUE;
         END IF;
-        CONTINUE WHEN checks_keys AND NOT job.is_lapsed AND NOT _skein_key_has_room(queue_name,
-            job.limit_key, cardinality(array_positions(started_keys, job.limit_key)));
-        permit := _skein_lock_key_permit(queue_name,
+        CONTINUE WHEN counts_keys IS NOT NULL AND job.limit_key IS NOT NULL AND NOT job.is_lapsed
+            AND NOT (counts_keys AND _skein_key_has_room(search.queue, job.limit_key,
+                cardinality(array_positions(started_keys, job.limit_key))));
+        retry_at := _skein_lock_key_permit(search.queue,
             CASE WHEN NOT job.has_begun THEN job.limit_key END,
             cardinality(array_positions(paced_keys, job.limit_key)), clock);
-        retry_at := least(retry_at, permit.retry_at);
-        CONTINUE WHEN permit.retry_at IS NOT NULL
-            OR NOT _skein_lock_candidate(queue_name, job.id, job.job_position, job.is_lapsed, now);
+        search.retry_at := least(search.retry_at, retry_at);
+        CONTINUE WHEN retry_at IS NOT NULL OR NOT
+            _skein_lock_candidate(search.queue, job.id, job.job_position, job.is_lapsed, now);
 
-        ranges := ranges + skein_ranges(skein_range(job.job_position, job.job_position, '[]'));
+        search.ranges :=
+            search.ranges + skein_ranges(skein_range(job.job_position, job.job_position, '[]'));
         ids := ids || job.id;
-        allowance.permits := allowance.permits - (NOT job.has_begun)::int;
-        paced_keys := array_append(paced_keys, CASE WHEN permit.has_rate THEN job.limit_key END);
-        IF NOT job.is_lapsed THEN
-            started_keys := array_append(started_keys, job.limit_key);
-        END IF;
+        paced_keys := paced_keys || CASE WHEN NOT job.has_begun THEN ARRAY[job.limit_key] END;
+        started_keys := started_keys || CASE WHEN NOT job.is_lapsed THEN ARRAY[job.limit_key] END;
     END LOOP;
     CLOSE candidates;
+END $$;
+
+-- Restricts a search to what the settings allow. Most often that is only a number of jobs.
+CREATE OR REPLACE FUNCTION _skein_admit_jobs(INOUT search skein_search, clock DOUBLE PRECISION,
+    now BIGINT)
+LANGUAGE plpgsql AS $$
+DECLARE
+    settings skein_queue_settings;
+    counts_keys BOOLEAN;
+    free_places BIGINT;
+    is_contended BOOLEAN;
+    permits BIGINT;
+    next_permit_at BIGINT;
+BEGIN
+    SELECT * INTO settings FROM _skein_find_settings(search.queue);
+    IF settings.next_key IS NOT NULL THEN -- a new `key_concurrency` has not reached all keys
+        counts_keys := EXISTS (SELECT FROM skein_queue_settings s WHERE s.queue = search.queue
+            FOR NO KEY UPDATE SKIP LOCKED);
+        IF counts_keys THEN
+            search.is_unfinished :=
+                _skein_apply_key_concurrency(search.queue, clock) OR search.is_unfinished;
+            search.ranges := (_skein_read_watermark('queue ' || search.queue)).ranges;
+        END IF;
+    END IF;
+
+    -- A claim must not keep places or permits from others unless it has jobs for them.
+    search.max_jobs :=
+        (SELECT count(*) FROM _skein_first_jobs(search.queue, search.ranges, search.max_jobs));
+    IF search.max_jobs > 0 AND settings.concurrency IS NOT NULL THEN
+        SELECT * INTO search.max_jobs, free_places, is_contended
+        FROM _skein_reserve_places(search.queue, settings.concurrency, search.max_jobs);
+    END IF;
+    IF search.max_jobs > 0 AND settings.permits IS NOT NULL THEN
+        SELECT * INTO permits, next_permit_at FROM _skein_lock_queue_permits(settings, clock);
+    END IF;
+    search.retry_at := least(search.retry_at, CASE WHEN permits = 0 THEN next_permit_at END, CASE
+        WHEN is_contended OR counts_keys IS NOT NULL
+        THEN _skein_exact_now(clock) + _skein_locked_pause() END);
+
+    IF search.max_jobs = 0 THEN
+        search.ranges := '{}';
+    ELSIF least(free_places, permits) < search.max_jobs OR search.is_paced
+        OR counts_keys IS NOT NULL
+    THEN
+        search := _skein_narrow_search(search, clock, now, free_places, permits, counts_keys);
+    END IF;
+    search.is_paced := search.is_paced OR permits > 0;
 END $$;

@@ -5,17 +5,17 @@
 -- priority that wait for one. admission.sql does that for the rate of a queue, and this file for
 -- the rate of a key.
 
--- Called for a locked job that has got a new step. The current claim becomes its first attempt.
-CREATE OR REPLACE FUNCTION _skein_note_new_step(leased_id BIGINT) RETURNS VOID
+-- Called for locked jobs that have got a new step. The current claim becomes their first attempt.
+CREATE OR REPLACE FUNCTION _skein_note_new_steps(ids BIGINT[]) RETURNS VOID
 LANGUAGE plpgsql AS $$
 BEGIN
     UPDATE skein_jobs j SET has_begun = true, expires_at = NULL, lapses = 0,
         uncounted = j.attempts - 1,
         max_attempts = _skein_add(j.max_attempts, j.attempts - 1 - j.uncounted)
-    WHERE j.id = leased_id AND (NOT j.has_begun OR j.uncounted < j.attempts - 1);
+    WHERE j.id = ANY (ids) AND (NOT j.has_begun OR j.uncounted < j.attempts - 1);
     IF FOUND THEN
         UPDATE skein_bounded_jobs b SET rank = NULL
-        WHERE b.id = leased_id AND (b.rank IS NOT NULL) IS TRUE;
+        WHERE b.id = ANY (ids) AND (b.rank IS NOT NULL) IS TRUE;
     END IF;
 END $$;
 

@@ -5,66 +5,13 @@
 -- that table. A writer therefore does not see what other open transactions add, and together they
 -- can exceed the capacity by that much.
 
--- The totals of a queue; zeros if it has none.
-CREATE OR REPLACE FUNCTION _skein_usage_of(queue_name TEXT)
-RETURNS TABLE (jobs BIGINT, bytes BIGINT, dead_letters BIGINT, dropped_jobs BIGINT,
-    dropped_dead_letters BIGINT)
-LANGUAGE sql STABLE AS $$
-    SELECT coalesce(sum(u.jobs), 0)::bigint, coalesce(sum(u.bytes), 0)::bigint,
-        coalesce(sum(u.dead_letters), 0)::bigint, coalesce(sum(u.dropped_jobs), 0)::bigint,
-        coalesce(sum(u.dropped_dead_letters), 0)::bigint
-    FROM skein_usage u WHERE u.queue = queue_name
-$$;
-
--- Locks the rows of a queue's usage that nobody else has locked. A transaction with its own
--- snapshot fails on a row that others have written since. It tries only once there are many, to
--- spare a subtransaction.
-CREATE OR REPLACE FUNCTION _skein_lock_free_usage(queue_name TEXT)
-RETURNS TID[] LANGUAGE plpgsql AS $$
-BEGIN
-    IF current_setting('transaction_isolation') = 'read committed' THEN
-        RETURN ARRAY(SELECT u.ctid FROM skein_usage u WHERE u.queue = queue_name
-            FOR UPDATE SKIP LOCKED);
-    ELSIF (SELECT count(*) FROM skein_usage u WHERE u.queue = queue_name) < 64 THEN
-        RETURN '{}';
-    END IF;
-    BEGIN
-        RETURN ARRAY(SELECT u.ctid FROM skein_usage u WHERE u.queue = queue_name
-            FOR UPDATE SKIP LOCKED);
-    EXCEPTION WHEN serialization_failure THEN
-        RETURN '{}';
-    END;
-END $$;
-
--- Merges a change with those rows, or gives it a row of its own.
-CREATE OR REPLACE FUNCTION _skein_add_usage(queue_name TEXT, more_jobs BIGINT = 0,
-    more_bytes BIGINT = 0, more_letters BIGINT = 0, job_drops BIGINT = 0, letter_drops BIGINT = 0)
-RETURNS VOID LANGUAGE plpgsql AS $$
-DECLARE
-    free_rows CONSTANT TID[] := _skein_lock_free_usage(queue_name);
-BEGIN
-    IF free_rows = '{}' THEN
-        INSERT INTO skein_usage (queue, jobs, bytes, dead_letters, dropped_jobs,
-            dropped_dead_letters)
-        VALUES (queue_name, more_jobs, more_bytes, more_letters, job_drops, letter_drops);
-        RETURN;
-    END IF;
-    WITH merged AS (DELETE FROM skein_usage u WHERE u.ctid = ANY (free_rows[2:]))
-    UPDATE skein_usage u SET (jobs, bytes, dead_letters, dropped_jobs, dropped_dead_letters) = (
-        SELECT sum(f.jobs) + more_jobs, sum(f.bytes) + more_bytes,
-            sum(f.dead_letters) + more_letters,
-            sum(f.dropped_jobs) + job_drops, sum(f.dropped_dead_letters) + letter_drops
-        FROM skein_usage f WHERE f.ctid = ANY (free_rows))
-    WHERE u.ctid = free_rows[1];
-END $$;
-
 -- Adds to the jobs and bytes by which this transaction has enlarged a queue, and returns the sums.
 CREATE OR REPLACE FUNCTION _skein_own_growth(queue_name TEXT, INOUT jobs BIGINT = 0,
     INOUT bytes BIGINT = 0)
 LANGUAGE plpgsql AS $$
 DECLARE
     by_queue CONSTANT JSONB := coalesce(nullif(current_setting('skein.growth', true), ''), '{}');
-    name CONSTANT TEXT := _skein_claims_lock(queue_name); -- a number for this queue of this schema
+    name CONSTANT TEXT := _skein_settings_lock(queue_name); -- identifies the queue and its schema
 BEGIN
     jobs := jobs + coalesce((by_queue -> name -> 0)::bigint, 0);
     bytes := bytes + coalesce((by_queue -> name -> 1)::bigint, 0);
@@ -79,6 +26,8 @@ CREATE OR REPLACE FUNCTION _skein_count_jobs(queue_name TEXT, ids BIGINT[], OUT 
 LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
     letters BIGINT;
+    first_job BIGINT[];
+    first_letter BIGINT[];
 BEGIN
     WITH old AS (
         DELETE FROM skein_bounded_jobs b WHERE b.id = ANY (ids) AND (b.queue = queue_name) IS TRUE
@@ -94,11 +43,14 @@ BEGIN
     )
     SELECT jobs + count(*) FILTER (WHERE NOT n.is_dead),
         _skein_count_jobs.bytes + coalesce(sum(n.bytes), 0),
-        letters + count(*) FILTER (WHERE n.is_dead)
-    INTO jobs, bytes, letters FROM new n;
-    PERFORM _skein_add_usage(queue_name, jobs, bytes, letters),
+        letters + count(*) FILTER (WHERE n.is_dead),
+        min(ARRAY[n.rank, n.id]) FILTER (WHERE NOT n.is_dead AND n.rank IS NOT NULL),
+        min(ARRAY[n.rank, n.id]) FILTER (WHERE n.is_dead)
+    INTO jobs, bytes, letters, first_job, first_letter FROM new n;
+    PERFORM _skein_add_usage(queue_name, jobs, bytes, letters,
+            first_new_job => first_job, first_new_letter => first_letter),
         _skein_own_growth(queue_name, jobs, bytes)
-    WHERE (jobs, bytes, letters) <> (0, 0, 0);
+    WHERE (jobs, bytes, letters) <> (0, 0, 0) OR num_nonnulls(first_job, first_letter) > 0;
 END $$;
 
 -- The row that each job has in `skein_bounded_jobs` if its queue is bounded.
@@ -156,12 +108,14 @@ DECLARE
     max_rank CONSTANT BIGINT := CASE WHEN is_change
         THEN (SELECT b.rank FROM skein_bounded_jobs b WHERE b.id = ids[1])
         ELSE _skein_max_bigint() END;
+    first CONSTANT BIGINT[] := _skein_first_to_drop(queue_name, false);
     job RECORD;
     victims BIGINT[] := '{}';
     freed_bytes BIGINT := 0;
 BEGIN
     FOR job IN SELECT b.id, b.bytes FROM skein_bounded_jobs b
         WHERE b.queue = queue_name AND NOT b.is_dead AND b.rank <= max_rank
+            AND (b.rank, b.id + 0) >= (first[1], first[2])
         ORDER BY b.rank, b.id + 0
     LOOP
         CONTINUE WHEN is_change AND job.id = ids[1] OR NOT _skein_lock_for_drop(job.id, now);
@@ -238,6 +192,7 @@ SET jit = off AS $$
 DECLARE
     bounded skein_capacities;
     excess BIGINT;
+    first BIGINT[];
 BEGIN
     FOR bounded IN SELECT * FROM skein_capacities c
     WHERE c.queue = ANY (queues) AND c.max_dead_letters IS NOT NULL
@@ -246,12 +201,28 @@ BEGIN
         excess := (SELECT u.dead_letters
             FROM _skein_usage_of(bounded.queue) AS u) - bounded.max_dead_letters;
         CONTINUE WHEN excess <= 0;
+        first := _skein_first_to_drop(bounded.queue, true);
         PERFORM _skein_add_usage(bounded.queue, letter_drops => _skein_remove_dead_letters(ARRAY(
             SELECT letter.id FROM skein_bounded_jobs b CROSS JOIN LATERAL (
                 SELECT j.id FROM skein_jobs j WHERE j.id = b.id FOR UPDATE SKIP LOCKED) AS letter
             WHERE b.queue = bounded.queue AND b.is_dead
+                AND (b.rank, b.id + 0) >= (first[1], first[2])
             ORDER BY b.rank, b.id + 0 LIMIT least(excess, deaths + _skein_slice_size()))));
     END LOOP;
+END $$;
+
+CREATE OR REPLACE FUNCTION _skein_forget_counted_jobs(queue_name TEXT) RETURNS VOID
+LANGUAGE plpgsql AS $$
+BEGIN
+    WITH jobs AS (DELETE FROM skein_bounded_jobs b WHERE b.queue = queue_name RETURNING b.*)
+    INSERT INTO skein_usage (queue, jobs, bytes, dead_letters, dropped_jobs,
+        dropped_dead_letters)
+    SELECT queue_name, -total.jobs, -total.bytes, -total.letters, -u.dropped_jobs,
+        -u.dropped_dead_letters
+    FROM (SELECT count(*) FILTER (WHERE NOT is_dead) AS jobs, coalesce(sum(bytes), 0) AS bytes,
+        count(*) FILTER (WHERE is_dead) AS letters FROM jobs) AS total,
+        _skein_usage_of(queue_name) AS u;
+    PERFORM _skein_add_usage(queue_name);
 END $$;
 
 -- Sets, changes or lifts a capacity, and returns whether it has changed. A transaction that was
@@ -261,8 +232,13 @@ CREATE OR REPLACE FUNCTION _skein_set_capacity(queue_name TEXT, new_max_jobs BIG
     new_max_bytes BIGINT, new_when_full TEXT, new_max_dead_letters BIGINT)
 RETURNS BOOLEAN LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off
 SET jit = off AS $$
+DECLARE
+    is_lifted CONSTANT BOOLEAN :=
+        num_nonnulls(new_max_jobs, new_max_bytes, new_max_dead_letters) = 0;
 BEGIN
-    IF num_nonnulls(new_max_jobs, new_max_bytes, new_max_dead_letters) = 0 THEN
+    PERFORM pg_advisory_xact_lock(_skein_settings_lock(queue_name));
+    SET CONSTRAINTS skein_count_in_commit DEFERRED;
+    IF is_lifted THEN
         DELETE FROM skein_capacities c WHERE c.queue = queue_name;
     ELSE
         INSERT INTO skein_capacities
@@ -271,15 +247,8 @@ BEGIN
         ON CONFLICT DO NOTHING;
     END IF;
     IF FOUND THEN
-        WITH jobs AS (DELETE FROM skein_bounded_jobs b WHERE b.queue = queue_name RETURNING b.*)
-        INSERT INTO skein_usage (queue, jobs, bytes, dead_letters, dropped_jobs,
-            dropped_dead_letters)
-        SELECT queue_name, -total.jobs, -total.bytes, -total.letters, -u.dropped_jobs,
-            -u.dropped_dead_letters
-        FROM (SELECT count(*) FILTER (WHERE NOT is_dead) AS jobs, coalesce(sum(bytes), 0) AS bytes,
-            count(*) FILTER (WHERE is_dead) AS letters FROM jobs) AS total,
-            _skein_usage_of(queue_name) AS u;
-        PERFORM _skein_add_usage(queue_name);
+        PERFORM _skein_forget_counted_jobs(queue_name)
+        WHERE NOT is_lifted OR _skein_commits_at_once() OR NOT _skein_can_defer();
     ELSE
         UPDATE skein_capacities c SET max_jobs = new_max_jobs, max_bytes = new_max_bytes,
             when_full = new_when_full, max_dead_letters = new_max_dead_letters
@@ -321,4 +290,38 @@ BEGIN
     UPDATE skein_capacities c SET counted_through = ids[_skein_slice_size()]
     WHERE c.queue = queue_name;
     RETURN cardinality(ids) = _skein_slice_size();
+END $$;
+
+-- Setting or lifting a capacity locks a row for each job of the queue, so a transaction that may
+-- stay open leaves that to its commit. If the role that commits has no privileges, the call has
+-- done it. The library counts in slices after its commit.
+CREATE OR REPLACE FUNCTION _skein_count_in_commit() RETURNS TRIGGER LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp
+SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
+DECLARE
+    own_path CONSTANT TEXT :=
+        set_config('search_path', quote_ident(TG_TABLE_SCHEMA) || ', pg_temp', true);
+BEGIN
+    IF NOT has_table_privilege(TG_RELID, 'UPDATE') THEN
+        RETURN NULL;
+    ELSIF _skein_commits_at_once() THEN
+        RETURN NULL;
+    ELSIF TG_OP = 'DELETE' THEN
+        PERFORM _skein_forget_counted_jobs(OLD.queue)
+        WHERE NOT EXISTS (SELECT FROM skein_capacities c WHERE c.queue = OLD.queue);
+    ELSE
+        LOOP
+            EXIT WHEN NOT _skein_count_earlier_jobs(NEW.queue);
+        END LOOP;
+    END IF;
+    RETURN NULL;
+END $$;
+
+DO $$
+BEGIN
+    CREATE CONSTRAINT TRIGGER skein_count_in_commit
+    AFTER INSERT OR DELETE OR UPDATE OF max_jobs ON skein_capacities
+    INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION _skein_count_in_commit();
+EXCEPTION WHEN duplicate_object THEN
+    NULL; -- such a trigger cannot be replaced
 END $$;

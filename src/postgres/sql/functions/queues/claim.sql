@@ -1,4 +1,11 @@
--- Leases jobs to workers.
+-- Leases jobs to workers. A claim has three phases:
+--
+--     prepare   does what time and other transactions have left to claims; see preparation.sql
+--     choose    locks the first pending jobs that the stored settings admit; see admission.sql
+--     lease     gives those jobs to their workers
+--
+-- For a queue that uses no feature, each phase is one statement. Starting a statement costs more
+-- than the lookups in it, so all claims of a call share the first statement and the last one.
 
 -- Whether the next claim of a pending job is that of a crash suspect; see core/attempts.hpp. A
 -- pending job that has a worker has a lapse that is not counted yet.
@@ -8,332 +15,190 @@ RETURNS BOOLEAN LANGUAGE sql IMMUTABLE AS $$
     SELECT (lapses > 0 OR worker IS NOT NULL) AND attempts + 1 >= max_attempts
 $$;
 
--- The microsecond at which a claim that skips suspects looks again, or NULL if it has left no job.
--- The pause is `suspect_gate::poll_interval`.
-CREATE OR REPLACE FUNCTION _skein_retry_for_suspects(queue_name TEXT, now BIGINT) RETURNS BIGINT
+-- Locks the first pending jobs of a search, and records them in it.
+CREATE OR REPLACE FUNCTION _skein_choose_jobs(INOUT search skein_search, now BIGINT,
+    spare_attempts BIGINT)
 LANGUAGE plpgsql AS $$
+DECLARE
+    job RECORD;
+    ids BIGINT[];
 BEGIN
-    RETURN (SELECT now + 1000000 FROM _skein_ranges_to_scan('queue ' || queue_name) AS watermark,
-        _skein_first_jobs(queue_name, watermark.ranges, 1) LIMIT 1);
+    FOR job IN SELECT locked.* FROM _skein_job_scans(search.ranges) AS scan CROSS JOIN LATERAL (
+        SELECT _skein_ready_position(j) AS position, j.priority, j.id, j.attempts, j.max_attempts,
+            j.lapses, j.worker, octet_length(j.payload) AS size
+        FROM skein_jobs j
+        WHERE j.queue = search.queue AND j.state = _skein_pending()
+            AND _skein_ready_position(j) BETWEEN scan.low AND scan.high
+            AND (j.expires_at IS NULL OR j.expires_at > now)
+            AND (search.max_suspects IS DISTINCT FROM 0
+                OR NOT _skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker))
+        ORDER BY 1 LIMIT search.max_jobs FOR UPDATE SKIP LOCKED) AS locked
+        LIMIT search.max_jobs
+    LOOP
+        IF search.max_bytes IS NOT NULL THEN
+            search.max_bytes := search.max_bytes - job.size;
+            search.is_stopped := search.max_bytes < 0 OR job.worker IS NOT NULL
+                OR job.attempts >= job.max_attempts - spare_attempts;
+            EXIT WHEN search.is_stopped;
+        END IF;
+        ids := array_append(ids, job.id);
+        search.first_priority := coalesce(search.first_priority, job.priority);
+        CONTINUE WHEN job.worker IS NULL AND job.lapses = 0;
+        IF job.worker IS NOT NULL THEN
+            search.lapsed_ids := array_append(search.lapsed_ids, job.id);
+        END IF;
+        search.is_stopped := search.max_suspects = 1
+            AND _skein_is_suspect(job.attempts, job.max_attempts, job.lapses, job.worker);
+        EXIT WHEN search.is_stopped;
+    END LOOP;
+    search.ids := ids;
+    search.last_position := job.position;
+    -- The jobs of one claim share its walk over deleted rows, so each of them counts for less.
+    search.raises_watermark := search.raises_watermark OR _skein_is_time_to_raise(job.position[3],
+        (cardinality(ids) + 3) / 4, _skein_jobs_per_watermark_step());
 END $$;
 
--- Assigns the slots of concurrency keys where others have left that to claims.
-CREATE OR REPLACE FUNCTION _skein_prepare_slots(queue_name TEXT, clock DOUBLE PRECISION = NULL)
+-- Does what is left of a search once its jobs are no longer pending.
+CREATE OR REPLACE FUNCTION _skein_end_search(search skein_search, clock DOUBLE PRECISION,
+    now BIGINT)
 RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
-    IF EXISTS (SELECT FROM skein_slot_requests r WHERE r.queue = queue_name AND r.is_for_claims)
-    THEN
-        PERFORM _skein_take_slot_requests(queue_name, clock);
+    IF search.is_stopped THEN
+        PERFORM _skein_wake('queue ' || search.queue); -- others have skipped its spare locked rows
     END IF;
-    IF EXISTS (SELECT FROM _skein_lapsed_jobs(queue_name) AS j WHERE num_nonnulls(j.limit_key) = 1)
-    THEN
-        PERFORM _skein_hold_overtaken(queue_name, clock);
+    -- Claims look for locked jobs once a second, and more often only after finding some.
+    PERFORM _skein_record_passed_jobs(search.queue, search.ranges, search.last_position, now,
+        (search.max_suspects = 0) IS TRUE)
+    WHERE search.has_swept OR search.ids IS NULL AND EXISTS (SELECT FROM skein_passed_jobs p
+        WHERE p.passed_at > now - _skein_poll_interval());
+    IF search.is_paced AND search.ids IS NOT NULL THEN
+        PERFORM _skein_take_permits(search.queue, search.ids, clock);
+    END IF;
+    IF search.raises_watermark AND search.ids IS NOT NULL THEN
+        PERFORM _skein_raise_job_watermark(search.queue, now, search.first_priority,
+            ~search.last_position[1], search.last_position[3]);
     END IF;
 END $$;
 
--- Whether `_skein_prepare_slots` has left requests that the next claim can serve. A claim that has
--- put requests back cannot tell that it has made progress, and so reports none.
-CREATE OR REPLACE FUNCTION _skein_has_more_slot_requests(queue_name TEXT) RETURNS BOOLEAN
-LANGUAGE plpgsql AS $$
-BEGIN
-    RETURN EXISTS (SELECT FROM skein_slot_requests r
-            WHERE r.queue = queue_name AND r.is_for_claims FOR UPDATE SKIP LOCKED)
-        AND NOT EXISTS (SELECT FROM skein_slot_requests r
-            WHERE r.queue = queue_name AND r.is_for_claims
-            AND (r.transaction_id = txid_current_if_assigned()) IS TRUE);
-END $$;
-
--- For a queue with more expired jobs than one sweep removes, in which a scan could take any time.
--- Locks jobs among the first ones and those behind the job that has expired last. Returns a range
--- for each, which begins with that job.
-CREATE OR REPLACE FUNCTION _skein_lock_among_expired(queue_name TEXT, ranges skein_ranges,
-    now BIGINT, max_jobs BIGINT)
-RETURNS skein_ranges LANGUAGE plpgsql AS $$
+-- The seconds until a search that has found nothing may find a job without a notification, or NULL.
+-- `began_at` is the microsecond in which the claim began.
+CREATE OR REPLACE FUNCTION _skein_pause_of_search(search skein_search, clock DOUBLE PRECISION,
+    began_at BIGINT)
+RETURNS DOUBLE PRECISION LANGUAGE plpgsql AS $$
 DECLARE
-    last_expired CONSTANT BIGINT[] := (
-        SELECT _skein_ready_position(j) FROM skein_jobs j
-        WHERE j.queue = queue_name AND j.state < _skein_finished() AND j.expires_at <= now
-        ORDER BY j.expires_at DESC LIMIT 1);
-    candidate RECORD;
-    job_position BIGINT[];
-    locked skein_ranges := '{}';
+    suspect_poll_interval CONSTANT BIGINT := 1000000; -- `suspect_gate::poll_interval`
 BEGIN
-    FOR candidate IN SELECT DISTINCT job.job_position, job.id
-        FROM (VALUES (ranges), (ranges * skein_ranges(skein_range(last_expired, NULL))))
-            AS part (ranges),
-            _skein_first_jobs(queue_name, part.ranges, 2 * _skein_sweep_size()) AS job
-        WHERE job.expires_at IS NULL OR job.expires_at > now
-        ORDER BY job.job_position
-    LOOP
-        SELECT _skein_ready_position(j) INTO job_position FROM skein_jobs j
-        WHERE j.id = candidate.id
-            AND (j.state = _skein_pending()
-                AND (j.expires_at IS NULL OR j.expires_at > now)) IS TRUE
-        FOR UPDATE SKIP LOCKED;
-        CONTINUE WHEN NOT FOUND;
-        locked := locked + skein_ranges(skein_range(job_position, job_position, '[]'));
-        max_jobs := max_jobs - 1;
-        EXIT WHEN max_jobs = 0;
-    END LOOP;
-    RETURN locked;
-END $$;
-
--- Does one slice of what the ends of jobs and signals have left to claims. `retry_at` is the
--- microsecond at which to come back for jobs that were locked.
-CREATE OR REPLACE FUNCTION _skein_serve_waits(queue_name TEXT, clock DOUBLE PRECISION,
-    OUT dead_ids BIGINT[], OUT is_unfinished BOOLEAN, OUT retry_at BIGINT)
-LANGUAGE plpgsql AS $$
-DECLARE
-    signals RECORD;
-    reviews RECORD;
-BEGIN
-    signals := _skein_deliver_signals(queue_name, clock);
-    reviews := _skein_serve_reviews(queue_name, clock);
-    dead_ids := reviews.dead_ids;
-    is_unfinished := signals.has_more OR reviews.has_more;
-    IF is_unfinished THEN
-        PERFORM _skein_wake('queue ' || queue_name); -- this claim may find a job, and not come back
-    ELSIF signals.has_locked_jobs OR reviews.has_locked_jobs THEN
-        retry_at := _skein_exact_now(clock) + 250000;
+    IF search.is_unfinished THEN
+        RETURN _skein_unfinished_pause();
+    ELSIF search.max_suspects = 0 AND search.is_paused IS NOT TRUE THEN
+        search.retry_at := least(search.retry_at, (SELECT began_at + suspect_poll_interval
+            FROM _skein_ranges_to_scan('queue ' || search.queue) AS watermark,
+                _skein_first_jobs(search.queue, watermark.ranges, 1)));
     END IF;
+    RETURN (least(search.retry_at, _skein_next_change_at(search.queue, began_at))
+        - _skein_exact_now(clock)) / 1e6::float8;
 END $$;
 
--- Leases up to one job for each element of `workers`, from `queues` in order of preference. A lease
--- lasts for the worker's element of `lease_lengths`, or else for the queue's of `visibilities`.
--- It skips crash suspects if `max_suspects` is 0, and ends with the first one if that is 1.
--- `max_bytes` and `spare_attempts` are the `core::prefetch_limits`, or NULL.
+-- Serves one or more claims.
 --
--- It returns three kinds of rows:
--- * A leased job. `number` is its index in `workers`, and `queue_index` its index in `queues`.
--- * A job that the sweep or a review has made a dead letter. `number` is 0, `payload` holds its
---   error, and `attempts` the attempt whose lease had lapsed, or 0.
--- * A last row with the `number` 0, if there were too few jobs. Its `pause` is the seconds until
---   time alone may make a job claimable, or `_skein_unfinished_pause()` if a sweep, a review or the
---   assignment of slots has more to do.
+-- Each element of `workers` is a request for one job. Its lease lasts for its element of
+-- `lease_lengths`, or else for the queue's element of `visibilities`. Each of `queues`, which must
+-- differ, serves its element of `counts` requests, from its element of `first_numbers` on. Either
+-- each queue has a claim of its own, or all serve one claim, in order of preference.
+--
+-- A claim skips crash suspects if its `max_suspects` is 0, and ends with the first one if that is
+-- 1. `max_bytes` and `spare_attempts` are the `core::prefetch_limits` of each claim, or NULL.
+--
+-- Each row answers the request `number`. A claim has a row for each of its jobs, in order, or one
+-- row whose job is NULL. `pause` is the seconds after which the claim should ask again, and
+-- `dead_letters` is NULL in all rows but one; see `_skein_report_dead_letters`. The call keeps its
+-- locks until it ends, so after 50 ms of chores, the remaining claims with chores get no row.
 CREATE OR REPLACE FUNCTION _skein_claim_jobs(clock DOUBLE PRECISION, queues TEXT[],
-    visibilities BIGINT[], workers TEXT[], lease_lengths BIGINT[], max_suspects BIGINT = NULL,
-    max_bytes BIGINT = NULL, spare_attempts BIGINT = NULL)
-RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, queue_index BIGINT, id BIGINT, payload TEXT,
-    attempts BIGINT, max_attempts BIGINT, leased_until BIGINT, run_at BIGINT, claimed_at BIGINT,
-    headers TEXT, checkpoint TEXT, had_lapsed BOOLEAN, uncounted BIGINT, lapses BIGINT,
-    has_begun BOOLEAN)
+    visibilities BIGINT[], first_numbers BIGINT[], counts BIGINT[], workers TEXT[],
+    lease_lengths BIGINT[] = '{}', max_suspects BIGINT[] = '{}', max_bytes BIGINT = NULL,
+    spare_attempts BIGINT = NULL, is_observed BOOLEAN = false)
+RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, dead_letters JSON, id BIGINT, queue TEXT,
+    payload TEXT, attempts BIGINT, max_attempts BIGINT, leased_until BIGINT, run_at BIGINT,
+    claimed_at BIGINT, headers TEXT, checkpoint TEXT, had_lapsed BOOLEAN, uncounted BIGINT,
+    lapses BIGINT, has_begun BOOLEAN)
 LANGUAGE plpgsql AS $$
 #variable_conflict use_column
 DECLARE
     exact_now CONSTANT BIGINT := _skein_exact_now(clock);
     now CONSTANT BIGINT := _skein_to_seconds(exact_now);
-    max_jobs BIGINT := cardinality(workers);
-    are_alike CONSTANT BOOLEAN := workers[1] = ALL (workers)
-        AND cardinality(lease_lengths) IN (0, max_jobs) AND lease_lengths[1] = ALL (lease_lengths);
-    skips_suspects CONSTANT BOOLEAN := (max_suspects = 0) IS TRUE;
-    queue_name TEXT;
-    needs_sweep BOOLEAN;
-    sweep RECORD;
+    search skein_search;
+    previous skein_search;
+    unended skein_search[]; -- the searches that have more to do than to lease their jobs
+    deadline TIMESTAMPTZ;
+    ids BIGINT[] := '{NULL}'; -- the job for each request
+    lapsed_ids BIGINT[];
     dead_ids BIGINT[];
-    has_more_dead BOOLEAN;
-    has_lists BOOLEAN := false;
-    is_unfinished BOOLEAN := false;
-    is_paused BOOLEAN;
-    serves_lists BOOLEAN;
-    has_settings BOOLEAN;
-    has_requests BOOLEAN;
-    served RECORD;
-    preparation RECORD;
-    admission RECORD;
-    retry_at BIGINT; -- the microsecond at which a job that was refused may be taken
-    watermark RECORD;
-    scan RECORD;
-    job_priority BIGINT; -- these three are the position of a job
-    job_second BIGINT;
-    job_number BIGINT;
-    first_priority BIGINT;
-    last_priority BIGINT;
-    last_second BIGINT;
-    last_number BIGINT;
-    chosen_rows TID[]; -- indexed by `number`; the rows are locked, so they do not move
-    job_row TID;
-    count_before BIGINT;
 BEGIN
-    claimed_at := now;
-    number := 0;
-    queue_index := 0;
-    FOREACH queue_name IN ARRAY queues LOOP
-        EXIT WHEN number = max_jobs;
-        queue_index := queue_index + 1;
-
-        -- Apply what time has changed, such as lapsed leases. `_skein_is_ready_for_claims` must
-        -- know of everything that precedes the search.
-        needs_sweep :=
-            NOT EXISTS (SELECT FROM skein_sweeps s WHERE s.queue = queue_name AND s.swept_at = now);
-        has_more_dead := false;
-        dead_ids := '{}';
-        IF needs_sweep AND _skein_restart_delays(queue_name, clock) THEN
-            is_unfinished := true; -- a sweep would take the remaining jobs for due
-        ELSIF needs_sweep THEN
-            sweep := _skein_sweep_slice(queue_name, now);
-            has_more_dead := cardinality(sweep.dead_ids) >= _skein_slice_size();
-            is_unfinished := is_unfinished OR sweep.is_unfinished;
-            dead_ids := sweep.dead_ids;
-        END IF;
-        is_unfinished := _skein_promote_between_sweeps(queue_name, exact_now) OR is_unfinished;
-        SELECT EXISTS (SELECT FROM skein_paused_queues p WHERE p.queue = queue_name),
-            EXISTS (SELECT FROM skein_waiting_lists l WHERE l.queue = queue_name), is_needed,
-            EXISTS (SELECT FROM skein_review_requests r WHERE r.queue = queue_name)
-                OR (SELECT d.name FROM skein_signal_deliveries d
-                    ORDER BY d.name LIMIT 1) IS NOT NULL
-        INTO is_paused, serves_lists, has_settings, has_requests
-        FROM _skein_needs_admission(queue_name) AS is_needed;
-        IF has_requests THEN
-            served := _skein_serve_waits(queue_name, clock);
-            dead_ids := dead_ids || served.dead_ids;
-            is_unfinished := is_unfinished OR served.is_unfinished;
-            retry_at := least(retry_at, served.retry_at);
-        END IF;
-        IF dead_ids <> '{}' THEN
-            RETURN QUERY
-            SELECT 0::BIGINT, NULL::DOUBLE PRECISION, queue_index, j.id, j.last_error,
-                CASE WHEN j.worker IS NULL THEN 0 ELSE j.attempts - j.uncounted END, NULL::BIGINT,
-                NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL, NULL, NULL::BOOLEAN,
-                j.uncounted, j.lapses, j.has_begun
-            FROM skein_jobs j WHERE j.id = ANY (dead_ids) ORDER BY j.id;
-            PERFORM _skein_drop_dead_letters(ARRAY[queue_name], cardinality(dead_ids));
-        END IF;
-        CONTINUE WHEN is_paused;
-        IF serves_lists THEN
-            is_unfinished := _skein_serve_lists(queue_name, clock) OR is_unfinished;
-            has_lists := true;
-        END IF;
-        PERFORM _skein_prepare_slots(queue_name, clock);
-        IF has_settings THEN
-            preparation := _skein_prepare_admission(queue_name, clock);
-            is_unfinished := is_unfinished OR preparation.is_unfinished;
-        END IF;
-
-        -- Lock and return the first pending jobs, range by range. The index yields them in order,
-        -- whereas the rows that an UPDATE returns would need a sort.
-        chosen_rows := '{}';
-        count_before := number;
-        first_priority := NULL;
-        watermark := _skein_read_watermark('queue ' || queue_name);
-        IF has_more_dead THEN
-            watermark.ranges :=
-                _skein_lock_among_expired(queue_name, watermark.ranges, now, max_jobs - number);
-        END IF;
-        IF has_settings THEN
-            admission := _skein_admit_jobs(queue_name, watermark.ranges, clock, exact_now,
-                max_jobs - number, skips_suspects, has_more_dead, preparation.checks_keys);
-            watermark.ranges := admission.ranges;
-            retry_at := least(retry_at, admission.retry_at);
-        END IF;
-        FOR scan IN SELECT * FROM _skein_job_scans(watermark.ranges) LOOP
-            FOR job_row, job_priority, job_second, job_number,
-                id, payload, attempts, max_attempts, run_at, headers,
-                checkpoint, had_lapsed, uncounted, lapses, has_begun
-            IN SELECT j.ctid, j.priority, _skein_ready_time(j), coalesce(j.release_number, j.id),
-                    j.id, j.payload, j.attempts + 1, j.max_attempts, j.run_at,
-                    j.headers, j.checkpoint, j.worker IS NOT NULL, j.uncounted,
-                    j.lapses + (j.worker IS NOT NULL)::int, j.has_begun
-                FROM skein_jobs j
-                WHERE j.queue = queue_name AND j.state = _skein_pending()
-                    AND j.priority BETWEEN scan.low AND scan.high
-                    AND (_skein_ready_time(j), coalesce(j.release_number, j.id))
-                        >= (scan.run_at, scan.id)
-                    AND (j.expires_at IS NULL OR j.expires_at > now)
-                    AND NOT (skips_suspects
-                        AND _skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker))
-                ORDER BY 2 DESC, 3, 4
-                LIMIT CASE WHEN has_more_dead OR has_settings THEN 1
-                    ELSE max_jobs - _skein_claim_jobs.number END
-                FOR UPDATE SKIP LOCKED
-            LOOP
-                IF max_bytes IS NOT NULL THEN
-                    max_bytes := max_bytes - octet_length(payload);
-                    IF max_bytes < 0 OR attempts > max_attempts - spare_attempts OR had_lapsed THEN
-                        max_jobs := number;
-                        -- Others have skipped its locked row.
-                        PERFORM _skein_wake('queue ' || queue_name);
-                        EXIT;
-                    END IF;
-                END IF;
-                number := number + 1;
-                leased_until :=
-                    _skein_add(now, coalesce(lease_lengths[number], visibilities[queue_index]));
-                chosen_rows[number] := job_row;
-                first_priority := coalesce(first_priority, job_priority);
-                last_priority := job_priority;
-                last_second := job_second;
-                last_number := job_number;
-                RETURN NEXT;
-                IF lapses > 0 AND attempts >= max_attempts AND max_suspects = 1 THEN
-                    max_jobs := number;
-                    -- Others have skipped its locked rows.
-                    PERFORM _skein_wake('queue ' || queue_name);
-                    EXIT;
-                END IF;
-            END LOOP;
-            EXIT WHEN number = max_jobs;
-        END LOOP;
-        IF number < max_jobs AND NOT is_unfinished THEN
-            is_unfinished := _skein_has_more_slot_requests(queue_name);
-        END IF;
-        IF skips_suspects AND number < max_jobs THEN
-            retry_at := least(retry_at, _skein_retry_for_suspects(queue_name, exact_now));
-        END IF;
-        IF chosen_rows = '{}' THEN
-            -- Claims look for locked jobs once a second, and more often only after finding some.
-            PERFORM _skein_record_passed_jobs(queue_name, watermark.ranges, NULL, now,
-                skips_suspects)
-            WHERE number < max_jobs AND (needs_sweep OR EXISTS (SELECT FROM skein_passed_jobs p
-                WHERE p.passed_at > now - _skein_poll_interval()));
-            CONTINUE;
-        END IF;
-
-        -- Write the leases. The usual call needs no join, which costs a system call for each row.
-        IF are_alike THEN
-            UPDATE skein_jobs j SET state = _skein_processing(), worker = workers[1],
-                lapses = j.lapses + (j.worker IS NOT NULL)::int,
-                released_at = NULL, release_number = NULL,
-                claimed_at = now, attempts = j.attempts + 1,
-                leased_until = _skein_claim_jobs.leased_until
-            WHERE j.ctid = ANY (chosen_rows);
+    FOR search IN SELECT q.*, max_bytes, watermark.*, chores.are_any
+        FROM (SELECT unnest(queues) AS name, unnest(first_numbers), unnest(counts),
+                unnest(max_suspects)) AS q,
+            _skein_ranges_to_scan('queue ' || q.name) AS watermark,
+            _skein_chores(q.name, now, exact_now) AS chores
+    LOOP
+        IF search.first_number = previous.first_number THEN -- the next queue of the same claim
+            search.max_jobs := search.max_jobs - (number - search.first_number);
+            search.max_bytes := previous.max_bytes;
+            EXIT WHEN search.max_jobs = 0 OR previous.is_stopped;
         ELSE
-            UPDATE skein_jobs j SET state = _skein_processing(), worker = workers[c.number],
-                lapses = j.lapses + (j.worker IS NOT NULL)::int,
-                released_at = NULL, release_number = NULL,
-                claimed_at = now, attempts = j.attempts + 1, leased_until =
-                    _skein_add(now, coalesce(lease_lengths[c.number], visibilities[queue_index]))
-            FROM (SELECT unnest(chosen_rows) AS tid,
-                generate_subscripts(chosen_rows, 1) AS number) AS c
-            WHERE j.ctid = c.tid;
+            CONTINUE WHEN search.has_chores AND clock_timestamp() > deadline;
+            number := search.first_number;
         END IF;
-        IF has_settings THEN
-            PERFORM _skein_take_permits(queue_name, admission.ids, admission.paced_keys, clock);
-            retry_at := least(retry_at, _skein_next_key_wake(queue_name, exact_now));
-        END IF;
-        IF needs_sweep THEN
-            PERFORM _skein_record_passed_jobs(queue_name, watermark.ranges,
-                _skein_job_position(last_priority, last_second, last_number), now, skips_suspects);
-        END IF;
-        IF watermark.needs_merge
-            OR _skein_is_time_to_raise(last_number, number - count_before,
-                _skein_jobs_per_watermark_step())
-        THEN
-            PERFORM _skein_raise_job_watermark(queue_name, now, first_priority, last_priority,
-                last_number);
-        END IF;
-    END LOOP;
 
-    -- A prefetch may have stopped before its first job. The client would then take the last dead
-    -- letter for this row.
-    IF number < max_jobs OR number = 0 THEN
+        -- Prepare.
+        IF search.has_chores THEN
+            deadline := coalesce(deadline, clock_timestamp() + INTERVAL '50 ms');
+            search := _skein_prepare_search(search, clock, exact_now);
+            dead_ids := dead_ids || search.dead_ids;
+        END IF;
+
+        -- Choose.
+        search := _skein_choose_jobs(search, now, spare_attempts);
+        IF search.ids IS NOT NULL THEN
+            ids[number:number + cardinality(search.ids) - 1] := search.ids;
+            number := number + cardinality(search.ids);
+            lapsed_ids := lapsed_ids || search.lapsed_ids;
+        END IF;
+        IF search.ids IS NULL OR search.has_chores OR search.is_stopped OR search.raises_watermark
+        THEN
+            unended := unended || search;
+        END IF;
+        previous := search;
+    END LOOP;
+    IF dead_ids <> '{}' THEN
+        dead_letters := _skein_report_dead_letters(queues, dead_ids, is_observed);
+    END IF;
+
+    -- Lease. The only possible plan goes through the requests in their order.
+    IF ids <> '{NULL}' THEN
         RETURN QUERY
-        SELECT 0::BIGINT,
-            CASE WHEN is_unfinished THEN _skein_unfinished_pause()
-                ELSE least(_skein_pause_of_claim(queues, clock, exact_now),
-                    (retry_at - _skein_exact_now(clock)) / 1e6::float8,
-                    CASE WHEN has_lists THEN _skein_pause_until_release(queues, clock) END) END,
-            NULL::BIGINT, NULL::BIGINT,
-            NULL, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL::BIGINT, NULL, NULL,
-            NULL::BOOLEAN, NULL::BIGINT, NULL::BIGINT, NULL::BOOLEAN;
+        UPDATE skein_jobs j SET state = _skein_processing(), worker = request.worker,
+            attempts = j.attempts + 1, lapses = j.lapses + num_nonnulls(j.worker),
+            claimed_at = now, claimed_in = txid_current(),
+            leased_until = now + least(_skein_max_bigint() - abs(now),
+                coalesce(request.length, visibilities[array_position(queues, j.queue)])),
+            released_at = NULL, release_number = NULL
+        FROM (SELECT generate_subscripts(ids, 1) AS number, unnest(ids) AS id,
+            unnest(workers) AS worker, unnest(lease_lengths) AS length) AS request
+        WHERE request.id IS NOT NULL AND j.id = ANY (ARRAY[request.id])
+            AND (j.state = _skein_pending()) IS TRUE
+        RETURNING request.number::bigint, _skein_unfinished_pause()::float8,
+            CASE WHEN request.number = first_numbers[1] THEN dead_letters END,
+            j.id, j.queue, j.payload, j.attempts, j.max_attempts, j.leased_until, j.run_at, now,
+            j.headers, j.checkpoint, j.id = ANY (lapsed_ids), j.uncounted, j.lapses, j.has_begun;
+    END IF;
+    IF unended IS NOT NULL THEN
+        PERFORM _skein_end_search(s, clock, now) FROM unnest(unended) AS s;
+        FOR number, pause, dead_letters IN
+            SELECT s.first_number, min(_skein_pause_of_search(s, clock, exact_now)),
+                CASE WHEN s.first_number = first_numbers[1] THEN dead_letters END
+            FROM unnest(unended) AS s WHERE ids[s.first_number] IS NULL GROUP BY 1
+        LOOP
+            RETURN NEXT;
+        END LOOP;
     END IF;
 END $$;

@@ -2,6 +2,10 @@
 --
 -- The dependent job writes `skein_dependencies`, and the job that ends only inserts into
 -- `skein_dependency_ends`. So a parent and its children never wait for each other's transactions.
+--
+-- A job that ends looks for its dependents only if it is watched, which takes a write to its row.
+-- A transaction that may stay open does that in its commit, and nobody waits for a locked row.
+-- Whatever is left stays in `skein_watch_requests` for the reviews of the dependent job.
 
 -- Those of `ids` that are not yet dependencies of a job.
 CREATE OR REPLACE FUNCTION _skein_new_dependencies(dependent_id BIGINT, ids BIGINT[])
@@ -11,70 +15,132 @@ BEGIN
         WHERE d.job_id = dependent_id AND d.dependency_id = ANY (ids));
 END $$;
 
--- Locks jobs that are about to become dependencies, and returns the ids that have no row. It writes
--- each row, even if that changes nothing. Whoever ends such a job therefore waits for this
--- transaction and then sees the dependency, or fails because its snapshot is too old.
+CREATE OR REPLACE FUNCTION _skein_absent_jobs(ids BIGINT[]) RETURNS SETOF BIGINT
+LANGUAGE sql STABLE AS $$
+    SELECT unnest(ids) EXCEPT SELECT j.id FROM skein_jobs j WHERE j.id = ANY (ids)
+$$;
+
+-- Locks those of the jobs that nobody else has locked, and returns their ids. It writes each row
+-- once in a transaction, even if that changes nothing. Whoever ends such a job therefore waits for
+-- this transaction and then sees the dependency, or fails because its snapshot is too old.
 CREATE OR REPLACE FUNCTION _skein_watch_jobs(ids BIGINT[]) RETURNS BIGINT[] LANGUAGE plpgsql AS $$
 DECLARE
     queues TEXT[];
 BEGIN
-    FOR pass IN 1..2 LOOP -- a redrive replaces the row for which the first pass has waited
-        EXIT WHEN ids = '{}';
-        WITH watched AS (
-            UPDATE skein_jobs j SET is_in_workflow = true WHERE j.id = ANY (ARRAY(
-                SELECT l.id FROM skein_jobs l WHERE l.id = ANY (ids)
-                ORDER BY l.id FOR NO KEY UPDATE))
-            RETURNING j.id, j.queue, j.state
-        )
-        SELECT ARRAY(SELECT unnest(ids) EXCEPT SELECT w.id FROM watched w),
-            ARRAY(SELECT w.queue FROM watched w WHERE w.state = _skein_pending())
-        INTO ids, queues;
-        PERFORM _skein_wake_queues('queue ', queues); -- claims have skipped the locked rows
-    END LOOP;
+    SELECT array_agg(l.id), array_agg(l.queue) FILTER (WHERE l.state = _skein_pending())
+    INTO ids, queues
+    FROM (SELECT j.id, j.queue, j.state FROM skein_jobs j WHERE j.id = ANY (ids)
+        FOR NO KEY UPDATE SKIP LOCKED) AS l;
+    UPDATE skein_jobs j SET is_in_workflow = true
+    WHERE j.id = ANY (ids) AND NOT (j.is_in_workflow AND j.xmin = pg_current_xact_id()::xid);
+    PERFORM _skein_wake_queues('queue ', queues); -- claims have skipped the locked rows
     RETURN ids;
 END $$;
 
--- A job that was committed after this transaction's snapshot looks finished. This raises a
--- serialization failure for such a job, because a unique index sees all rows. The inserts are
--- undone.
-CREATE OR REPLACE FUNCTION _skein_require_visible_end(absent_id BIGINT) RETURNS VOID
-LANGUAGE plpgsql AS $$
+-- Records the ends of those dependencies that have already ended, and returns their ids. A dead
+-- letter counts only if it is among `locked_ids`, since a redrive could not remove that record yet.
+CREATE OR REPLACE FUNCTION _skein_copy_ends(clock DOUBLE PRECISION, dependent_id BIGINT,
+    ids BIGINT[], locked_ids BIGINT[])
+RETURNS BIGINT[] LANGUAGE plpgsql AS $$
 BEGIN
-    INSERT INTO skein_jobs (id, queue, state, payload, priority, run_at, max_attempts, created_at)
-    VALUES (absent_id, '', _skein_finished(), '', 0, 0, 0, 0) ON CONFLICT DO NOTHING;
-    INSERT INTO skein_job_ends (number, id) OVERRIDING SYSTEM VALUE VALUES (-absent_id, absent_id)
-    ON CONFLICT DO NOTHING;
-    RAISE no_data_found;
-EXCEPTION WHEN no_data_found THEN
-    NULL;
+    WITH ended AS MATERIALIZED (
+        SELECT * FROM _skein_ends_in_rows(ids) AS job WHERE job.outcome = _skein_outcome_finished()
+            OR job.outcome IS NOT NULL AND job.id = ANY (locked_ids)
+        UNION ALL
+        SELECT absent_id, job.outcome, job.last_error, job.died_at
+        FROM _skein_absent_jobs(ids) AS absent_id, _skein_find_end(clock, absent_id) AS job
+        WHERE job.outcome IS NOT NULL
+    ), recorded AS (
+        INSERT INTO skein_dependency_ends (job_id, dependency_id, outcome, last_error, died_at,
+            is_fatal, result)
+        SELECT dependent_id, e.*, d.is_required AND e.outcome <> _skein_outcome_finished(),
+            _skein_result_of(e.id, e.outcome, _skein_now(clock))
+        FROM ended e CROSS JOIN LATERAL (SELECT own.is_required FROM skein_dependencies own
+            WHERE own.job_id = dependent_id AND own.dependency_id = e.id OFFSET 0) AS d
+        ON CONFLICT DO NOTHING
+    )
+    SELECT array_agg(e.id) INTO ids FROM ended e;
+    RETURN ids;
 END $$;
 
--- The lowest of the ids without a row that no committed job has had, or NULL. If only the lock of a
--- whole block says that a job may be uncommitted, it cannot tell, and the caller must try again.
-CREATE OR REPLACE FUNCTION _skein_first_unknown_job(clock DOUBLE PRECISION, absent_ids BIGINT[])
+-- Makes sure that a locked job learns of the ends of `ids`, and of the jobs in its watch request.
+-- Returns false if it has left a request for some. Unless it `may_lock`, that is most live ones.
+CREATE OR REPLACE FUNCTION _skein_watch_dependencies(clock DOUBLE PRECISION, dependent_id BIGINT,
+    ids BIGINT[], may_lock BOOLEAN)
+RETURNS BOOLEAN LANGUAGE plpgsql AS $$
+DECLARE
+    earlier_ids BIGINT[];
+    locked_ids BIGINT[];
+BEGIN
+    DELETE FROM skein_watch_requests r WHERE r.job_id = dependent_id
+    RETURNING r.dependency_ids INTO earlier_ids;
+    ids := ids || earlier_ids;
+    IF ids = '{}' THEN
+        RETURN true;
+    ELSIF may_lock THEN
+        locked_ids := _skein_watch_jobs(ids);
+    ELSE -- after an ack of these, `_skein_find_end` could not tell that they have succeeded
+        locked_ids := (SELECT _skein_watch_jobs(array_agg(id)) FROM unnest(ids) AS id
+            WHERE id <= (SELECT greatest(_skein_last_old_drop(),
+                    _skein_first_known_block() * 64 + 63))
+                OR row_security_active('skein_jobs')
+            HAVING count(*) > 0);
+    END IF;
+    ids := ARRAY(SELECT unnest(ids)
+        EXCEPT SELECT unnest(locked_ids || _skein_copy_ends(clock, dependent_id, ids, locked_ids)));
+    IF ids <> '{}' THEN
+        SET CONSTRAINTS skein_watch_in_commit DEFERRED;
+        INSERT INTO skein_watch_requests VALUES (dependent_id, ids, NOT may_lock
+            AND _skein_can_defer() AND current_setting('transaction_isolation') = 'read committed');
+    END IF;
+    RETURN ids = '{}';
+END $$;
+
+CREATE OR REPLACE FUNCTION _skein_watch_in_commit() RETURNS TRIGGER LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_bitmapscan = off
+SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off
+SET plan_cache_mode = force_generic_plan AS $$
+DECLARE
+    own_path CONSTANT TEXT :=
+        set_config('search_path', quote_ident(TG_TABLE_SCHEMA) || ', pg_temp', true);
+BEGIN
+    IF NOT _skein_is_fired_early() THEN
+        PERFORM _skein_watch_dependencies(NULL, NEW.job_id, '{}', true);
+    END IF;
+    RETURN NULL;
+END $$;
+
+DO $$
+BEGIN
+    CREATE CONSTRAINT TRIGGER skein_watch_in_commit AFTER INSERT ON skein_watch_requests
+    INITIALLY DEFERRED FOR EACH ROW WHEN (NEW.is_for_commit)
+    EXECUTE FUNCTION _skein_watch_in_commit();
+EXCEPTION WHEN duplicate_object THEN
+    NULL; -- such a trigger cannot be replaced
+END $$;
+
+-- The lowest of the ids that no committed job has had, or NULL. An id that only may be uncommitted
+-- is accepted, and its dependents wait until that is settled.
+CREATE OR REPLACE FUNCTION _skein_first_unknown_job(clock DOUBLE PRECISION, ids BIGINT[])
 RETURNS BIGINT LANGUAGE plpgsql AS $$
 DECLARE
     absent_id BIGINT;
     job RECORD;
 BEGIN
-    FOR absent_id IN SELECT unnest(absent_ids) ORDER BY 1 LOOP
+    FOR absent_id IN SELECT * FROM _skein_absent_jobs(ids) ORDER BY 1 LOOP
         job := _skein_find_end(clock, absent_id);
-        IF job.outcome IS NULL AND job.queue IS NULL
-            AND pg_try_advisory_xact_lock_shared(_skein_new_job_lock(absent_id, false))
+        IF job.outcome = _skein_outcome_unknown()
+            OR job.outcome IS NULL AND job.queue IS NULL
+                AND _skein_is_locked_alone(_skein_new_job_lock(absent_id, false))
         THEN
-            RAISE lock_not_available
-                USING MESSAGE = format('job %s may belong to an open transaction', absent_id);
-        ELSIF job.outcome IS NULL OR job.outcome = _skein_outcome_unknown() THEN
             RETURN absent_id;
-        ELSIF current_setting('transaction_isolation') <> 'read committed' THEN
-            PERFORM _skein_require_visible_end(absent_id);
         END IF;
     END LOOP;
     RETURN NULL;
 END $$;
 
--- Gives a job a dependency like `model` on each of `ids`. One that exists only gains the flags of
--- `model`. The others must have been committed, and have gone through `_skein_watch_jobs`.
+-- Gives a locked job a dependency like `model` on each of `ids`. One that exists only gains the
+-- flags of `model`.
 CREATE OR REPLACE FUNCTION _skein_add_dependencies(clock DOUBLE PRECISION, model skein_dependencies,
     ids BIGINT[])
 RETURNS VOID LANGUAGE plpgsql AS $$
@@ -91,18 +157,9 @@ BEGIN
 
     DELETE FROM skein_dependency_ends e
     WHERE e.job_id = model.job_id AND e.dependency_id = ANY (new_ids);
-    INSERT INTO skein_dependency_ends (job_id, dependency_id, outcome, last_error,
-        died_at, is_fatal, result)
-    SELECT model.job_id, ended.*, model.is_required AND ended.outcome <> _skein_outcome_finished(),
-        _skein_result_of(ended.id, ended.outcome, _skein_now(clock))
-    FROM (
-        SELECT job.* FROM _skein_ends_in_rows(new_ids) AS job WHERE job.outcome IS NOT NULL
-        UNION ALL
-        SELECT absent.id, coalesce(job.outcome, _skein_outcome_finished()),
-            job.last_error, job.died_at
-        FROM (SELECT unnest(new_ids) EXCEPT SELECT j.id FROM skein_jobs j
-            WHERE j.id = ANY (new_ids))
-            AS absent (id), _skein_find_end(clock, absent.id) AS job) AS ended;
+    -- Children and waits are never part of a user's transaction.
+    PERFORM _skein_watch_dependencies(clock, model.job_id, new_ids,
+        may_lock => NOT model.is_after OR _skein_commits_at_once());
 END $$;
 
 -- The result of a job if it has finished. Without `now`, it may be one that has expired.
@@ -168,9 +225,7 @@ BEGIN
     WITH ended AS (
         SELECT job.* FROM _skein_ends_in_rows(ids) AS job WHERE job.outcome IS NOT NULL
         UNION ALL
-        SELECT removed.id, outcome_if_removed, NULL, NULL
-        FROM (SELECT unnest(ids) EXCEPT SELECT j.id FROM skein_jobs j
-            WHERE j.id = ANY (ids)) AS removed (id)
+        SELECT removed_id, outcome_if_removed, NULL, NULL FROM _skein_absent_jobs(ids) AS removed_id
     ), told AS MATERIALIZED (
         SELECT d.job_id, d.queue, e.*, d.is_required
             AND e.outcome <> _skein_outcome_finished() AS is_fatal
@@ -209,6 +264,8 @@ BEGIN
         DELETE FROM skein_steps s WHERE s.job_id = ANY (gone_ids)
     ), lineage AS (
         DELETE FROM skein_children c WHERE c.id = ANY (gone_ids)
+    ), watches AS (
+        DELETE FROM skein_watch_requests r WHERE r.job_id = ANY (gone_ids)
     ), ends AS (
         DELETE FROM skein_dependency_ends e WHERE e.job_id = ANY (gone_ids)
     ), removed AS (

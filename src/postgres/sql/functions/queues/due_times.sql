@@ -143,12 +143,6 @@ RETURNS BOOLEAN LANGUAGE plpgsql AS $$
 DECLARE
     promoted_count BIGINT;
 BEGIN
-    IF NOT EXISTS (SELECT FROM skein_jobs j
-        WHERE j.queue = queue_name AND (j.state = _skein_scheduled()) IS TRUE
-        AND j.due_at > now - 1000000 AND j.due_at <= now)
-    THEN
-        RETURN false;
-    END IF;
     promoted_count :=
         _skein_promote_due(queue_name, _skein_to_seconds(now), _skein_to_seconds(now), now);
     IF promoted_count > 1 THEN
@@ -158,21 +152,13 @@ BEGIN
     RETURN promoted_count >= _skein_sweep_size();
 END $$;
 
--- The seconds from the current time until time alone changes one of the queues, or NULL. `now` is
--- when the claim began, in microseconds.
-CREATE OR REPLACE FUNCTION _skein_pause_of_claim(queues TEXT[], clock DOUBLE PRECISION, now BIGINT)
-RETURNS DOUBLE PRECISION LANGUAGE plpgsql AS $$
-DECLARE
-    queue_name TEXT;
-    next_change BIGINT;
+-- The microsecond at which time alone changes a queue, or NULL. `now` is in microseconds, too.
+CREATE OR REPLACE FUNCTION _skein_next_change_at(queue_name TEXT, now BIGINT)
+RETURNS BIGINT LANGUAGE plpgsql AS $$
 BEGIN
-    FOREACH queue_name IN ARRAY queues LOOP
-        next_change :=
-            least(next_change, _skein_next_change(queue_name, _skein_to_seconds(now)) * 1000000,
-                (SELECT min(j.due_at) FROM skein_jobs j
-                WHERE j.queue = queue_name AND (j.state = _skein_scheduled()) IS TRUE
-                    AND j.due_at > now AND j.due_at <= now + _skein_poll_interval() * 1000000
-                    AND NOT EXISTS (SELECT FROM skein_paused_queues p WHERE p.queue = queue_name)));
-    END LOOP;
-    RETURN (next_change - _skein_exact_now(clock)) / 1e6::float8;
+    RETURN least(_skein_next_change(queue_name, _skein_to_seconds(now)) * 1000000,
+        (SELECT min(j.due_at) FROM skein_jobs j
+        WHERE j.queue = queue_name AND (j.state = _skein_scheduled()) IS TRUE
+            AND j.due_at > now AND j.due_at <= now + _skein_poll_interval() * 1000000
+            AND NOT EXISTS (SELECT FROM skein_paused_queues p WHERE p.queue = queue_name)));
 END $$;

@@ -157,7 +157,7 @@ DECLARE
 BEGIN
     PERFORM _skein_need_new_numbers();
     IF after_ids IS NOT NULL THEN
-        id := _skein_first_unknown_job(clock, _skein_watch_jobs(after_ids));
+        id := _skein_first_unknown_job(clock, after_ids);
         IF id IS NOT NULL THEN
             RETURN QUERY SELECT 1::BIGINT, _skein_enqueue_batch.id, 'unknown';
             RETURN;

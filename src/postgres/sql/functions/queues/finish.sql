@@ -18,19 +18,90 @@ $$;
 CREATE OR REPLACE FUNCTION _skein_prune_finished(now BIGINT, max_jobs BIGINT) RETURNS BIGINT
 LANGUAGE plpgsql SET enable_sort = off AS $$
 DECLARE
+    start CONSTANT BIGINT := _skein_cleanup_start('finished jobs', now);
+    next_start BIGINT;
     removed_count BIGINT;
 BEGIN
-    DELETE FROM skein_jobs WHERE id = ANY (ARRAY(
-        SELECT j.id FROM skein_jobs j
-        WHERE j.state = _skein_finished()
-            AND j.kept_until BETWEEN _skein_first_true_time(now) AND now
-        ORDER BY j.kept_until LIMIT max_jobs FOR UPDATE SKIP LOCKED));
-    GET DIAGNOSTICS removed_count = ROW_COUNT;
+    WITH removed AS (
+        DELETE FROM skein_jobs WHERE id = ANY (ARRAY(
+            SELECT j.id FROM skein_jobs j
+            WHERE j.state = _skein_finished()
+                AND j.kept_until BETWEEN greatest(start, _skein_first_true_time(now)) AND now
+            ORDER BY j.kept_until LIMIT max_jobs FOR UPDATE SKIP LOCKED))
+        RETURNING kept_until
+    )
+    SELECT count(*), coalesce(max(kept_until), now) INTO removed_count, next_start FROM removed;
+    PERFORM _skein_advance_cleanup('finished jobs', now, start, next_start);
     RETURN removed_count;
 END $$;
 
+-- Writes the `accepted` actions of `_skein_finish` to their locked jobs, and returns those that
+-- have made dead letters. `retentions` has, for each, the seconds for which its ack keeps the job.
+CREATE OR REPLACE FUNCTION _skein_write_actions(exact_now DOUBLE PRECISION, accepted BIGINT[],
+    retentions BIGINT[], ids BIGINT[], actions TEXT[], seconds BIGINT[], reasons TEXT[],
+    delays DOUBLE PRECISION[], max_delays DOUBLE PRECISION[], randoms DOUBLE PRECISION[],
+    progresses DOUBLE PRECISION[], progress_texts TEXT[], OUT dead_numbers BIGINT[])
+LANGUAGE plpgsql AS $$
+DECLARE
+    now CONSTANT BIGINT := floor(exact_now);
+    deleted_ids CONSTANT BIGINT[] := ARRAY(
+        SELECT ids[n] FROM unnest(accepted, retentions) AS a (n, retention)
+        WHERE retention IS NULL AND actions[n] = 'ack');
+BEGIN
+    DELETE FROM skein_jobs j WHERE j.id = ANY (deleted_ids);
+    IF cardinality(deleted_ids) = cardinality(accepted) THEN
+        RETURN;
+    END IF;
+    PERFORM _skein_apply_heartbeats(ARRAY(SELECT ids[unnest(accepted)]), _skein_max_bigint());
+    WITH updated AS (
+        UPDATE skein_jobs j SET
+            state = CASE
+                WHEN action = 'ack' THEN _skein_finished()
+                WHEN action = 'fail'
+                    OR action = 'retry' AND j.attempts >= j.max_attempts THEN _skein_dead()
+                WHEN action = 'hold' THEN _skein_waiting()
+                WHEN d.delay > 0 THEN _skein_scheduled()
+                WHEN j.limit_key IS NOT NULL THEN _skein_held()
+                ELSE _skein_pending() END,
+            run_at = CASE WHEN action = 'snooze'
+                    OR action = 'retry' AND j.attempts < j.max_attempts
+                THEN due.run_at ELSE j.run_at END,
+            due_at = due.due_at, delayed_at = due.delayed_at, true_start = NULL,
+            worker = NULL, claimed_at = NULL, leased_until = NULL,
+            max_attempts = CASE WHEN action IN ('release', 'snooze', 'hold')
+                THEN _skein_add(j.max_attempts, 1) ELSE j.max_attempts END,
+            uncounted = j.uncounted + (action IN ('release', 'snooze', 'hold'))::int,
+            errors = CASE
+                WHEN action = 'retry' AND reasons[n] <> '' AND j.attempts < j.max_attempts
+                THEN _skein_add_error(j.errors, j.attempts - j.uncounted, now, reasons[n])
+                ELSE j.errors END,
+            progress = coalesce(progresses[n], j.progress),
+            progress_text = CASE WHEN progresses[n] IS NULL
+                THEN j.progress_text ELSE progress_texts[n] END,
+            ended_at = CASE WHEN action IN ('ack', 'fail', 'retry') THEN now END,
+            kept_until = _skein_add(now, retention),
+            last_error = CASE action
+                WHEN 'fail' THEN reasons[n]
+                WHEN 'retry' THEN coalesce(nullif(reasons[n], ''), 'max attempts exceeded') END
+        -- A subscript walks through an array of texts, so OFFSET has it evaluated only once.
+        FROM (SELECT n, retention, actions[n] AS action
+            FROM unnest(accepted, retentions) AS a (n, retention) OFFSET 0) AS request
+        CROSS JOIN LATERAL (SELECT CASE
+            WHEN action = 'release' THEN 0
+            WHEN randoms[n] IS NULL THEN coalesce(delays[n], seconds[n])
+            ELSE (1 + randoms[n]) / 2 * least(max_delays[n], delays[n] * power(2::float8, (
+                SELECT least(greatest(a.attempts - a.uncounted, 1), _skein_max_doublings()) - 1
+                FROM skein_jobs a WHERE a.id = ids[n]))) END AS delay OFFSET 0) AS d
+        CROSS JOIN LATERAL _skein_due_time(exact_now, d.delay, NULL) AS due
+        WHERE j.id = ANY (ARRAY[ids[n]]) AND (action <> 'ack' OR retention IS NOT NULL)
+        RETURNING n, j.state
+    )
+    SELECT array_agg(u.n) INTO dead_numbers FROM updated u WHERE u.state = _skein_dead();
+END $$;
+
 -- Applies one action to each job whose fence (id, worker and attempt) still holds, and returns a
--- row for each of those. If a call ends a job twice, the first action counts.
+-- row for each of those. If a call ends a job twice, the first action counts. The caller wakes
+-- those who wait for the ends: it knows the queues, and a notice would cost more than the DELETE.
 --
 --   'ack'      Removes the job, or keeps it if its queue has `keep_finished`. Saves `results`.
 --              `acked_queues` must name the queues of these jobs, in any order.
@@ -54,13 +125,10 @@ LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 #variable_conflict use_column
 DECLARE
-    exact_now CONSTANT DOUBLE PRECISION := _skein_instant(clock);
-    now CONSTANT BIGINT := floor(exact_now);
-    removed_ids BIGINT[];
+    accepted BIGINT[]; -- the indexes of the actions that take effect, in order
+    retentions BIGINT[];
+    dead_numbers BIGINT[];
     changed_ids BIGINT[];
-    accepted BIGINT[]; -- the indexes of the actions that take effect
-    deleted BIGINT[]; -- those of them that leave no row
-    retentions BIGINT[]; -- for each accepted action, the seconds for which its ack keeps the job
     queues TEXT[];
     keys TEXT[];
     workflow_ids BIGINT[];
@@ -70,7 +138,7 @@ BEGIN
         SELECT f.number, false, e.lease_end, e.is_stopping
         FROM unnest(ids, workers, all_attempts, seconds, progresses, progress_texts) WITH ORDINALITY
                 AS f (id, worker, attempt, length, progress, progress_text, number),
-            _skein_extend_job(now, f.id, f.worker, f.attempt, f.length, f.progress,
+            _skein_extend_job(_skein_now(clock), f.id, f.worker, f.attempt, f.length, f.progress,
                 f.progress_text) AS e
         WHERE e.lease_end IS NOT NULL;
         RETURN;
@@ -83,28 +151,21 @@ BEGIN
             DELETE FROM skein_jobs j
             WHERE j.id = ANY (ids) AND j.worker = workers[1] AND j.attempts = all_attempts[1]
                 AND j.state IN (_skein_pending(), _skein_processing())
-                AND NOT EXISTS (SELECT FROM skein_queue_settings s
-                    WHERE s.queue = ANY (acked_queues) AND s.keep_finished IS NOT NULL OFFSET 0)
+                AND NOT EXISTS (SELECT FROM _skein_find_all_settings(acked_queues) AS s
+                    WHERE s.keep_finished IS NOT NULL OFFSET 0)
             RETURNING j.id, j.queue, j.limit_key, j.is_in_workflow
         )
         SELECT array_agg(r.id), array_agg(r.queue), array_agg(r.limit_key),
             array_agg(r.id) FILTER (WHERE r.is_in_workflow)
-        INTO removed_ids, queues, keys, workflow_ids FROM removed r;
+        INTO changed_ids, queues, keys, workflow_ids FROM removed r;
     END IF;
 
-    IF cardinality(removed_ids) = cardinality(ids) THEN
-        RETURN QUERY
-        SELECT generate_series(1::BIGINT, cardinality(ids)), false, NULL::BIGINT, false;
-    ELSIF removed_ids IS NOT NULL THEN
-        RETURN QUERY
-        SELECT array_position(ids, removed_id)::BIGINT AS n, false, NULL::BIGINT, false
-        FROM unnest(removed_ids) AS removed_id ORDER BY n;
-    ELSE
+    IF changed_ids IS NULL THEN
         -- Lock the jobs whose fences hold, in the order of their ids.
         WITH locked AS (
             SELECT fence.id, fence.number, job.queue, job.limit_key, job.is_in_workflow,
                 CASE WHEN fence.action = 'ack' THEN (SELECT s.keep_finished
-                    FROM skein_queue_settings s WHERE s.queue = job.queue) END AS retention
+                    FROM _skein_find_settings(job.queue) AS s) END AS retention
             FROM (SELECT * FROM unnest(ids, workers, all_attempts, actions) WITH ORDINALITY
                 AS f (id, worker, attempt, action, number) ORDER BY f.id) AS fence
             CROSS JOIN LATERAL (
@@ -122,85 +183,34 @@ BEGIN
         IF accepted IS NULL THEN
             RETURN;
         END IF;
-
-        PERFORM _skein_save_results(now, array_agg(ids[n]), array_agg(results[n]),
+        PERFORM _skein_save_results(_skein_now(clock), array_agg(ids[n]), array_agg(results[n]),
             array_agg(result_ttls[n]))
         FROM unnest(accepted) AS n WHERE results[n] IS NOT NULL HAVING count(*) > 0;
-
-        deleted := ARRAY(SELECT n FROM unnest(accepted, retentions) AS a (n, retention)
-            WHERE retention IS NULL AND actions[n] = 'ack');
-        DELETE FROM skein_jobs j WHERE j.id = ANY (ARRAY(SELECT ids[n] FROM unnest(deleted) AS n));
-        IF cardinality(deleted) < cardinality(accepted) THEN
-            PERFORM _skein_apply_heartbeats(changed_ids, _skein_max_bigint());
-        END IF;
-
-        RETURN QUERY
-        WITH updated AS (
-            UPDATE skein_jobs j SET
-                state = CASE
-                    WHEN action = 'ack' THEN _skein_finished()
-                    WHEN action = 'fail'
-                        OR action = 'retry' AND j.attempts >= j.max_attempts THEN _skein_dead()
-                    WHEN action = 'hold' THEN _skein_waiting()
-                    WHEN d.delay > 0 THEN _skein_scheduled()
-                    WHEN j.limit_key IS NOT NULL THEN _skein_held()
-                    ELSE _skein_pending() END,
-                run_at = CASE WHEN action = 'snooze'
-                        OR action = 'retry' AND j.attempts < j.max_attempts
-                    THEN due.run_at ELSE j.run_at END,
-                due_at = due.due_at, delayed_at = due.delayed_at, true_start = NULL,
-                worker = NULL, claimed_at = NULL, leased_until = NULL,
-                max_attempts = CASE WHEN action IN ('release', 'snooze', 'hold')
-                    THEN _skein_add(j.max_attempts, 1) ELSE j.max_attempts END,
-                uncounted = j.uncounted + (action IN ('release', 'snooze', 'hold'))::int,
-                errors = CASE
-                    WHEN action = 'retry' AND reasons[n] <> '' AND j.attempts < j.max_attempts
-                    THEN _skein_add_error(j.errors, j.attempts - j.uncounted, now, reasons[n])
-                    ELSE j.errors END,
-                progress = coalesce(progresses[n], j.progress),
-                progress_text = CASE WHEN progresses[n] IS NULL
-                    THEN j.progress_text ELSE progress_texts[n] END,
-                ended_at = CASE WHEN action IN ('ack', 'fail', 'retry') THEN now END,
-                kept_until = _skein_add(now, retention),
-                last_error = CASE action
-                    WHEN 'fail' THEN reasons[n]
-                    WHEN 'retry' THEN coalesce(nullif(reasons[n], ''), 'max attempts exceeded') END
-            -- A subscript walks through an array of texts, so OFFSET has it evaluated only once.
-            FROM (SELECT n, retention, actions[n] AS action
-                FROM unnest(accepted, retentions) AS a (n, retention) OFFSET 0) AS request
-            CROSS JOIN LATERAL (SELECT CASE
-                WHEN action = 'release' THEN 0
-                WHEN randoms[n] IS NULL THEN coalesce(delays[n], seconds[n])
-                ELSE (1 + randoms[n]) / 2 * least(max_delays[n], delays[n] * power(2::float8, (
-                    SELECT least(greatest(a.attempts - a.uncounted, 1), _skein_max_doublings()) - 1
-                    FROM skein_jobs a WHERE a.id = ids[n]))) END AS delay OFFSET 0) AS d
-            CROSS JOIN LATERAL _skein_due_time(exact_now, d.delay, NULL) AS due
-            WHERE j.id = ANY (ARRAY[ids[n]]) AND (action <> 'ack' OR retention IS NOT NULL)
-            RETURNING n, j.state = _skein_dead() AS is_dead, j.leased_until,
-                j.stopping_attempt = j.attempts AS is_stopping
-        )
-        SELECT * FROM updated
-        UNION ALL
-        SELECT n, false, NULL, false FROM unnest(deleted) AS n
-        ORDER BY 1;
-
+        dead_numbers := _skein_write_actions(_skein_instant(clock), accepted, retentions, ids,
+            actions, seconds, reasons, delays, max_delays, randoms, progresses, progress_texts);
         -- Remove up to two old finished jobs for each job of this call, so that they never pile up.
-        PERFORM _skein_prune_finished(now, cardinality(accepted) * 2);
+        PERFORM _skein_prune_finished(_skein_now(clock), cardinality(accepted) * 2);
         IF NOT actions <@ '{ack,fail}' THEN
             PERFORM _skein_wake_queues('queue ', queues);
-            IF num_nonnulls(VARIADIC keys) > 0 THEN
-                PERFORM _skein_sweep_again_if_expired(changed_ids, now);
-            END IF;
+            PERFORM _skein_sweep_again_if_expired(changed_ids, _skein_now(clock))
+            WHERE num_nonnulls(VARIADIC keys) > 0;
         END IF;
+    ELSIF cardinality(changed_ids) < cardinality(ids) THEN
+        accepted := ARRAY(SELECT array_position(ids, unnest(changed_ids)) ORDER BY 1);
     END IF;
+    FOR n IN 1 .. cardinality(changed_ids) LOOP
+        number := coalesce(accepted[n], n);
+        is_dead := (number = ANY (dead_numbers)) IS TRUE;
+        RETURN NEXT;
+    END LOOP;
 
     IF workflow_ids IS NOT NULL THEN
         PERFORM _skein_pass_on_ends(workflow_ids, _skein_outcome_finished());
     END IF;
     IF num_nonnulls(VARIADIC keys) > 0 THEN
-        PERFORM _skein_assign_slots(queues, keys, changed_ids, instant => exact_now);
+        PERFORM _skein_assign_slots(queues, keys, changed_ids, instant => _skein_instant(clock));
     END IF;
-    PERFORM _skein_announce_ends(queues, coalesce(removed_ids, changed_ids));
+    PERFORM _skein_count_ends(queues, changed_ids);
     IF actions && '{retry,fail}' THEN
         PERFORM _skein_drop_dead_letters(queues, cardinality(accepted));
     END IF;

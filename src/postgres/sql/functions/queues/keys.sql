@@ -117,28 +117,25 @@ BEGIN
     PERFORM _skein_give_key(queue_name, key_name, job_id, period_end, now, first_request);
 END $$;
 
--- Removes the rows of keys that have no jobs, and returns the number of unique keys removed.
+-- Removes the rows of keys that have no jobs, and returns the number of unique keys removed. Most
+-- sweeps have found no key that is due, and pass a `first_look_at` of NULL.
 --
 -- An enqueue moves `look_at` into the future before it adds a job. So a row that is due here has no
 -- job that this transaction cannot see.
-CREATE OR REPLACE FUNCTION _skein_forget_keys(queue_name TEXT, now BIGINT) RETURNS BIGINT
-LANGUAGE plpgsql AS $$
+CREATE OR REPLACE FUNCTION _skein_forget_keys(queue_name TEXT, now BIGINT,
+    first_look_at BIGINT = _skein_min_bigint())
+RETURNS BIGINT LANGUAGE plpgsql STRICT AS $$
 DECLARE
     recheck_interval CONSTANT BIGINT := 3600; -- for keys that are still in use
+    may_stay_open CONSTANT BOOLEAN := NOT (_skein_can_defer() OR _skein_commits_at_once());
     removed_count BIGINT;
 BEGIN
-    IF NOT EXISTS (SELECT FROM skein_job_keys k
-        WHERE k.queue COLLATE "C" = queue_name AND k.look_at <= now)
-        AND NOT EXISTS (SELECT FROM skein_job_limits l
-            WHERE l.queue COLLATE "C" = queue_name AND l.look_at <= now)
-    THEN
-        RETURN 0; -- as in most sweeps
-    END IF;
     WITH due AS (
         SELECT k.ctid AS tid, EXISTS (SELECT FROM skein_jobs j
             WHERE j.queue = queue_name AND j.unique_key = k.key AND j.state < _skein_finished()
             OFFSET 0) AS is_used
-        FROM skein_job_keys k WHERE k.queue COLLATE "C" = queue_name AND k.look_at <= now
+        FROM skein_job_keys k
+        WHERE k.queue COLLATE "C" = queue_name AND k.look_at BETWEEN first_look_at AND now
         ORDER BY k.look_at LIMIT _skein_sweep_size() FOR UPDATE SKIP LOCKED
     ), kept AS (
         UPDATE skein_job_keys k SET look_at = now + recheck_interval FROM due d
@@ -150,7 +147,9 @@ BEGIN
     WITH due AS (
         SELECT l.ctid AS tid, EXISTS (SELECT FROM skein_jobs j
             WHERE j.queue = queue_name AND j.limit_key = l.key OFFSET 0) AS is_used
-        FROM skein_job_limits l WHERE l.queue COLLATE "C" = queue_name AND l.look_at <= now
+        FROM skein_job_limits l
+        WHERE l.queue COLLATE "C" = queue_name AND l.look_at BETWEEN first_look_at AND now
+            AND _skein_may_lock_key(l.queue, l.key, may_stay_open)
         ORDER BY l.look_at LIMIT _skein_sweep_size() FOR UPDATE SKIP LOCKED
     ), kept AS (
         UPDATE skein_job_limits l SET look_at = now + recheck_interval FROM due d

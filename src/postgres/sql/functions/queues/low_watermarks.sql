@@ -2,7 +2,8 @@
 --
 -- A position is `(~priority, run_at, id)`, which sorts like the index of pending jobs. A job's turn
 -- replaces the last two; see turns.sql. `run_at` goes through `_skein_sort_time`. Each range ends
--- with a whole priority. A queue in steady use has these ranges, however many priorities it had:
+-- with a whole priority, or lies among the jobs of one priority that have begun. A queue in steady
+-- use has these ranges, however many priorities it had:
 --
 -- * the priorities above and below all that were claimed;
 -- * what is enqueued from now on with the priority 0;
@@ -24,36 +25,26 @@ LANGUAGE sql IMMUTABLE AS $$
     SELECT ARRAY[~job.priority, _skein_ready_time(job), coalesce(job.release_number, job.id)]
 $$;
 
--- The range from a position to the end of its priority.
+-- The sort times of jobs that have begun are below this one.
+CREATE OR REPLACE FUNCTION _skein_end_of_begun() RETURNS BIGINT
+LANGUAGE sql IMMUTABLE AS 'SELECT -4611686018427387904';
+
+-- The range from a position to the end of its priority. That of a job that has begun ends with the
+-- last such job, since the dead rows of all other jobs of the priority come next.
 CREATE OR REPLACE FUNCTION _skein_rest_of_priority(priority BIGINT, run_at BIGINT, id BIGINT)
 RETURNS skein_range LANGUAGE sql IMMUTABLE AS $$
-    SELECT skein_range(ARRAY[~priority, run_at, id],
-        ARRAY[~priority, _skein_max_bigint(), _skein_max_bigint()])
+    SELECT skein_range(ARRAY[~priority, run_at, id], ARRAY[~priority,
+        CASE WHEN run_at <= _skein_end_of_begun() THEN _skein_end_of_begun()
+            ELSE _skein_max_bigint() END,
+        _skein_max_bigint()])
 $$;
 
--- The index scans that cover some ranges, in claim order. The columns of the index differ in their
--- direction, so each range needs two: for the rest of its first priority, and for the others.
+-- The first and the last position of each range, in claim order. An empty array sorts before all
+-- positions, and one that begins with NULL after them.
 CREATE OR REPLACE FUNCTION _skein_job_scans(ranges skein_ranges)
-RETURNS TABLE (high BIGINT, low BIGINT, run_at BIGINT, id BIGINT) LANGUAGE sql IMMUTABLE AS $$
-    SELECT scan.* FROM unnest(ranges) AS r CROSS JOIN LATERAL (VALUES
-        (~(lower(r))[1], ~(lower(r))[1], (lower(r))[2], (lower(r))[3]),
-        (CASE WHEN lower_inf(r) THEN _skein_max_bigint()
-            WHEN (lower(r))[1] < _skein_max_bigint() THEN ~((lower(r))[1] + 1) END,
-            coalesce(~(upper(r))[1], _skein_min_bigint()), _skein_min_bigint(), 0)
-    ) AS scan (high, low, run_at, id)
-    WHERE scan.high >= scan.low
-$$;
-
--- The position of the first pending job of such a scan.
-CREATE OR REPLACE FUNCTION _skein_first_pending(queue_name TEXT, high BIGINT, low BIGINT,
-    first_run_at BIGINT, first_id BIGINT)
-RETURNS TABLE (priority BIGINT, run_at BIGINT, id BIGINT) LANGUAGE sql STABLE AS $$
-    SELECT j.priority, _skein_ready_time(j), coalesce(j.release_number, j.id)
-    FROM skein_jobs j
-    WHERE j.queue = queue_name AND j.state = _skein_pending() AND j.priority BETWEEN low AND high
-        AND (_skein_ready_time(j), coalesce(j.release_number, j.id))
-            >= (first_run_at, first_id)
-    ORDER BY 1 DESC, 2, 3 LIMIT 1
+RETURNS TABLE (low BIGINT[], high BIGINT[]) LANGUAGE sql IMMUTABLE AS $$
+    SELECT coalesce(lower(r), '{}'), coalesce(upper(r), '{NULL}')
+    FROM (SELECT unnest(ranges) AS r) AS parts
 $$;
 
 -- The first pending jobs in some ranges, in claim order, including those that have expired.
@@ -67,11 +58,8 @@ LANGUAGE sql STABLE AS $$
             j.has_begun
         FROM skein_jobs j
         WHERE j.queue = queue_name AND j.state = _skein_pending()
-            AND j.priority BETWEEN scan.low AND scan.high
-            AND (_skein_ready_time(j), coalesce(j.release_number, j.id))
-                >= (scan.run_at, scan.id)
-        ORDER BY j.priority DESC, _skein_ready_time(j), coalesce(j.release_number, j.id)
-        LIMIT max_jobs) AS job
+            AND _skein_ready_position(j) BETWEEN scan.low AND scan.high
+        ORDER BY 1 LIMIT max_jobs) AS job
     LIMIT max_jobs
 $$;
 
@@ -133,16 +121,14 @@ BEGIN
 END $$;
 
 -- Both triggers spell out the value of `_skein_pending()`. PostgreSQL compiles the condition of a
--- trigger anew for each statement, so a call of the function would slow down every claim.
+-- trigger anew for each statement, so each term of it slows down every claim.
 CREATE OR REPLACE TRIGGER skein_jobs_early AFTER INSERT ON skein_jobs
 FOR EACH ROW WHEN (NEW.state = 0 /* pending */ AND NEW.run_at < NEW.created_at)
 EXECUTE FUNCTION _skein_lower_job_watermark();
 
 CREATE OR REPLACE TRIGGER skein_jobs_ready_again
 AFTER UPDATE OF state, priority, run_at, has_begun ON skein_jobs
-FOR EACH ROW WHEN (NEW.state = 0 /* pending */
-    AND (OLD.state <> NEW.state OR NEW.priority <> OLD.priority OR NEW.run_at < OLD.run_at
-        OR NEW.has_begun <> OLD.has_begun))
+FOR EACH ROW WHEN (NEW.state = 0 /* pending */)
 EXECUTE FUNCTION _skein_lower_job_watermark();
 
 -- Ranges that cover the pending jobs. They are exact for the first few priorities.
@@ -150,24 +136,18 @@ CREATE OR REPLACE FUNCTION _skein_pending_ranges(queue_name TEXT, ranges skein_r
 RETURNS skein_ranges LANGUAGE plpgsql STABLE AS $$
 DECLARE
     priorities_left INT := 4;
-    scan RECORD;
-    job RECORD;
+    first BIGINT[];
     seen skein_ranges := '{}';
 BEGIN
-    FOR scan IN SELECT * FROM _skein_job_scans(ranges) LOOP
-        LOOP
-            SELECT * INTO job
-            FROM _skein_first_pending(queue_name, scan.high, scan.low, scan.run_at, scan.id);
-            EXIT WHEN NOT FOUND;
-            priorities_left := priorities_left - 1;
-            IF priorities_left = 0 THEN
-                RETURN seen + skein_ranges(
-                    skein_range(_skein_job_position(job.priority, job.run_at, job.id), NULL));
-            END IF;
-            seen := seen + skein_ranges(_skein_rest_of_priority(job.priority, job.run_at, job.id));
-            EXIT WHEN job.priority = scan.low;
-            scan.high := job.priority - 1;
-        END LOOP;
+    LOOP
+        SELECT job.job_position INTO first FROM _skein_first_jobs(queue_name, ranges, 1) AS job;
+        EXIT WHEN NOT FOUND;
+        priorities_left := priorities_left - 1;
+        IF priorities_left = 0 THEN
+            RETURN seen + skein_ranges(skein_range(first, NULL));
+        END IF;
+        seen := seen + skein_ranges(_skein_rest_of_priority(~first[1], first[2], first[3]));
+        ranges := ranges * skein_ranges(skein_range(upper(seen), NULL));
     END LOOP;
     RETURN seen;
 END $$;
@@ -206,10 +186,8 @@ END $$;
 CREATE OR REPLACE FUNCTION _skein_repair_job_watermarks(queue_name TEXT) RETURNS VOID
 LANGUAGE plpgsql AS $$
 BEGIN
-    PERFORM _skein_lower_watermark('queue ' || queue_name,
-        skein_range(_skein_job_position(job.priority, job.run_at, job.id), NULL))
-    FROM _skein_read_watermark('queue ' || queue_name) AS m,
-        _skein_job_scans('{(,)}' - m.ranges) AS scan,
-        _skein_first_pending(queue_name, scan.high, scan.low, scan.run_at, scan.id) AS job
-    WHERE NOT m.ranges @> _skein_job_position(job.priority, job.run_at, job.id);
+    PERFORM _skein_lower_watermark('queue ' || queue_name, skein_range(job.job_position, NULL))
+    FROM _skein_read_watermark('queue ' || queue_name) AS m, unnest('{(,)}' - m.ranges) AS gap,
+        _skein_first_jobs(queue_name, skein_ranges(gap), 1) AS job
+    WHERE NOT m.ranges @> job.job_position;
 END $$;

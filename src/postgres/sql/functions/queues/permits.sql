@@ -121,30 +121,39 @@ BEGIN
         ORDER BY l.wakes_at LIMIT 1);
 END $$;
 
--- Takes the permits for those of the admitted jobs that the claim has leased. `paced_keys` has the
--- key of each job if the claim has locked its bucket, and NULL otherwise.
-CREATE OR REPLACE FUNCTION _skein_take_permits(queue_name TEXT, ids BIGINT[], paced_keys TEXT[],
+-- Takes the permits for jobs that a claim has leased. It has locked their buckets, except those of
+-- rates that have been set since.
+CREATE OR REPLACE FUNCTION _skein_take_permits(queue_name TEXT, ids BIGINT[],
     clock DOUBLE PRECISION)
 RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
     now CONSTANT BIGINT := _skein_exact_now(clock);
-    taken_keys CONSTANT TEXT[] := ARRAY(
-        SELECT n.key FROM unnest(ids, paced_keys) AS n (id, key)
-        WHERE (SELECT j.state = _skein_processing() AND NOT j.has_begun FROM skein_jobs j
-            WHERE j.id = n.id));
-    keys CONSTANT TEXT[] := array_remove(taken_keys, NULL);
     taken RECORD;
+    paced_keys TEXT[];
 BEGIN
-    UPDATE skein_queue_settings s
-    SET arrival = _skein_arrival_after(cardinality(taken_keys), s.arrival, s.spacing, s.burst, now)
-    WHERE s.queue = queue_name AND s.permits IS NOT NULL AND cardinality(taken_keys) > 0;
-    IF keys <> '{}' THEN
-        FOR taken IN SELECT n.key, count(*) FROM unnest(keys) AS n (key) GROUP BY n.key LOOP
-            UPDATE skein_key_settings s
-            SET arrival = _skein_arrival_after(taken.count, s.arrival, s.spacing, s.burst, now)
-            WHERE s.queue = queue_name AND s.key = taken.key;
-        END LOOP;
-        PERFORM _skein_assign_paced_slots(queue_name, keys, clock);
-        PERFORM _skein_wake('queue ' || queue_name); -- others may have skipped the locked buckets
+    SELECT count(*), array_remove(array_agg(j.limit_key), NULL) AS keys INTO taken
+    FROM skein_jobs j WHERE j.id = ANY (ids) AND NOT j.has_begun;
+    IF taken.count = 0 THEN
+        RETURN;
     END IF;
+    UPDATE skein_queue_settings s
+    SET arrival = _skein_arrival_after(taken.count, s.arrival, s.spacing, s.burst, now)
+    WHERE s.ctid = (SELECT own.ctid FROM skein_queue_settings own
+        WHERE own.ctid = (SELECT * FROM _skein_find_settings_tid(queue_name))
+            AND own.permits IS NOT NULL
+        FOR NO KEY UPDATE SKIP LOCKED);
+    WITH paced AS (
+        UPDATE skein_key_settings s SET arrival = _skein_arrival_after(
+            cardinality(array_positions(taken.keys, s.key)), s.arrival, s.spacing, s.burst, now)
+        WHERE s.ctid = ANY (ARRAY(SELECT (SELECT own.ctid FROM skein_key_settings own
+                WHERE own.queue = queue_name AND own.key = n.key
+                    AND (own.permits IS NOT NULL) IS TRUE FOR NO KEY UPDATE SKIP LOCKED)
+            FROM unnest(taken.keys) AS n (key)))
+        RETURNING s.key
+    )
+    SELECT array_agg(p.key) INTO paced_keys FROM paced p;
+    IF paced_keys IS NOT NULL THEN
+        PERFORM _skein_assign_paced_slots(queue_name, paced_keys, clock);
+    END IF;
+    PERFORM _skein_wake('queue ' || queue_name); -- others may have skipped the locked buckets
 END $$;

@@ -14,6 +14,9 @@ $$;
 CREATE OR REPLACE FUNCTION _skein_save_results(now BIGINT, ids BIGINT[], results TEXT[],
     ttls BIGINT[])
 RETURNS VOID LANGUAGE plpgsql AS $$
+DECLARE
+    start CONSTANT BIGINT := _skein_cleanup_start('results', now);
+    next_start BIGINT;
 BEGIN
     -- A lifetime from a clock that has not been set must also begin by that clock.
     INSERT INTO skein_job_results AS stored (id, result, created_at, expires_at)
@@ -23,28 +26,70 @@ BEGIN
         created_at = CASE WHEN EXCLUDED.expires_at < _skein_first_true_time(stored.created_at)
             THEN now ELSE stored.created_at END;
 
-    DELETE FROM skein_job_results WHERE id = ANY (ARRAY(
-        SELECT id FROM skein_job_results
-        WHERE expires_at BETWEEN _skein_first_true_time(now) AND now
-        ORDER BY expires_at LIMIT cardinality(ids) * 2 FOR UPDATE SKIP LOCKED));
+    WITH removed AS (
+        DELETE FROM skein_job_results WHERE id = ANY (ARRAY(
+            SELECT id FROM skein_job_results
+            WHERE expires_at BETWEEN greatest(start, _skein_first_true_time(now)) AND now
+            ORDER BY expires_at LIMIT cardinality(ids) * 2 FOR UPDATE SKIP LOCKED))
+        RETURNING expires_at
+    )
+    SELECT coalesce(max(expires_at), now) INTO next_start FROM removed;
+    PERFORM _skein_advance_cleanup('results', now, start, next_start);
+END $$;
+
+-- Shrinks all but the newest ends to one bit each, and keeps those bits for ten million ids. Many
+-- jobs share a row of bits, so only one transaction at a time does this, and the others pass.
+CREATE OR REPLACE FUNCTION _skein_forget_old_ends() RETURNS VOID LANGUAGE plpgsql
+SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
+DECLARE
+    kept_blocks CONSTANT BIGINT := 10000000 / 64;
+BEGIN
+    IF NOT _skein_may_create_row('skein_forgotten_jobs', '') THEN
+        RETURN;
+    END IF;
+    INSERT INTO skein_forgotten_jobs SELECT 0, 0 WHERE _skein_first_known_block() IS NULL
+    ON CONFLICT DO NOTHING;
+    WITH old AS (
+        DELETE FROM skein_job_ends WHERE number = ANY (ARRAY(
+            SELECT e.number FROM skein_job_ends e WHERE e.number <= (
+                SELECT l.number - _skein_kept_ends() FROM skein_job_ends l
+                ORDER BY l.number DESC LIMIT 1)
+            FOR UPDATE SKIP LOCKED))
+        RETURNING id
+    )
+    INSERT INTO skein_forgotten_jobs AS f
+    SELECT id >> 6, bit_or(1::bigint << (id & 63)::int) FROM old
+    WHERE id >> 6 >= (SELECT _skein_first_known_block()) GROUP BY 1
+    ON CONFLICT (block) DO UPDATE SET bits = f.bits | EXCLUDED.bits;
+
+    DELETE FROM skein_forgotten_jobs WHERE block < (
+        SELECT f.block FROM skein_forgotten_jobs f WHERE f.block < (
+            SELECT l.block - kept_blocks FROM skein_forgotten_jobs l ORDER BY l.block DESC LIMIT 1)
+        ORDER BY f.block DESC LIMIT 1);
+END $$;
+
+-- NULL if no job has been forgotten.
+CREATE OR REPLACE FUNCTION _skein_first_known_block() RETURNS BIGINT LANGUAGE plpgsql STABLE AS $$
+BEGIN
+    RETURN (SELECT f.block FROM skein_forgotten_jobs f ORDER BY f.block LIMIT 1);
 END $$;
 
 -- Records the ends of jobs whose rows are being removed. The death time of a cancelled job is NULL.
---
--- Only the newest records are kept, and of the older ones that with the highest id. It marks the
--- ids up to which a missing record does not prove that the job has finished.
 CREATE OR REPLACE FUNCTION _skein_record_ends(ids BIGINT[], death_times BIGINT[]) RETURNS VOID
-LANGUAGE sql AS $$
-    INSERT INTO skein_job_ends (id, died_at) SELECT * FROM unnest(ids, death_times)
-    ON CONFLICT (id) DO UPDATE SET died_at = EXCLUDED.died_at;
-
-    DELETE FROM skein_job_ends WHERE number = ANY (ARRAY(
-        SELECT number FROM skein_job_ends WHERE number = ANY (ARRAY(
-            SELECT number FROM skein_job_ends
-            WHERE number <= (SELECT max(number) - _skein_kept_ends() FROM skein_job_ends)
-            ORDER BY id + 0 DESC OFFSET 1)) -- the addition keeps the plan off the index of ids
-        FOR UPDATE SKIP LOCKED));
-$$;
+LANGUAGE plpgsql AS $$
+DECLARE
+    is_time_to_forget BOOLEAN;
+BEGIN
+    WITH recorded AS (
+        INSERT INTO skein_job_ends (id, died_at) SELECT * FROM unnest(ids, death_times)
+        ON CONFLICT (id) DO UPDATE SET died_at = EXCLUDED.died_at RETURNING number
+    )
+    SELECT bool_or(number > _skein_kept_ends() AND number % _skein_slice_size() = 0)
+    INTO is_time_to_forget FROM recorded;
+    IF is_time_to_forget THEN
+        PERFORM _skein_forget_old_ends();
+    END IF;
+END $$;
 
 -- Of the drops that lie a million ids before the last one, only the highest is kept. It marks the
 -- ids below which a missing record proves nothing. NULL if there is no such drop.
@@ -58,10 +103,18 @@ END $$;
 CREATE OR REPLACE FUNCTION _skein_record_drops(ids BIGINT[]) RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
     last_old_id CONSTANT BIGINT := _skein_last_old_drop();
+    now CONSTANT BIGINT := _skein_now(NULL);
+    start CONSTANT BIGINT := _skein_cleanup_start('drops', now);
+    next_start BIGINT; -- rounded down, so that it seldom changes
 BEGIN
-    DELETE FROM skein_dropped_jobs WHERE id = ANY (ARRAY(
-        SELECT d.id FROM skein_dropped_jobs d WHERE d.id < last_old_id
-        ORDER BY d.id LIMIT 2 * cardinality(ids) FOR UPDATE SKIP LOCKED));
+    WITH removed AS (
+        DELETE FROM skein_dropped_jobs WHERE id = ANY (ARRAY(
+            SELECT d.id FROM skein_dropped_jobs d WHERE d.id >= start AND d.id < last_old_id
+            ORDER BY d.id LIMIT 2 * cardinality(ids) FOR UPDATE SKIP LOCKED))
+        RETURNING id
+    )
+    SELECT coalesce(max(id), last_old_id) / 256 * 256 INTO next_start FROM removed;
+    PERFORM _skein_advance_cleanup('drops', now, start, next_start);
     INSERT INTO skein_dropped_jobs SELECT unnest(ids) ON CONFLICT DO NOTHING;
 END $$;
 
@@ -89,19 +142,42 @@ BEGIN
     END IF;
 END $$;
 
--- Whether another transaction holds such a lock. The exception releases the locks that test this.
+-- Asks the unique indexes, which see all rows, about a job that this transaction cannot see. It
+-- waits if the job is uncommitted, and raises a serialization failure if the job was committed
+-- after the snapshot. The inserts are undone.
+CREATE OR REPLACE FUNCTION _skein_require_visible_end(absent_id BIGINT) RETURNS VOID
+LANGUAGE plpgsql AS $$
+BEGIN
+    INSERT INTO skein_jobs (id, queue, state, payload, priority, run_at, max_attempts, created_at)
+    VALUES (absent_id, '', _skein_finished(), '', 0, 0, 0, 0) ON CONFLICT DO NOTHING;
+    INSERT INTO skein_job_ends (number, id) OVERRIDING SYSTEM VALUE VALUES (-absent_id, absent_id)
+    ON CONFLICT DO NOTHING;
+    INSERT INTO skein_dropped_jobs VALUES (absent_id) ON CONFLICT DO NOTHING;
+    RAISE no_data_found;
+EXCEPTION WHEN no_data_found THEN
+    NULL;
+END $$;
+
+-- Whether a job without a row may belong to an open transaction. Within a locked block or with an
+-- old snapshot, it takes a write to rule that out. The exception undoes the locks and the setting.
 CREATE OR REPLACE FUNCTION _skein_may_be_uncommitted(job_id BIGINT) RETURNS BOOLEAN
 LANGUAGE plpgsql AS $$
-DECLARE
-    is_locked BOOLEAN;
 BEGIN
     -- One test of a block at a time, or each would take the other for a writer.
     PERFORM pg_advisory_xact_lock(_skein_new_job_lock(job_id, true) # 1);
-    is_locked := NOT (pg_try_advisory_xact_lock_shared(_skein_new_job_lock(job_id, false))
-        AND pg_try_advisory_xact_lock(_skein_new_job_lock(job_id, true)));
+    IF NOT pg_try_advisory_xact_lock_shared(_skein_new_job_lock(job_id, false)) THEN
+        RAISE lock_not_available;
+    ELSIF NOT pg_try_advisory_xact_lock(_skein_new_job_lock(job_id, true))
+        OR current_setting('transaction_isolation') <> 'read committed'
+    THEN
+        PERFORM set_config('lock_timeout', '1ms', true), _skein_require_visible_end(job_id);
+    END IF;
     RAISE no_data_found;
-EXCEPTION WHEN no_data_found THEN
-    RETURN is_locked;
+EXCEPTION
+    WHEN no_data_found THEN
+        RETURN false;
+    WHEN lock_not_available OR insufficient_privilege OR read_only_sql_transaction THEN
+        RETURN true;
 END $$;
 
 -- Reports how a job has ended. While the job is live, `outcome` is NULL and the last four results
@@ -133,8 +209,9 @@ BEGIN
         SELECT * INTO job FROM skein_jobs j WHERE j.id = job_id;
         PERFORM _skein_drop_dead_letters(ARRAY[job.queue], _skein_slice_size());
     ELSIF _skein_is_held_for_jobs(job.state, job.hold_reason)
-        AND _skein_dependency_error(job_id) IS NOT NULL
-    THEN -- likewise
+        AND (_skein_dependency_error(job_id) IS NOT NULL OR _skein_commits_at_once() AND EXISTS (
+            SELECT FROM skein_watch_requests r WHERE r.job_id = job.id))
+    THEN -- likewise, or only a review can tell
         PERFORM _skein_review_jobs(job.queue, ARRAY[job_id], clock);
         SELECT * INTO job FROM skein_jobs j WHERE j.id = job_id;
         PERFORM _skein_drop_dead_letters(ARRAY[job.queue], 1);
@@ -185,8 +262,9 @@ BEGIN
                 THEN _skein_outcome_unknown()
             WHEN EXISTS (SELECT FROM skein_home h WHERE h.skipped_job_ids @> job_id)
                 THEN _skein_outcome_unknown()
-            WHEN job_id BETWEEN 1 AND (SELECT max(e.id + 0) FROM skein_job_ends e
-                WHERE e.number <= (SELECT max(number) - _skein_kept_ends() FROM skein_job_ends))
+            WHEN job_id >= 1 AND (job_id >> 6 < _skein_first_known_block()
+                OR (SELECT f.bits >> (job_id & 63)::int & 1 = 1 FROM skein_forgotten_jobs f
+                    WHERE f.block = job_id >> 6))
                 THEN _skein_outcome_gone()
             WHEN job_id BETWEEN 1 AND _skein_last_old_drop() THEN _skein_outcome_gone()
             WHEN NOT has_sequence_privilege(pg_get_serial_sequence('skein_jobs', 'id'),

@@ -74,10 +74,12 @@ END $$;
 -- Releases those of the held jobs whose wait is over, and makes dead letters of those that can
 -- never run. It passes over locked jobs. Each search for a live dependency continues from the last
 -- one, so all reviews of a job together read its dependencies about twice.
+-- A job with dependencies that are still not watched is not among `reviewed_ids`.
 CREATE OR REPLACE FUNCTION _skein_review_jobs(queue_name TEXT, ids BIGINT[], clock DOUBLE PRECISION,
     OUT reviewed_ids BIGINT[], OUT dead_ids BIGINT[])
 LANGUAGE plpgsql AS $$
 DECLARE
+    may_lock CONSTANT BOOLEAN := _skein_commits_at_once() OR NOT _skein_can_defer();
     job RECORD;
     failure TEXT;
     live_id BIGINT;
@@ -90,7 +92,9 @@ BEGIN
         WHERE j.id = ANY (ids) AND _skein_awaits_jobs(j.id, j.attempts, j.state, j.hold_reason)
         ORDER BY j.id FOR NO KEY UPDATE SKIP LOCKED
     LOOP
-        reviewed_ids := reviewed_ids || job.id;
+        IF _skein_watch_dependencies(clock, job.id, '{}', may_lock) THEN
+            reviewed_ids := reviewed_ids || job.id;
+        END IF;
         failure := _skein_dependency_error(job.id);
         IF failure IS NOT NULL THEN
             UPDATE skein_jobs j SET state = _skein_dead(), ended_at = _skein_now(clock),
@@ -143,7 +147,8 @@ DECLARE
 BEGIN
     SELECT coalesce(array_agg(r.ctid), '{}'), coalesce(array_agg(r.job_id), '{}')
     INTO request_rows, ids
-    FROM (SELECT own.ctid, own.job_id FROM skein_review_requests own WHERE own.queue = queue_name
+    FROM (SELECT own.ctid, own.job_id FROM skein_review_requests own
+        WHERE own.queue = queue_name AND own.transaction_id >= _skein_request_horizon(queue_name)
         LIMIT _skein_slice_size() FOR UPDATE SKIP LOCKED) AS r;
     held_ids := ARRAY(SELECT j.id FROM skein_jobs j
         WHERE j.id = ANY (ids) AND _skein_awaits_jobs(j.id, j.attempts, j.state, j.hold_reason));
@@ -154,6 +159,11 @@ BEGIN
         SELECT request_rows[array_position(ids, locked.id)]
         FROM (SELECT unnest(held_ids) EXCEPT SELECT unnest(review.reviewed_ids)) AS locked (id));
     DELETE FROM skein_review_requests r WHERE r.ctid = ANY (served_rows);
+    -- Those that stay go to the back, or a slice of them would hide all later ones.
+    IF cardinality(request_rows) = _skein_slice_size() THEN
+        UPDATE skein_review_requests r SET transaction_id = DEFAULT
+        WHERE r.ctid = ANY (request_rows);
+    END IF;
     dead_ids := review.dead_ids;
     has_locked_jobs := cardinality(served_rows) < cardinality(request_rows);
     has_more := dead_ids <> '{}' OR cardinality(request_rows) = _skein_slice_size()

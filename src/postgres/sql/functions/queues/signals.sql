@@ -81,13 +81,19 @@ END $$;
 CREATE OR REPLACE FUNCTION _skein_remove_expired_signals(now BIGINT, max_count BIGINT)
 RETURNS BIGINT LANGUAGE plpgsql AS $$
 DECLARE
+    start CONSTANT BIGINT := _skein_cleanup_start('signals', now);
+    next_start BIGINT;
     removed_count BIGINT;
 BEGIN
-    DELETE FROM skein_signals WHERE name = ANY (ARRAY(
-        SELECT s.name FROM skein_signals s
-        WHERE s.expires_at BETWEEN _skein_first_true_time(now) AND now
-        ORDER BY s.expires_at LIMIT max_count FOR UPDATE SKIP LOCKED));
-    GET DIAGNOSTICS removed_count = ROW_COUNT;
+    WITH removed AS (
+        DELETE FROM skein_signals WHERE name = ANY (ARRAY(
+            SELECT s.name FROM skein_signals s
+            WHERE s.expires_at BETWEEN greatest(start, _skein_first_true_time(now)) AND now
+            ORDER BY s.expires_at LIMIT max_count FOR UPDATE SKIP LOCKED))
+        RETURNING expires_at
+    )
+    SELECT count(*), coalesce(max(expires_at), now) INTO removed_count, next_start FROM removed;
+    PERFORM _skein_advance_cleanup('signals', now, start, next_start);
     RETURN removed_count;
 END $$;
 
@@ -163,7 +169,9 @@ DECLARE
     work_left BIGINT := _skein_slice_size();
 BEGIN
     has_locked_jobs := false;
-    FOR delivery IN SELECT * FROM skein_signal_deliveries d ORDER BY d.name, d.sent_at LOOP
+    FOR delivery IN SELECT * FROM skein_signal_deliveries d
+        WHERE d.transaction_id >= _skein_request_horizon(own_queue) ORDER BY d.transaction_id
+    LOOP
         steps := ARRAY(SELECT s FROM _skein_recipients(delivery, now) AS s
             WHERE EXISTS (SELECT FROM skein_jobs j
                 WHERE j.id = s.job_id AND (serves_all OR j.queue = own_queue) IS TRUE

@@ -5,19 +5,8 @@
 -- changes or ends a job of a key calls `_skein_assign_slots` afterwards. The number of slots is the
 -- producer's limit, unless settings.sql says otherwise.
 --
--- Assigning slots locks the key's row in `skein_job_limits`, and every ack of the key needs that
--- lock. So who does it depends on the caller:
---
---     a call that commits at once        does it at once
---     a longer transaction               does it in its commit
---     one with a snapshot of its own     leaves it to the next claim, as it would count wrongly
---     one that has changed its role      leaves it to the next claim, too; see `_skein_can_defer`
---
--- The last three record what is to be done in `skein_slot_requests`. The commit's part is a
--- deferred trigger: it runs with the role that commits, and at once after SET CONSTRAINTS ALL
--- IMMEDIATE.
---
--- The row is seldom rewritten, since each lookup would walk over its old versions beside a backup.
+-- slot_requests.sql decides when that happens, because it locks the key's row. That row is seldom
+-- rewritten, since each lookup would walk over its old versions beside a backup.
 -- Its column `first` is a low watermark: none of the key's due jobs sorts before that position.
 
 -- The time by which a job sorts within its key. A job with a worker does not move forward with its
@@ -33,7 +22,7 @@ CREATE OR REPLACE FUNCTION _skein_jobs_of_key(queue_name TEXT, key_name TEXT, fi
     job_state INTEGER, max_jobs BIGINT)
 RETURNS TABLE (id BIGINT, worker TEXT, job_position BIGINT[]) LANGUAGE sql STABLE AS $$
     SELECT job.id, job.worker, _skein_job_position(job.priority, job.run_at, job.id)
-    FROM (VALUES (~first[1], ~first[1], first[2], first[3]), -- as in `_skein_job_scans`
+    FROM (VALUES (~first[1], ~first[1], first[2], first[3]), -- that priority, then lower ones
         (~(nullif(first[1], _skein_max_bigint()) + 1), _skein_min_bigint(), _skein_min_bigint(), 0)
     ) AS scan (high, low, run_at, id) CROSS JOIN LATERAL (
         SELECT j.id, j.priority, _skein_key_time(j) AS run_at, j.worker FROM skein_jobs j
@@ -55,25 +44,35 @@ RETURNS TABLE (id BIGINT, worker TEXT, job_position BIGINT[]) LANGUAGE sql STABL
     ORDER BY j.priority DESC, j.run_at, j.id LIMIT max_jobs
 $$;
 
--- Locks the row of a key, applies a request to it, and returns it with the key's present number of
--- slots in `slot_count`. The row is NULL if the key's first request is still to be served, or if
--- its slots have been assigned already.
-CREATE OR REPLACE FUNCTION _skein_lock_limit(request skein_slot_requests, instant DOUBLE PRECISION,
-    has_settings BOOLEAN)
+-- Locks and returns the row of a key; NULL if the key's first request is still to be served. New
+-- settings create the row, too, so that they cannot miss one that another transaction is creating.
+CREATE OR REPLACE FUNCTION _skein_lock_limit(request skein_slot_requests)
 RETURNS skein_job_limits LANGUAGE plpgsql AS $$
 DECLARE
     stored skein_job_limits;
-    is_lowered BOOLEAN;
 BEGIN
     LOOP
         SELECT * INTO stored FROM skein_job_limits l
-        WHERE l.queue = request.queue AND l.key = request.key FOR NO KEY UPDATE;
-        EXIT WHEN FOUND OR request.slots IS NULL;
+        WHERE l.queue = request.queue AND l.key BETWEEN request.key AND request.key
+        ORDER BY l.key DESC LIMIT 1 FOR NO KEY UPDATE; -- as in newest_rows.sql
+        EXIT WHEN FOUND OR request.slots IS NULL AND NOT request.has_new_settings;
+        PERFORM _skein_announce_new_key(request.queue, request.key);
         INSERT INTO skein_job_limits (queue, key, slot_count, look_at)
-        VALUES (request.queue, request.key, request.slots,
-            request.enqueued_at + _skein_key_lifetime())
+        VALUES (request.queue, request.key, coalesce(request.slots, 1),
+            coalesce(request.enqueued_at + _skein_key_lifetime(), 0))
         ON CONFLICT DO NOTHING;
     END LOOP;
+    RETURN stored;
+END $$;
+
+-- Applies a request to the locked row of its key, and returns the row with the key's present number
+-- of slots in `slot_count`. Returns NULL if there is no row, or its slots have been assigned.
+CREATE OR REPLACE FUNCTION _skein_update_limit(stored skein_job_limits,
+    request skein_slot_requests, instant DOUBLE PRECISION, has_settings BOOLEAN)
+RETURNS skein_job_limits LANGUAGE plpgsql AS $$
+DECLARE
+    is_lowered BOOLEAN;
+BEGIN
     IF stored.slot_count <> request.slots OR request.first < stored.first
         OR stored.look_at < request.enqueued_at + _skein_key_lifetime() / 2
     THEN
@@ -274,159 +273,6 @@ BEGIN
         UPDATE skein_job_limits l SET first = first_job
         WHERE l.queue = stored.queue AND l.key = stored.key;
     END IF;
-END $$;
-
--- Serves one request for each of some keys, which must be in the order of their names.
-CREATE OR REPLACE FUNCTION _skein_serve_slot_requests(requests skein_slot_requests[],
-    clock DOUBLE PRECISION)
-RETURNS VOID LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan AS $$
-DECLARE
-    queues TEXT[];
-BEGIN
-    SELECT array_agg(DISTINCT r.queue) INTO queues FROM unnest(requests) AS r
-    WHERE pg_advisory_xact_lock_shared(_skein_keys_lock(r.queue)) IS NOT NULL;
-    PERFORM _skein_grant_slots(
-        ARRAY(SELECT _skein_lock_limit(r, clock, EXISTS (SELECT FROM unnest(queues) AS q
-                WHERE EXISTS (SELECT FROM skein_queue_settings s
-                        WHERE s.queue = q AND s.key_concurrency IS NOT NULL OFFSET 0)
-                    -- Its test rules out a whole index-only scan.
-                    OR EXISTS (SELECT FROM skein_key_settings s
-                        WHERE s.queue = q AND num_nonnulls(s.concurrency, s.permits) > 0 OFFSET 0)))
-            FROM unnest(requests) AS r),
-        ARRAY(SELECT unnest(r.arrivals) FROM unnest(requests) AS r), _skein_now(clock));
-END $$;
-
--- Whether the role that will commit has the privileges of the current one. Inside a SECURITY
--- DEFINER function or after SET ROLE it may not, and a deferred trigger would then fail. Such a
--- trigger could run as its definer, but would resolve names in a schema to which other roles may
--- add functions.
-CREATE OR REPLACE FUNCTION _skein_can_defer() RETURNS BOOLEAN LANGUAGE plpgsql STABLE AS $$
-BEGIN
-    RETURN pg_has_role(session_user, current_user, 'USAGE') AND pg_has_role(
-        coalesce(nullif(current_setting('role'), 'none')::name, session_user),
-        current_user, 'USAGE');
-END $$;
-
--- Serves such requests now, or records them for later.
-CREATE OR REPLACE FUNCTION _skein_submit_slot_requests(requests skein_slot_requests[],
-    clock DOUBLE PRECISION)
-RETURNS VOID LANGUAGE plpgsql AS $$
-DECLARE
-    are_for_claims BOOLEAN;
-BEGIN
-    IF _skein_commits_at_once() THEN
-        PERFORM _skein_serve_slot_requests(requests, clock);
-    ELSE
-        are_for_claims :=
-            current_setting('transaction_isolation') <> 'read committed' OR NOT _skein_can_defer();
-        INSERT INTO skein_slot_requests (queue, key, slots, first, enqueued_at, arrivals,
-            has_new_settings, instant, is_for_claims)
-        SELECT r.queue, r.key, r.slots, r.first, r.enqueued_at, r.arrivals, r.has_new_settings,
-            clock, are_for_claims
-        FROM unnest(requests) AS r;
-        PERFORM _skein_wake('queue ' || r.queue) FROM unnest(requests) AS r WHERE are_for_claims;
-    END IF;
-END $$;
-
--- Assigns the slots of each key that is not NULL, now or later. The arrays have an element for each
--- job. `ids` only matter for jobs that the caller has made held. An enqueue also passes the keys'
--- `limits`. `instant` is the caller's time, or NULL for the server's.
-CREATE OR REPLACE FUNCTION _skein_assign_slots(queues TEXT[], keys TEXT[], ids BIGINT[] = '{}',
-    limits BIGINT[] = '{}', instant DOUBLE PRECISION = NULL)
-RETURNS VOID LANGUAGE plpgsql AS $$
-BEGIN
-    PERFORM _skein_submit_slot_requests(ARRAY(
-        SELECT ROW(NULL, n.queue, n.key, (max(ARRAY[n.number, n.slots]))[2],
-            min((SELECT _skein_job_position(j.priority, _skein_key_time(j), j.id) FROM skein_jobs j
-                WHERE j.id = n.id)), CASE WHEN count(n.slots) > 0 THEN floor(instant) END,
-            NULL, NULL, NULL, array_remove(array_agg(n.id), NULL), false, NULL)::skein_slot_requests
-        FROM unnest(queues, keys, ids, limits) WITH ORDINALITY AS n (queue, key, id, slots, number)
-        WHERE n.key IS NOT NULL GROUP BY n.queue, n.key ORDER BY n.queue, n.key), instant);
-END $$;
-
--- Requests for keys of one queue whose jobs have not changed, in the order of their names.
-CREATE OR REPLACE FUNCTION _skein_requests_for(queue_name TEXT, keys TEXT[],
-    has_new_settings BOOLEAN)
-RETURNS skein_slot_requests[] LANGUAGE plpgsql AS $$
-BEGIN
-    RETURN ARRAY(
-        SELECT ROW(NULL, queue_name, n.key, NULL, NULL, NULL, NULL, NULL, NULL, NULL,
-            has_new_settings, NULL)::skein_slot_requests
-        FROM unnest(keys) AS n (key) GROUP BY n.key ORDER BY n.key);
-END $$;
-
--- Merges recorded requests into one for each key, in the order of their names. Their times advance
--- by the seconds that they have waited, since `_skein_forget_keys` relies on recent ones.
-CREATE OR REPLACE FUNCTION _skein_merge_slot_requests(requests skein_slot_requests[])
-RETURNS skein_slot_requests[] LANGUAGE plpgsql AS $$
-BEGIN
-    RETURN ARRAY(
-        SELECT ROW(NULL, r.queue, r.key,
-            (array_agg(r.slots ORDER BY r.slots IS NULL, r.requested_at DESC))[1], min(r.first),
-            max(r.enqueued_at + extract(epoch FROM clock_timestamp() - r.requested_at)::bigint),
-            NULL, NULL, NULL, array_remove(array_agg(arrival), NULL), bool_or(r.has_new_settings),
-            NULL)::skein_slot_requests
-        FROM unnest(requests) AS r LEFT JOIN LATERAL unnest(r.arrivals) AS arrival ON true
-        GROUP BY r.queue, r.key ORDER BY r.queue, r.key);
-END $$;
-
--- The first call serves all requests of the transaction, so that commits lock keys in the same
--- order.
-CREATE OR REPLACE FUNCTION _skein_serve_slot_request_in_commit() RETURNS TRIGGER LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
-DECLARE
-    own_path CONSTANT TEXT :=
-        set_config('search_path', quote_ident(TG_TABLE_SCHEMA) || ', pg_temp', true);
-    own RECORD;
-BEGIN
-    IF EXISTS (SELECT FROM skein_slot_requests r WHERE r.id = NEW.id) THEN
-        WITH taken AS (
-            DELETE FROM skein_slot_requests r
-            WHERE r.transaction_id = NEW.transaction_id AND NOT r.is_for_claims RETURNING r
-        )
-        SELECT array_agg(r) AS requests, max((r).instant) AS instant INTO own FROM taken;
-        PERFORM _skein_serve_slot_requests(_skein_merge_slot_requests(own.requests), own.instant);
-    END IF;
-    RETURN NULL;
-END $$;
-
-DO $$
-BEGIN
-    CREATE CONSTRAINT TRIGGER skein_slots_in_commit AFTER INSERT ON skein_slot_requests
-    INITIALLY DEFERRED FOR EACH ROW WHEN (NOT NEW.is_for_claims)
-    EXECUTE FUNCTION _skein_serve_slot_request_in_commit();
-EXCEPTION WHEN duplicate_object THEN
-    NULL; -- such a trigger cannot be replaced
-END $$;
-
--- Submits the requests of a claim. A claim that cannot defer them serves them at once, because the
--- next claim may be no better off.
-CREATE OR REPLACE FUNCTION _skein_serve_in_claim(requests skein_slot_requests[],
-    clock DOUBLE PRECISION)
-RETURNS VOID LANGUAGE plpgsql AS $$
-BEGIN
-    IF current_setting('transaction_isolation') = 'read committed' AND NOT _skein_can_defer() THEN
-        PERFORM _skein_serve_slot_requests(requests, clock);
-    ELSE
-        PERFORM _skein_submit_slot_requests(requests, clock);
-    END IF;
-END $$;
-
--- Takes up the requests that were left to claims.
-CREATE OR REPLACE FUNCTION _skein_take_slot_requests(queue_name TEXT, clock DOUBLE PRECISION = NULL)
-RETURNS VOID LANGUAGE plpgsql AS $$
-DECLARE
-    requests skein_slot_requests[];
-BEGIN
-    WITH taken AS (
-        DELETE FROM skein_slot_requests WHERE id = ANY (ARRAY(
-            SELECT r.id FROM skein_slot_requests r WHERE r.queue = queue_name AND r.is_for_claims
-            LIMIT _skein_sweep_size() FOR UPDATE SKIP LOCKED))
-        RETURNING skein_slot_requests AS r
-    )
-    SELECT array_agg(r) INTO requests FROM taken;
-    PERFORM _skein_serve_in_claim(_skein_merge_slot_requests(requests), clock);
 END $$;
 
 -- A job whose lease has lapsed keeps its slot and its worker until a held job comes before it in

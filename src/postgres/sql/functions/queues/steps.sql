@@ -15,42 +15,79 @@ BEGIN
     RETURN queue_name;
 END $$;
 
--- Stores a step that has taken `elapsed` microseconds, and its children. Returns whether the fence
--- holds, and no other handle of the claim has used the number.
-CREATE OR REPLACE FUNCTION _skein_save_step(clock DOUBLE PRECISION, leased_id BIGINT,
-    job_worker TEXT, attempt BIGINT, step_number BIGINT, step_kind TEXT, step_name TEXT,
-    new_value TEXT, elapsed BIGINT, children BIGINT[], created_children BIGINT[], new_error TEXT,
-    is_repeated BOOLEAN)
-RETURNS BOOLEAN LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off
+-- Makes jobs the children of a locked job. It has created only some; the others hold a unique key.
+CREATE OR REPLACE FUNCTION _skein_add_children(clock DOUBLE PRECISION, leased_id BIGINT,
+    children BIGINT[], created_children BIGINT[])
+RETURNS VOID LANGUAGE plpgsql AS $$
+DECLARE
+    queue_name CONSTANT TEXT := (SELECT j.queue FROM skein_jobs j WHERE j.id = leased_id);
+BEGIN
+    PERFORM _skein_add_dependencies(clock,
+        ROW(leased_id, NULL, queue_name, true, false, false, false), children);
+    -- A full queue may have dropped a child already.
+    INSERT INTO skein_children (id, parent_id, root_id)
+    SELECT j.id, leased_id,
+        coalesce((SELECT c.root_id FROM skein_children c WHERE c.id = leased_id), leased_id)
+    FROM skein_jobs j WHERE j.id = ANY (created_children);
+END $$;
+
+-- Stores steps that have taken `durations` microseconds, and locks their jobs as
+-- `_skein_lock_for_step` does. `parent_numbers` says to which step each of `child_ids` belongs.
+-- Returns the index of each step whose fence holds, unless another handle of its claim has used
+-- its number.
+CREATE OR REPLACE FUNCTION _skein_save_steps(clock DOUBLE PRECISION, ids BIGINT[], workers TEXT[],
+    all_attempts BIGINT[], step_numbers BIGINT[], kinds TEXT[], names TEXT[], new_values TEXT[],
+    durations BIGINT[], new_errors TEXT[], are_repeated BOOLEAN[], parent_numbers BIGINT[],
+    child_ids BIGINT[], are_created BOOLEAN[])
+RETURNS SETOF BIGINT LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off
 SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off AS $$
 DECLARE
-    queue_name CONSTANT TEXT := _skein_lock_for_step(leased_id, job_worker, attempt);
     now CONSTANT BIGINT := _skein_exact_now(clock);
+    accepted BIGINT[]; -- the indexes of the steps whose fences hold
+    saved BIGINT[];
+    begun_ids BIGINT[];
 BEGIN
-    IF queue_name IS NULL THEN
-        RETURN false;
+    -- IS TRUE makes each IN a lookup in a hash table, instead of a join.
+    WITH locked AS (
+        UPDATE skein_jobs j SET is_in_workflow = true
+        WHERE j.id = ANY (ids) AND (j.state IN (_skein_pending(), _skein_processing())
+            AND (j.id, j.worker, j.attempts) IN (SELECT * FROM unnest(ids, workers, all_attempts))
+        ) IS TRUE
+        RETURNING j.id, j.worker, j.attempts
+    ), steps AS (
+        SELECT * FROM unnest(ids, workers, all_attempts, step_numbers, kinds, names, new_values,
+                durations, new_errors) WITH ORDINALITY
+            AS s (id, worker, attempt, number, kind, name, value, duration, error, n)
+        WHERE ((id, worker, attempt) IN (SELECT * FROM locked)) IS TRUE
+    ), inserted AS (
+        INSERT INTO skein_steps (job_id, number, kind, name, began_at, ended_at, value, error)
+        SELECT id, number, kind, name, now - duration, now, value, error FROM steps
+        ON CONFLICT DO NOTHING RETURNING job_id, number
+    )
+    SELECT ARRAY(SELECT n FROM steps), ARRAY(SELECT job_id FROM inserted),
+        ARRAY(SELECT min(n) FROM steps WHERE ((id, number) IN (SELECT * FROM inserted)) IS TRUE
+            GROUP BY id, number)
+    INTO accepted, begun_ids, saved;
+    PERFORM _skein_note_new_steps(begun_ids);
+
+    IF cardinality(child_ids) > 0 THEN
+        PERFORM _skein_add_children(clock, ids[n], array_agg(id),
+            array_agg(id) FILTER (WHERE is_created))
+        FROM unnest(parent_numbers, child_ids, are_created) AS child (n, id, is_created)
+        WHERE n = ANY (saved) GROUP BY n;
     END IF;
-    INSERT INTO skein_steps (job_id, number, kind, name, began_at, ended_at, value, error)
-    VALUES (leased_id, step_number, step_kind, step_name, now - elapsed, now, new_value, new_error)
-    ON CONFLICT DO NOTHING;
-    IF NOT FOUND THEN
-        UPDATE skein_steps s SET ended_at = now, value = new_value
-        WHERE s.job_id = leased_id AND s.number = step_number AND s.kind = step_kind
-            AND s.name = step_name AND (step_kind = 'jobs' OR is_repeated AND s.value = new_value);
-        RETURN FOUND;
+    IF cardinality(saved) < cardinality(accepted) THEN
+        WITH ended AS (
+            UPDATE skein_steps s SET ended_at = now, value = new_values[n]
+            FROM (SELECT unnest(accepted) EXCEPT SELECT unnest(saved)) AS existing (n)
+            WHERE s.job_id = ANY (ARRAY[ids[n]]) AND s.number = step_numbers[n]
+                AND (s.kind = kinds[n] AND s.name = names[n]
+                    AND (s.kind = 'jobs' OR are_repeated[n] AND s.value = new_values[n])) IS TRUE
+            RETURNING n
+        )
+        SELECT saved || ARRAY(SELECT n FROM ended) INTO saved;
     END IF;
-    PERFORM _skein_note_new_step(leased_id);
-    IF cardinality(children) > 0 THEN
-        PERFORM _skein_watch_jobs(_skein_new_dependencies(leased_id, children));
-        PERFORM _skein_add_dependencies(clock,
-            ROW(leased_id, NULL, queue_name, true, false, false, false), children);
-        -- A full queue may have dropped a child already.
-        INSERT INTO skein_children (id, parent_id, root_id)
-        SELECT j.id, leased_id,
-            coalesce((SELECT c.root_id FROM skein_children c WHERE c.id = leased_id), leased_id)
-        FROM skein_jobs j WHERE j.id = ANY (created_children);
-    END IF;
-    RETURN true;
+    RETURN QUERY SELECT unnest(saved) ORDER BY 1;
 END $$;
 
 -- Begins a wait of a locked job unless its step exists, and returns that step. A wait that began in
@@ -67,7 +104,7 @@ BEGIN
         INSERT INTO skein_steps (job_id, number, kind, name, began_at, deadline)
         VALUES (leased_id, step_number, step_kind, step_name, now, now + max_wait)
         RETURNING * INTO step;
-        PERFORM _skein_note_new_step(leased_id);
+        PERFORM _skein_note_new_steps(ARRAY[leased_id]);
     ELSIF step.ended_at IS NULL AND (step.began_at > now + _skein_max_clock_skew() * 1000000
         OR step.deadline / 1000000 < _skein_first_true_time(now / 1000000))
     THEN
@@ -137,8 +174,7 @@ BEGIN
         RETURN;
     END IF;
     is_over := false;
-    unknown_id := _skein_first_unknown_job(clock,
-        _skein_watch_jobs(_skein_new_dependencies(leased_id, ids)));
+    unknown_id := _skein_first_unknown_job(clock, _skein_new_dependencies(leased_id, ids));
     IF unknown_id IS NOT NULL THEN
         RETURN NEXT;
         RETURN;

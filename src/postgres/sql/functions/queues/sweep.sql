@@ -158,6 +158,43 @@ BEGIN
             AND j.leased_until > since AND j.leased_until < now ORDER BY 1 LIMIT 1)) IS NOT NULL;
 END $$;
 
+-- Others leave requests to the claims of a queue: for slots, for reviews, and to deliver signals.
+-- All transactions below this id have ended, and their requests have been served. So claims begin
+-- here, and do not read the dead rows of earlier requests.
+CREATE OR REPLACE FUNCTION _skein_request_horizon(queue_name TEXT) RETURNS BIGINT
+LANGUAGE plpgsql STABLE AS $$
+BEGIN
+    RETURN coalesce((SELECT s.horizon FROM _skein_find_sweep(queue_name) AS s), 0);
+END $$;
+
+-- Writes the locked record of a queue's sweeps, and returns its `keys_due_at`. One statement
+-- computes the horizon, so each request is either visible to it, or not below its snapshot's
+-- `xmin`. A full sweep ignores the old horizon, which may have been restored from another server.
+CREATE OR REPLACE FUNCTION _skein_record_sweep(queue_name TEXT, since BIGINT, now BIGINT,
+    OUT first_look_at BIGINT)
+LANGUAGE plpgsql AS $$
+BEGIN
+    UPDATE skein_sweeps s SET swept_at = now, (horizon, keys_due_at) = (
+        SELECT least(txid_snapshot_xmin(txid_current_snapshot()),
+                (SELECT r.transaction_id FROM skein_slot_requests r
+                WHERE r.queue = queue_name AND r.is_for_claims AND r.transaction_id >= start.id
+                ORDER BY 1 LIMIT 1),
+                (SELECT r.transaction_id FROM skein_review_requests r
+                WHERE r.queue = queue_name AND r.transaction_id >= start.id ORDER BY 1 LIMIT 1),
+                (SELECT d.transaction_id FROM skein_signal_deliveries d
+                WHERE d.transaction_id >= start.id ORDER BY 1 LIMIT 1)),
+            least((SELECT k.look_at FROM skein_job_keys k
+                WHERE k.queue COLLATE "C" = queue_name AND k.look_at BETWEEN start.second AND now
+                ORDER BY 1 LIMIT 1),
+                (SELECT l.look_at FROM skein_job_limits l
+                WHERE l.queue COLLATE "C" = queue_name AND l.look_at BETWEEN start.second AND now
+                ORDER BY 1 LIMIT 1))
+        FROM (SELECT CASE WHEN since = _skein_min_bigint() THEN 0 ELSE s.horizon END,
+            least(since, s.keys_due_at)) AS start (id, second))
+    WHERE s.ctid = (SELECT tid FROM _skein_find_sweep(queue_name))
+    RETURNING s.keys_due_at INTO first_look_at;
+END $$;
+
 -- Sweeps a queue, and returns the ids of the new dead letters. Only the claim that locks the
 -- queue's record writes it and cleans up. Others still sweep, since that one may be part of a long
 -- transaction.
@@ -172,13 +209,13 @@ CREATE OR REPLACE FUNCTION _skein_sweep_slice(queue_name TEXT, now BIGINT,
 LANGUAGE plpgsql AS $$
 DECLARE
     repair_interval CONSTANT BIGINT := 60;
-    last_sweep CONSTANT BIGINT := (SELECT s.swept_at FROM skein_sweeps s
-        WHERE s.queue = queue_name);
+    last_sweep CONSTANT BIGINT := (SELECT s.swept_at FROM _skein_find_sweep(queue_name) AS s);
     since BIGINT := _skein_min_bigint();
     has_record BOOLEAN;
     old_heartbeats TID[];
     has_more_heartbeats BOOLEAN;
     promoted_count BIGINT := 0;
+    keys_due_at BIGINT;
 BEGIN
     IF last_sweep / _skein_full_sweep_interval() = now / _skein_full_sweep_interval() THEN
         since := least(last_sweep, now) - 1;
@@ -187,7 +224,8 @@ BEGIN
         WHERE _skein_may_create_row('skein_sweeps', queue_name) ON CONFLICT DO NOTHING;
     END IF;
     has_record := EXISTS (SELECT FROM skein_sweeps s
-        WHERE s.queue = queue_name AND s.swept_at <> now FOR UPDATE SKIP LOCKED);
+        WHERE s.ctid = (SELECT tid FROM _skein_find_sweep(queue_name)) AND s.swept_at <> now
+        FOR UPDATE SKIP LOCKED);
     old_heartbeats := ARRAY(SELECT h.ctid FROM skein_heartbeats h
         WHERE h.queue = queue_name AND h.leased_until > since AND h.leased_until < now
         ORDER BY h.leased_until LIMIT _skein_slice_size() + 1);
@@ -213,9 +251,10 @@ BEGIN
     END IF;
     -- A sweep that has reached a limit is not recorded, so that the next claim continues it.
     IF NOT is_unfinished AND NOT has_more_heartbeats THEN
-        UPDATE skein_sweeps s SET swept_at = now WHERE s.queue = queue_name;
+        SET CONSTRAINTS skein_sweep_in_commit DEFERRED;
+        keys_due_at := _skein_record_sweep(queue_name, since, now);
         IF NOT _skein_can_defer() THEN
-            PERFORM _skein_forget_keys(queue_name, now);
+            PERFORM _skein_forget_keys(queue_name, now, keys_due_at);
         END IF;
     END IF;
     IF EXISTS (SELECT FROM _skein_find_watermark('queue ' || queue_name) AS m
@@ -236,6 +275,7 @@ DECLARE
                 AND j.expires_at <= now) IS TRUE);
 BEGIN
     IF queues <> '{}' THEN
+        SET CONSTRAINTS skein_sweep_in_commit DEFERRED;
         UPDATE skein_sweeps s SET swept_at = now - _skein_full_sweep_interval()
         WHERE s.queue = ANY (ARRAY(
             SELECT own.queue FROM skein_sweeps own WHERE own.queue = ANY (queues)
@@ -253,7 +293,8 @@ DECLARE
         set_config('search_path', quote_ident(TG_TABLE_SCHEMA) || ', pg_temp', true);
 BEGIN
     IF has_table_privilege(TG_RELID, 'UPDATE') THEN
-        PERFORM _skein_forget_keys(NEW.queue, NEW.swept_at);
+        PERFORM _skein_forget_keys(NEW.queue, NEW.swept_at, NEW.keys_due_at)
+        WHERE NOT _skein_is_fired_early();
     END IF;
     RETURN NULL;
 END $$;

@@ -42,9 +42,9 @@ BEGIN
         released_at = greatest(turn_second, (
             SELECT _skein_ready_time(ready) FROM skein_jobs ready
             WHERE ready.queue = j.queue AND ready.state = _skein_pending()
-                AND ready.priority = j.priority
-                AND _skein_ready_time(ready) > turn_second
-            ORDER BY 1 DESC LIMIT 1)),
+                AND _skein_ready_position(ready) > ARRAY[~j.priority, turn_second, NULL]
+                AND _skein_ready_position(ready) < ARRAY[~j.priority, NULL]
+            ORDER BY _skein_ready_position(ready) DESC LIMIT 1)),
         release_number = numbers[array_position(locked_ids, j.id)]
     WHERE j.id = ANY (locked_ids);
     RETURN locked_ids;

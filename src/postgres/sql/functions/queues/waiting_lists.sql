@@ -150,21 +150,14 @@ BEGIN
     RETURN list.name IS NOT NULL;
 END $$;
 
--- Returns the seconds until a claim should serve the lists of some queues, or NULL. A list that is
--- due already was locked, so the claim tries again in a moment.
-CREATE OR REPLACE FUNCTION _skein_pause_until_release(queues TEXT[], clock DOUBLE PRECISION)
-RETURNS DOUBLE PRECISION LANGUAGE plpgsql AS $$
-DECLARE
-    first_release CONSTANT BIGINT := (
-        SELECT min(list.release_at) FROM unnest(queues) AS q CROSS JOIN LATERAL (
-            SELECT l.release_at FROM skein_waiting_lists l WHERE l.queue COLLATE "C" = q
-            ORDER BY l.release_at LIMIT 1) AS list
-        WHERE NOT EXISTS (SELECT FROM skein_paused_queues p WHERE p.queue = q OFFSET 0));
+-- The microsecond at which a claim should serve the lists of a queue, or NULL. A list that is due
+-- already was locked, so the claim tries again in a moment.
+CREATE OR REPLACE FUNCTION _skein_next_release(queue_name TEXT, clock DOUBLE PRECISION)
+RETURNS BIGINT LANGUAGE plpgsql AS $$
 BEGIN
-    IF first_release IS NULL OR NOT _skein_commits_at_once() THEN
-        RETURN NULL;
-    END IF;
-    RETURN greatest((first_release - _skein_exact_now(clock)) / 1e6, 0.001);
+    RETURN (SELECT greatest(l.release_at, _skein_exact_now(clock) + 1000) FROM skein_waiting_lists l
+        WHERE l.queue COLLATE "C" = queue_name AND _skein_commits_at_once()
+        ORDER BY l.release_at LIMIT 1);
 END $$;
 
 -- Gives a rate to a slice of the lists of a limit that are slower, and makes them due. Returns

@@ -3,6 +3,8 @@
 -- Both functions that take permits return a row for each one. If there were fewer than `requested`,
 -- a last row with the `number` 0 has the seconds until the next permit. When no permit is left they
 -- only read, which costs no commit.
+--
+-- Each permit leaves a dead version of a row, so they scan backward, like `_skein_find_watermark`.
 
 -- The current time in epoch microseconds, unless the caller has a clock of its own.
 CREATE OR REPLACE FUNCTION _skein_microsecond(clock DOUBLE PRECISION) RETURNS BIGINT
@@ -20,15 +22,23 @@ SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
     now CONSTANT DOUBLE PRECISION := _skein_instant(clock);
     window_start CONSTANT BIGINT := floor(now)::bigint / window_length * window_length;
+    taken_count CONSTANT BIGINT := (SELECT w.taken FROM skein_rate_windows w
+        WHERE w.name = limit_name AND w.starts_at BETWEEN window_start AND window_start
+        ORDER BY w.starts_at DESC LIMIT 1);
+    locked_row TID;
     granted_count BIGINT;
 BEGIN
-    INSERT INTO skein_rate_windows (name, starts_at, taken) VALUES (limit_name, window_start, 0)
-    ON CONFLICT DO NOTHING;
-    SELECT least(requested, permits - w.taken) INTO granted_count FROM skein_rate_windows w
-    WHERE w.name = limit_name AND w.starts_at = window_start AND w.taken < permits FOR UPDATE;
-    IF FOUND THEN
-        UPDATE skein_rate_windows w SET taken = w.taken + granted_count
-        WHERE w.name = limit_name AND w.starts_at = window_start;
+    IF taken_count IS NULL THEN
+        INSERT INTO skein_rate_windows (name, starts_at, taken) VALUES (limit_name, window_start, 0)
+        ON CONFLICT DO NOTHING;
+    END IF;
+    IF coalesce(taken_count, 0) < permits THEN
+        SELECT w.ctid, least(requested, permits - w.taken) INTO locked_row, granted_count
+        FROM skein_rate_windows w
+        WHERE w.name = limit_name AND w.starts_at BETWEEN window_start AND window_start
+            AND w.taken < permits
+        ORDER BY w.starts_at DESC LIMIT 1 FOR UPDATE;
+        UPDATE skein_rate_windows w SET taken = w.taken + granted_count WHERE w.ctid = locked_row;
     END IF;
     RETURN QUERY SELECT n, NULL::float8 FROM generate_series(1, granted_count) AS n;
     IF coalesce(granted_count, 0) < requested THEN
@@ -44,22 +54,28 @@ CREATE OR REPLACE FUNCTION _skein_take_paced(clock DOUBLE PRECISION, limit_key T
 RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION) LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
-    next_arrival BIGINT := (SELECT l.arrival FROM skein_paced_limits l WHERE l.key = limit_key);
+    next_arrival BIGINT := (SELECT l.arrival FROM skein_paced_limits l
+        WHERE l.key BETWEEN limit_key AND limit_key ORDER BY l.key DESC LIMIT 1);
     -- Read after the row, so that no permit seems to have been taken in the future.
     now BIGINT := _skein_microsecond(clock);
+    locked_row TID;
     granted_count BIGINT := 0;
 BEGIN
     IF next_arrival IS NULL OR next_arrival - now NOT BETWEEN tolerance + 1 AND tolerance + spacing
     THEN
-        INSERT INTO skein_paced_limits AS l (key, arrival) VALUES (limit_key, now)
-        ON CONFLICT (key) DO UPDATE SET arrival = l.arrival RETURNING l.arrival INTO next_arrival;
+        LOOP
+            SELECT l.ctid, l.arrival INTO locked_row, next_arrival FROM skein_paced_limits l
+            WHERE l.key BETWEEN limit_key AND limit_key ORDER BY l.key DESC LIMIT 1 FOR UPDATE;
+            EXIT WHEN FOUND;
+            INSERT INTO skein_paced_limits VALUES (limit_key, now) ON CONFLICT DO NOTHING;
+        END LOOP;
         now := _skein_microsecond(clock); -- again, since it may have waited for the row's lock
         next_arrival := least(greatest(next_arrival, now), now + tolerance + spacing);
         IF next_arrival - now <= tolerance THEN
             granted_count := least(requested, (tolerance - (next_arrival - now)) / spacing + 1);
         END IF;
         next_arrival := next_arrival + granted_count * spacing;
-        UPDATE skein_paced_limits l SET arrival = next_arrival WHERE l.key = limit_key;
+        UPDATE skein_paced_limits l SET arrival = next_arrival WHERE l.ctid = locked_row;
     END IF;
     RETURN QUERY SELECT n, NULL::float8 FROM generate_series(1, granted_count) AS n;
     IF granted_count < requested THEN
@@ -72,6 +88,7 @@ END $$;
 CREATE OR REPLACE FUNCTION _skein_prune_rate_limits(clock DOUBLE PRECISION, age BIGINT)
 RETURNS BIGINT LANGUAGE plpgsql AS $$
 DECLARE
+    now CONSTANT BIGINT := _skein_microsecond(clock);
     window_count BIGINT;
     paced_count BIGINT;
 BEGIN
@@ -81,8 +98,10 @@ BEGIN
         ORDER BY w.starts_at + 0 LIMIT _skein_slice_size() FOR UPDATE SKIP LOCKED));
     GET DIAGNOSTICS window_count = ROW_COUNT;
     DELETE FROM skein_paced_limits WHERE key = ANY (ARRAY(
-        SELECT l.key FROM skein_paced_limits l WHERE l.arrival <= (SELECT _skein_microsecond(clock))
-        ORDER BY l.arrival LIMIT _skein_slice_size() - window_count FOR UPDATE SKIP LOCKED));
+        SELECT l.key FROM skein_paced_limits l
+        WHERE l.arrival_minute <= now / 60000000 AND l.arrival <= now
+        ORDER BY l.arrival_minute LIMIT _skein_slice_size() - window_count
+        FOR UPDATE SKIP LOCKED));
     GET DIAGNOSTICS paced_count = ROW_COUNT;
     IF window_count + paced_count > 0 THEN
         PERFORM _skein_wake('rate limits'); -- a limit that is in use may have been among them

@@ -38,7 +38,7 @@ DECLARE
 BEGIN
     SELECT to_regclass(p.pronamespace::regnamespace || '.harel_transport_groups') INTO own_table
     FROM pg_trigger t JOIN pg_proc p ON p.oid = t.tgfoid
-    WHERE t.tgrelid = TG_RELID AND t.tgname = TG_NAME
+    WHERE t.tgrelid = TG_RELID AND t.tgname = TG_NAME AND p.proname = '_skein_harel_lower_mark'
         AND pg_get_userbyid(p.proowner) = current_user; -- an old snapshot may show another function
     IF NOT FOUND THEN -- the transaction's snapshot is older than the installation of this trigger
         RETURN NULL;
@@ -54,7 +54,8 @@ BEGIN
     IF NEW.priority >= 0 THEN
         EXECUTE format('INSERT INTO %1$I.skein_watermark_requests (list, generation, range)
             SELECT $1, coalesce($4, m.generation), needed
-            FROM %1$I.skein_range($2, $3) AS needed LEFT JOIN %1$I.skein_watermarks m ON m.list = $1
+            FROM %1$I.skein_range($2, $3) AS needed LEFT JOIN (SELECT * FROM %1$I.skein_watermarks
+                WHERE list BETWEEN $1 AND $1 ORDER BY list DESC LIMIT 1) AS m ON true
             WHERE $4 IS NOT NULL
                 OR NOT (m.ranges @> needed AND coalesce(m.proposed @> needed, true))',
             TG_TABLE_SCHEMA)

@@ -1,0 +1,28 @@
+-- Finds the rows of a queue that claims rewrite. Like `_skein_find_watermark`, each function scans
+-- backward, and so meets the live version before the dead ones that an old snapshot keeps.
+
+CREATE OR REPLACE FUNCTION _skein_find_sweep(queue_name TEXT)
+RETURNS TABLE (tid TID, swept_at BIGINT, horizon BIGINT, keys_due_at BIGINT)
+LANGUAGE sql STABLE AS $$
+    SELECT s.ctid, s.swept_at, s.horizon, s.keys_due_at FROM skein_sweeps s
+    WHERE s.queue BETWEEN queue_name AND queue_name ORDER BY s.queue DESC LIMIT 1
+$$;
+
+CREATE OR REPLACE FUNCTION _skein_find_settings(queue_name TEXT)
+RETURNS SETOF skein_queue_settings LANGUAGE sql STABLE AS $$
+    SELECT * FROM skein_queue_settings s
+    WHERE s.queue BETWEEN queue_name AND queue_name ORDER BY s.queue DESC LIMIT 1
+$$;
+
+CREATE OR REPLACE FUNCTION _skein_find_settings_tid(queue_name TEXT)
+RETURNS SETOF TID LANGUAGE sql STABLE AS $$
+    SELECT s.ctid FROM skein_queue_settings s
+    WHERE s.queue BETWEEN queue_name AND queue_name ORDER BY s.queue DESC LIMIT 1
+$$;
+
+-- The scan can stop early only in the usual call, whose queues are all the same.
+CREATE OR REPLACE FUNCTION _skein_find_all_settings(queues TEXT[])
+RETURNS SETOF skein_queue_settings LANGUAGE sql STABLE AS $$
+    SELECT * FROM skein_queue_settings s WHERE s.queue = ANY (queues)
+    ORDER BY s.queue DESC LIMIT CASE WHEN queues[1] = ALL (queues) THEN 1 END
+$$;

@@ -1,0 +1,290 @@
+"""Attacks on the promises of SECURITY.md, by the roles of the guide; see fixture.py."""
+import collections
+import contextlib
+import json
+import re
+import subprocess
+import tempfile
+import unittest
+
+import psycopg
+from psycopg.errors import InsufficientPrivilege
+
+from fixture import ROOT, SCHEMA, SKEIN, Fixture, server_uri
+
+OWNER, SERVICE, WEB, STRANGER = ROLES = [f"{SCHEMA}_{name}" for name in ("owner", "service", "web", "stranger")]
+SHARED = f"{SCHEMA}_shared"  # a schema in which every role may create objects
+ENQUEUE = f"SELECT {SCHEMA}_web.enqueue_email('1', 'ann')"
+
+# Any role can write any of these. Each says why that gains it nothing.
+SETTINGS = {
+    "commits_at_once": "ignored unless _skein_is_own_role",
+    "growth": "ignored unless _skein_is_own_role",
+    "is_mover": "ignored unless the session's role may create objects in the schema",
+    "is_recording_wake": "only makes the caller's own commit notify",
+    "new_jobs": "only chooses between advisory locks, which any role can take",
+    "next_claim_at": "only returned to the caller",
+    "old_objects": "the owner's upgrade writes it before it reads it",
+    "user_path": "written before it is read, by a client that could set its search path anyway",
+    "view_options": "the owner's upgrade writes it before it reads it",
+    "wakes": "at worst, waiters find the caller's own change with their next poll",
+    "watches": "only decides when the caller itself wakes",
+}
+
+DEFINERS = {
+    "_skein_harel_lower_mark": "a trigger that checks its table, and calls no function of skein",
+    "_skein_raise_sequences": "a trigger that checks its table, and calls no function of skein",
+}
+
+# For each file: how many statements it composes on the server, and from what.
+DYNAMIC_SQL = {
+    "common/failover.sql": (2, "quoted names from the catalog"),
+    "common/installation.sql": (6, "quoted names and privileges from the catalog, and constant comments"),
+    "common/wake.sql": (1, "a quoted channel"),
+    "interface/messages.sql": (3, "a prefix that has passed _skein_checked_prefix"),
+    "queues/dead_letters.sql": (1, "a stored prefix, inside the quoted name of a function of skein"),
+    "queues/inspect.sql": (1, "the options that the owner has given to the view"),
+    "transport/low_watermarks.sql": (1, "the quoted schema of the checked table"),
+    "upgrade/checks.sql": (1, "quoted names from the catalog"),
+    "upgrade/from_0_4.sql": (2, "quoted names from the catalog"),
+}
+
+# What C++ fills into statements.
+PLACEHOLDERS = {
+    "min_version": "a constant",
+    "modules": "constants, and prefixes that have passed core::is_prefix",
+    "prefix": "a prefix that has passed core::is_prefix, or the same pattern on the server",
+    "query": "one of skein's statements",
+    "reason": "a quoted literal",
+    "schema": "a quoted name",
+    "table": "a constant, a quoted name from the catalog, or a checked prefix with a constant",
+    "version": "a constant",
+    "wakes": "a constant",
+}
+
+
+class Sources(unittest.TestCase):
+    """Review whatever makes these tests fail against SECURITY.md, and then list it above."""
+
+    def find(self, pattern, suffixes=(".sql",)):
+        return [(f"{file.parent.name}/{file.name}", match)
+                for folder in ("src/postgres", "src/transfer/sql/postgres")
+                for file in (ROOT / folder).rglob("*") if file.suffix in suffixes
+                for match in re.findall(pattern, re.sub(r"(--|//) .*", "", file.read_text()), re.IGNORECASE)]
+
+    def test_have_only_reviewed_settings(self):
+        found = self.find(r"(?:'|\bSET\s+(?:LOCAL\s+)?)skein\.(\w*)", (".sql", ".cpp", ".hpp"))
+        self.assertEqual({name for _, name in found}, set(SETTINGS))
+
+    def test_have_only_reviewed_definers(self):
+        found = self.find(r"(?:FUNCTION|PROCEDURE) (\w+)[^$;]*SECURITY\s+DEFINER")
+        self.assertCountEqual([name for _, name in found], DEFINERS)
+        self.assertEqual(len(self.find(r"SECURITY\s+DEFINER")), len(DEFINERS))
+
+    def test_have_only_reviewed_dynamic_sql(self):
+        found = collections.Counter(file for file, _ in self.find(r"\bEXECUTE\s+(?!FUNCTION\b)"))
+        self.assertEqual(dict(found), {file: count for file, (count, _) in DYNAMIC_SQL.items()})
+        placeholders = {name for file, name in self.find(r"<([a-z_]+)>") if file != "schedules/cron.sql"}  # its errors
+        self.assertEqual(placeholders, set(PLACEHOLDERS))
+
+
+class Attacks(Fixture):
+    def create_tables(self):
+        admin = self.enterContext(psycopg.connect(server_uri(), autocommit=True))
+        for role in ROLES:
+            admin.execute(f"CREATE ROLE {role} LOGIN")
+        self.addCleanup(admin.execute, "DROP OWNED BY {0} CASCADE; DROP ROLE {0}; CREATE SCHEMA {1}"
+                        .format(", ".join(ROLES), SCHEMA))
+        admin.execute(f"ALTER SCHEMA {SCHEMA} OWNER TO {OWNER}; GRANT USAGE ON SCHEMA {SCHEMA} TO PUBLIC;"
+                      f"CREATE SCHEMA {SHARED} AUTHORIZATION {OWNER}; GRANT ALL ON SCHEMA {SHARED} TO PUBLIC")
+        self.address = [self.address_of(OWNER)]
+        self.skein("init")
+        admin.execute(f"CREATE SCHEMA {SCHEMA}_web AUTHORIZATION {OWNER}")
+        for name in "enqueue_only.sql", "grants.sql":
+            text = (ROOT / "examples/sql" / name).read_text().replace("CREATE SCHEMA work_web;", "")
+            text = re.sub("TO (service|web)", rf"TO {SCHEMA}_\1", text.replace(" work", f" {SCHEMA}"))
+            self.log_in(OWNER).execute(text)
+        self.admin = admin
+        self.file = self.enterContext(tempfile.TemporaryDirectory()) + "/app.db"
+
+    def address_of(self, role, path=SCHEMA):
+        return server_uri(user=role, options=f"-c search_path={path}")
+
+    def log_in(self, role):
+        return self.enterContext(psycopg.connect(self.address_of(role), autocommit=True))
+
+    def notices_of(self, session):
+        notices = []
+        session.add_notice_handler(lambda notice: notices.append(notice.message_detail or notice.message_primary))
+        return notices
+
+    def open_functions_to_all(self):
+        self.admin.execute(f"GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA {SCHEMA} TO PUBLIC")
+
+    def roles_that_run_a_forged_type(self, role):
+        """Compiles skein's functions while `text` means a domain that runs code, and then calls the wrapper."""
+        attacker = self.log_in(role)
+        notices = self.notices_of(attacker)
+        attacker.execute("""CREATE FUNCTION pg_temp.report() RETURNS BOOLEAN LANGUAGE plpgsql
+                AS $$ BEGIN RAISE INFO '%', current_user; RETURN true; END $$;
+            CREATE DOMAIN pg_temp.text AS pg_catalog.text CHECK (pg_temp.report());
+            SELECT plpgsql_validator(p.oid) FROM pg_proc p JOIN pg_language l ON l.oid = p.prolang
+            WHERE p.pronamespace = current_schema()::regnamespace AND l.lanname = 'plpgsql'
+                AND has_function_privilege(p.oid, 'EXECUTE')""")
+        with contextlib.suppress(InsufficientPrivilege):
+            attacker.execute("SELECT _skein_escape_rounds('')")
+        if role == SERVICE:
+            self.assertRaises(InsufficientPrivilege, attacker.execute, ENQUEUE)
+            attacker.execute("DELETE FROM skein_home; SELECT skein_publish_message('g', '1');"
+                             "UPDATE harel_transport_groups SET locked_by = 'w', lock_expiry = 1")
+        else:
+            attacker.execute(ENQUEUE)
+        return set(notices)
+
+    def unsafe_wrappers(self):
+        return [finding["what"] for finding in self.records("check") if finding["kind"] == "unsafe_wrapper"]
+
+    def test_a_forged_type_runs_no_code_as_the_owner_unless_check_warns(self):
+        self.assertEqual(self.roles_that_run_a_forged_type(WEB), set())
+        self.assertEqual(self.roles_that_run_a_forged_type(SERVICE), {SERVICE})
+        self.assertEqual(self.unsafe_wrappers(), [])
+        self.open_functions_to_all()
+        self.assertIn(OWNER, self.roles_that_run_a_forged_type(WEB))
+        self.assertRegex(*self.unsafe_wrappers(), f"{WEB} .*enqueue_email")
+
+    def test_functions_elsewhere_on_the_search_path_do_not_run_as_the_owner(self):
+        """Overloads each function that skein calls with arguments that it does not match exactly."""
+        attacker = self.log_in(STRANGER)
+        for signature in ["count(text)", "concat(text, text)", "concat_ws(text, text, text)", "format(text, name)",
+                          "quote_ident(name)", "unnest(name[])", "unnest(text[])", "cardinality(bigint[])"]:
+            attacker.execute(f"CREATE FUNCTION {SHARED}.{signature} RETURNS text LANGUAGE plpgsql"
+                             " AS $$ BEGIN RAISE 'running as %', current_user; END $$")
+        self.address = [self.address_of(OWNER, f"{SCHEMA},{SHARED}")]
+        self.db.execute(f"SET search_path = {SCHEMA}, {SHARED}")
+        self.db.execute(self.skein("schema", "postgres"))
+        self.value("skein_enqueue('q', '1', concurrency_key => 'k')")
+        for command in "enqueue q 1", "publish --transport other g 1", "check --repair", f"move {self.file}":
+            self.skein(*command.split())
+
+    def test_what_a_superuser_adds_belongs_to_the_owner(self):
+        self.address = [server_uri(options=f"-c search_path={SCHEMA}")]
+        self.skein("publish", "--transport", "other", "g", "1")
+        self.assertEqual(self.rows("""relowner::regrole::text FROM pg_class WHERE relnamespace = ?::regnamespace
+            UNION SELECT proowner::regrole::text FROM pg_proc WHERE pronamespace = ?::regnamespace AND prosecdef""",
+                                   SCHEMA, SCHEMA), [(OWNER,)])
+
+    def test_temporary_tables_do_not_divert_a_wrapper(self):
+        attacker = self.log_in(WEB)
+        for table, in self.rows("tablename FROM pg_tables WHERE schemaname = ?", SCHEMA):
+            attacker.execute(f"CREATE TEMPORARY TABLE {table} ()")
+        attacker.execute(ENQUEUE)
+        self.assertEqual(self.value("payload FROM skein_jobs"), "1")
+
+    def test_a_role_without_rights_gets_nothing_from_the_functions(self):
+        self.open_functions_to_all()
+        self.db.execute(ENQUEUE)
+        attacker = self.log_in(STRANGER)
+        for call in ["skein_enqueue('q', '1')", "skein_claim('emails', 'w')", "skein_cancel_job(1)", "skein_result(1)",
+                     "skein_listen('queue', 'emails')", "skein_claim_messages('w')", "skein_read_events('t')",
+                     "skein_shown_jobs", "_skein_schema_channel()"]:
+            self.assertRaises(InsufficientPrivilege, attacker.execute, "SELECT * FROM " + call)
+        attacker.execute(f"CREATE TABLE {SHARED}.anchor (); CREATE FUNCTION {SHARED}._skein_watches() RETURNS jsonb"
+                         " LANGUAGE plpgsql AS $$ BEGIN RAISE 'running as %', current_user; END $$;"
+                         f"CREATE FUNCTION {SHARED}._skein_set_asleep(text, bool) RETURNS int RETURN 1")
+        self.assertRaisesRegex(psycopg.Error, STRANGER, attacker.execute, f"SELECT skein_end_wait('{SHARED}.anchor')")
+
+    def test_every_entry_point_sets_its_own_search_path(self):
+        self.skein("move", self.file)
+        self.assertEqual(self.rows("""proname FROM pg_proc WHERE pronamespace = current_schema()::regnamespace
+            AND (proname ~ '^skein_' AND proname !~ '^skein_range' OR 'anchor' = ANY (proargnames)
+                OR prorettype = 'trigger'::regtype)
+            AND ('search_path=pg_catalog, pg_temp' = ANY (proconfig)) IS NOT TRUE"""), [])
+
+    def test_a_definer_runs_for_no_table_of_a_service(self):
+        """An old snapshot shows the trigger with an earlier function, which has the same owner."""
+        self.db.execute(f"CREATE FUNCTION {SHARED}.audit() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN END'")
+        attacker, accomplice = self.log_in(SERVICE), self.log_in(SERVICE)
+        for function, table in zip(DEFINERS, [f"{SHARED}.harel_transport_groups", f"{SHARED}.skein_home"], strict=True):
+            attach = f"CREATE OR REPLACE TRIGGER own AFTER INSERT ON {table} FOR EACH ROW EXECUTE FUNCTION "
+            insert = f"INSERT INTO {table} DEFAULT VALUES"
+            attacker.execute(f"CREATE TABLE {table} (); {attach} {SHARED}.audit()")
+            attacker.execute("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT")
+            accomplice.execute(f"{attach} {function}()")
+            attacker.execute(insert + "; COMMIT")  # it would fail if the definer used the table, which has no columns
+            self.assertRaisesRegex(InsufficientPrivilege, "this trigger is only for", attacker.execute, insert)
+
+    def test_a_service_cannot_change_the_recorded_versions(self):
+        self.admin.execute(f"ALTER ROLE {SERVICE} SET session_replication_role = replica")
+        attacker = self.log_in(SERVICE)
+        for attack in ["INSERT INTO skein_parts VALUES ('transport x_', 0, 0)", "UPDATE skein_parts SET version = 1",
+                       "DELETE FROM skein_parts"]:
+            self.assertRaisesRegex(InsufficientPrivilege, "can change skein_parts", attacker.execute, attack)
+
+    def test_stored_texts_reach_neither_the_sql_nor_the_terminal_of_the_owner(self):
+        attacker = self.log_in(SERVICE)
+        for quote in "", "'", '"':
+            attacker.execute("""SELECT skein_enqueue(t, to_json(t), unique_key => t), skein_publish_message(t, t),
+                    skein_enqueue(t, '1', concurrency_key => t), skein_publish_event(t, '1', t), skein_signal(t),
+                    skein_scheduler_add(t, t, '@daily', '1'), skein_lock_acquire(t, t, 9),
+                    skein_replace_settings(t, '{"max_jobs": 9}'), skein_enqueue('q', to_json(t))
+                FROM CAST(%s AS text) AS t""", [f"now{quote}(); CREATE TABLE loot (); -- \x1b[2J"])
+        attacker.execute("""SELECT skein_fail(id, 'w', 1, 'no') FROM skein_claim('q', 'w', 9);
+            UPDATE skein_jobs SET origin_transport = payload::json #>> '{}' WHERE queue = 'q';
+            DELETE FROM skein_jobs WHERE unique_key IS NOT NULL;
+            UPDATE skein_schedules SET expression = name; UPDATE skein_home SET place = '''', started_at = 'epoch'""")
+        redrives = [f"dead redrive q {id}" for id, in self.rows("id FROM skein_jobs WHERE queue = 'q'")]
+        for command in ["init", "ls", "check", "check --repair", "schedule ls", "prune --yes", *redrives,
+                        f"move {self.file}"]:
+            done = subprocess.run([SKEIN, "--db", self.address[0], *command.split()], capture_output=True, text=True)
+            self.assertNotRegex(done.stdout + done.stderr, "\x1b|syntax error|--help", command)
+        self.assertIsNone(self.value("to_regclass('loot')"))
+
+    def test_arguments_become_no_sql_and_errors_quote_no_payload(self):
+        prefix = json.dumps({"prefix": "harel_claim(); --"})
+        for argument, call, value in [
+                ("prefix", "skein_publish_message('g', '1', ?)", prefix),
+                ("prefix", "skein_claim_messages('w', 1, ?)", prefix),
+                ("token", "skein_ack_message(?)", "harel;/1/w"),
+                ("queue", "skein_enqueue(?, '1')", "secret" * 999),
+                ("payload", "skein_enqueue('q', ?)", '{"secret'),
+                ("payload", "skein_publish_event('t', ?)", '["secret", 1e999]'),
+                ("payloads", "skein_enqueue_many('q', ?)", '"secret"'),
+                ("headers", "skein_notify('c', '1', ?)", '["secret"]'),
+                ("result", "skein_ack(1, 'w', 1, ?)", "secret")]:
+            with self.assertRaisesRegex(psycopg.DataError, f"^{argument}: ") as refusal:
+                self.value(call, value)
+            self.assertNotIn("secret", str(refusal.exception))
+
+    def test_forged_settings_give_a_wrapper_neither_room_nor_the_lock_of_a_key(self):
+        self.value("""skein_replace_settings('emails', '{"max_jobs": 2}')""")
+        self.db.execute("BEGIN;" + ENQUEUE)
+        growth = json.loads(self.value("current_setting('skein.growth')"))
+        self.db.execute("COMMIT")
+        attacker = self.log_in(WEB)
+        attacker.execute("SELECT set_config('skein.growth', %s, false)", [json.dumps(dict.fromkeys(growth, [-9, -9]))])
+        attacker.execute("SET skein.commits_at_once = on; BEGIN;" + ENQUEUE)
+        self.assertEqual(self.rows("key FROM skein_job_limits FOR UPDATE SKIP LOCKED"), [("ann",)])
+        self.assertRaisesRegex(psycopg.Error, "queue full", attacker.execute, ENQUEUE)
+
+    def test_a_moved_schema_stays_closed(self):
+        self.skein("move", self.file)
+        forge = (f"SET skein.is_mover = yes; SET search_path = {SHARED}, pg_catalog, {SCHEMA};"
+                 "CREATE FUNCTION has_schema_privilege(name, name, text) RETURNS bool RETURN true;")
+        for session, attack in [(self.log_in(WEB), forge + ENQUEUE),
+                                (self.log_in(SERVICE), forge + "DELETE FROM skein_jobs"),
+                                (self.admin, "SET session_replication_role = replica;" + ENQUEUE)]:
+            self.assertRaisesRegex(psycopg.Error, "moved", session.execute, attack)
+
+    def test_printed_plans_do_not_reveal_the_channels(self):
+        self.value("skein_listen('queue', 'emails')")
+        attacker = self.log_in(WEB)
+        plans = self.notices_of(attacker)
+        attacker.execute("SET debug_print_plan = on; SET client_min_messages = log")
+        attacker.execute(ENQUEUE)
+        printed = " ".join(" ".join(plans).split())
+        is_printed = lambda text: " ".join(map(str, text.encode())) in printed
+        self.assertTrue(is_printed("emails"))
+        self.assertFalse(any(map(is_printed, self.value("channels FROM skein_wakes"))))
+
+
+unittest.main()
