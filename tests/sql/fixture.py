@@ -69,7 +69,7 @@ class Fixture(unittest.TestCase):
         self.addCleanup(self.db.close)
 
     def create_tables(self):
-        self.skein("init")
+        self.skein("init", "--timeout", "2m")  # other tests may be installing, too
 
     def skein(self, *arguments):
         return subprocess.check_output([SKEIN, "--db", self.address[0], *map(str, arguments)], text=True)

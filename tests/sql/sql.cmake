@@ -39,6 +39,11 @@ function(skein_sql_test file engine language)
             $<TARGET_FILE:library_way> ${engine} ${engine_file} ${language}
         PROPERTIES ENVIRONMENT NODE_PATH=${node_folder}/node_modules
     )
+    # Each case installs a schema, and a database admits one installation at a time. Together, these
+    # tests would make the commands of other tests time out.
+    if(engine STREQUAL postgres AND NOT file STREQUAL workers)
+        set_property(TEST ${name} APPEND PROPERTY RESOURCE_LOCK installations)
+    endif()
     if(language STREQUAL node)
         set_property(TEST ${name} APPEND PROPERTY FIXTURES_REQUIRED node_drivers)
     endif()
