@@ -114,9 +114,9 @@ struct sqlite_options {
 
 /// The options that only a PostgreSQL server has.
 struct postgres_options {
-    /// The schema that holds skein's tables. Empty: the first schema in the role's search path in
-    /// which skein is installed, or else the first one of that path. The first connection makes
-    /// that choice, and logs a warning if it passes over a schema or finds a second installation.
+    /// The schema that holds skein's tables. Empty: the first schema in the role's search path,
+    /// when the first connection is made. If skein is installed only in a later one, operations
+    /// throw `errc::invalid_argument`. If it is installed in both, a warning is logged.
     std::string schema = {};
 
     /// How many connections work at the same time; at least 1. One additional connection is
