@@ -69,10 +69,12 @@ class Fixture(unittest.TestCase):
         self.addCleanup(self.db.close)
 
     def create_tables(self):
-        self.skein("init", "--timeout", "2m")  # other tests may be installing, too
+        self.skein("init")
 
     def skein(self, *arguments):
-        return subprocess.check_output([SKEIN, "--db", self.address[0], *map(str, arguments)], text=True)
+        """An installation may have to wait for those of other tests."""
+        command = [SKEIN, "--db", self.address[0], "--timeout", "2m", *map(str, arguments)]
+        return subprocess.check_output(command, text=True)
 
     def records(self, *arguments):
         """The command's exit code is 1 if there are none."""

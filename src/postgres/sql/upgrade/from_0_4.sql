@@ -207,13 +207,14 @@ BEGIN
         RETURN;
     END IF;
     FOR old IN
-        SELECT p.oid::regprocedure AS signature, p.proname,
-            bool_or(listed = ANY (dropped)) AS is_dropped
-        FROM unnest(dropped || renamed) AS listed, skein_parts part, pg_proc p
-        WHERE p.pronamespace = quote_ident(current_schema())::regnamespace
-            AND p.proname = ('skein_' || replace(listed, 'harel_',
-                coalesce(substring(part.name FROM '^transport (.+)'), 'harel_')))::name
-        GROUP BY p.oid, p.proname
+        -- The subquery keeps a plan from computing all names again for each function.
+        SELECT p.oid::regprocedure AS signature, p.proname, names.is_dropped
+        FROM (SELECT bool_or(listed = ANY (dropped)) AS is_dropped,
+                ('skein_' || replace(listed, 'harel_',
+                    coalesce(substring(part.name FROM '^transport (.+)'), 'harel_')))::name AS name
+            FROM unnest(dropped || renamed) AS listed, skein_parts part GROUP BY 2) AS names
+        JOIN pg_proc p ON p.proname = names.name
+            AND p.pronamespace = quote_ident(current_schema())::regnamespace
     LOOP
         IF old.is_dropped THEN
             EXECUTE format('DROP FUNCTION %s', old.signature);

@@ -68,8 +68,9 @@ DECLARE
     new_functions CONSTANT OID[] := ARRAY(SELECT p.oid FROM pg_proc p
         WHERE p.oid = ANY (new_objects) AND p.proowner = creator AND p.proname ~ '^_?skein_');
     new_relations CONSTANT OID[] := ARRAY(SELECT c.oid FROM pg_class c
-        WHERE (c.oid = ANY (new_objects) OR c.reltype = ANY (new_objects)) AND c.relowner = creator
-            AND c.relname ~ '^skein_|_transport_(groups|messages)');
+        WHERE c.oid = ANY (new_objects
+                || ARRAY(SELECT t.typrelid FROM pg_type t WHERE t.oid = ANY (new_objects)))
+            AND c.relowner = creator AND c.relname ~ '^skein_|_transport_(groups|messages)');
     model RECORD;
     target RECORD;
 BEGIN
