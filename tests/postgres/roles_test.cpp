@@ -55,6 +55,15 @@ protected:
                      " TO " + role_);
     }
 
+    /// Adds job 1 to a queue that row security hides from the second role.
+    void install_with_hidden_job() const
+    {
+        run_as_owner(postgres::schema_text() + support::guide_sql("grants.sql", owner_, role_) +
+                     "ALTER TABLE skein_jobs ENABLE ROW LEVEL SECURITY;"
+                     "CREATE POLICY shown ON skein_jobs USING (queue <> 'hidden');"
+                     "SELECT skein_enqueue('hidden', '1')");
+    }
+
     static void use_workflows(const database& db)
     {
         const queue jobs = db.queue("q");
@@ -165,6 +174,40 @@ TEST_F(PostgresRoles, RolesThatMayUseNoSequenceCanReleaseAHeldJob)
     sync_wait(jobs.enqueue("2", {.concurrency = {.key = "k"}}));
     EXPECT_TRUE(sync_wait(sync_wait(jobs.claim()).ack()));
     EXPECT_TRUE(sync_wait(jobs.try_claim()));
+}
+
+TEST_F(PostgresRoles, RolesThatMayUseNoSequenceCanEnqueueAfterAJobThatFinishes)
+{
+    run_as_owner(postgres::schema_text() + support::guide_sql("grants.sql", owner_, role_) +
+                 "REVOKE ALL ON SEQUENCE skein_jobs_id_seq FROM " + role_);
+    const support::plain_server_connection service(connection_of(role_));
+    const std::string enqueue = R"(SELECT skein_enqueue('q', '2', '{"after":[1]}'))";
+    other_.sql("SELECT skein_enqueue('q', '1'); SELECT skein_claim('q', 'w')");
+    service.sql("BEGIN;" + enqueue);
+    other_.sql("SELECT skein_ack(1, 'w', 1)");
+    service.sql("COMMIT;" + enqueue);
+    EXPECT_EQ(service.sql("SELECT count(*) FROM skein_claim('q', 'w', 9)"), "2");
+}
+
+TEST_F(PostgresRoles, ClaimsUnderRowSecurityLetAJobWaitForAHiddenOne)
+{
+    install_with_hidden_job();
+    other_.sql(R"(BEGIN ISOLATION LEVEL REPEATABLE READ;
+        SELECT skein_enqueue('q', '2', '{"after":[1]}'); COMMIT)");
+    const support::plain_server_connection worker(connection_of(role_));
+    EXPECT_EQ(worker.sql("SELECT count(*) FROM skein_claim('q', 'w')"), "0");
+    other_.sql("SELECT skein_ack(id, 'w', 1) FROM skein_claim('hidden', 'w')");
+    EXPECT_EQ(worker.sql("SELECT count(*) FROM skein_claim('q', 'w')"), "1");
+}
+
+TEST_F(PostgresRoles, RepairUnderRowSecurityDoesNotTakeAHiddenJobForDeleted)
+{
+    install_with_hidden_job();
+    other_.sql(R"(SELECT skein_enqueue('q', '2', '{"after":[1]}'))");
+    const database db = open_as(role_);
+    EXPECT_THROW(sync_wait(db.repair_queues()), error);
+    other_.sql("SELECT skein_ack(id, 'w', 1) FROM skein_claim('hidden', 'w')");
+    EXPECT_TRUE(sync_wait(db.queue("q").try_claim()));
 }
 
 /// The server warns of each literal whose meaning depends on the setting.

@@ -109,6 +109,17 @@ TEST_F(PostgresSettings, ClaimBacksOffWhileAnOpenTransactionHasTakenPermitsOfIts
     EXPECT_EQ(sync_wait(jobs_.claim_many_within(0s, 9)).size(), 2U);
 }
 
+TEST_F(PostgresSettings, ApplyALowerLimitToTheJobsOfAClaimThatRollsBack)
+{
+    enqueue(3, {.concurrency = {.key = "k", .limit = 3}});
+    other_.sql("BEGIN; SELECT skein_claim('q', 'w', 3)");
+    sync_wait(jobs_.replace_settings("k", {.concurrency = 1}));
+    EXPECT_FALSE(sync_wait(jobs_.try_claim()));
+
+    other_.sql("ROLLBACK");
+    EXPECT_EQ(claim_together(), 1U);
+}
+
 TEST_F(PostgresSettings, LetAnOpenTransactionKeepOnlyThePermitsOfItsKey)
 {
     enqueue(3, {.concurrency = {.key = "k", .limit = 9}});

@@ -2,12 +2,14 @@
 
 #include "postgres/postgres_fixture.hpp"
 #include "support/operation.hpp"
+#include "support/recording_observer.hpp"
 
 #include <skein/testing/manual_clock.hpp>
 
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -100,6 +102,60 @@ TEST_F(PostgresSharedCalls, FailOnlyTheClaimThatTheServerRefuses)
     EXPECT_EQ(claims[0].result().attempt(), 1);
     EXPECT_TRUE(claims[1].has_failed());
     EXPECT_EQ(claims[2].result().attempt(), 1);
+}
+
+TEST_F(PostgresSharedCalls, ReportEachDeadLetterOnceInAnyOrderOfBusyAndEmptyQueues)
+{
+    const auto clock = std::make_shared<skein::testing::manual_clock>();
+    const auto recorder = std::make_shared<support::recording_observer>();
+    const database observed = open_hosted({.observer = recorder, .clock = clock});
+    std::vector<std::string> names{"x", "y", "z"};
+    do {
+        for (const std::string& idle : names) {
+            const enqueue_options short_lived{.expires_in = std::chrono::seconds{1}};
+            finish(support::operation(io_, observed.queue("y").enqueue("1", short_lived)));
+            for (const std::string& name : names) {
+                if (name != idle) {
+                    finish(support::operation(io_, observed.queue(name).enqueue("2")));
+                }
+            }
+            clock->advance(std::chrono::seconds{2});
+            std::vector<support::operation<std::optional<job>>> claims;
+            for (const std::string& name : names) {
+                claims.emplace_back(io_, observed.queue(name).try_claim());
+            }
+            for (support::operation<std::optional<job>>& claim : claims) {
+                finish(claim);
+                if (std::optional<job> held = claim.result()) {
+                    finish(support::operation(io_, held->ack()));
+                }
+            }
+            const std::vector<std::string> deeds = recorder->take_deeds();
+            EXPECT_THAT(deeds, ::testing::Contains(::testing::StartsWith("died y")).Times(1));
+            EXPECT_THAT(deeds, ::testing::Contains(::testing::StartsWith("claimed")).Times(2));
+        }
+    } while (std::ranges::next_permutation(names).found);
+}
+
+// A workflow that resumes takes the key slot of a pending job, but must leave a chosen job alone.
+TEST_F(PostgresSharedCalls, KeepAChosenJobIfASignalArrivesWhileALaterQueueIsPrepared)
+{
+    other_.sql(R"sql(
+        SELECT skein_replace_key_settings('p', 'k', '{"permits": 1, "per_s": 3600, "burst": 2}');
+        SELECT skein_enqueue_many('p', '[1, 2]', '{"concurrency_key": "k"}'))sql");
+    other_.sql(R"sql(
+        SELECT _skein_poll_wait(NULL, id, 'w', 1, 1, 'signal', 'go', 3600000000),
+            skein_snooze(id, 'w', 1, '{"delay_s": 3600}'), _skein_suspend(NULL, id, 1, 1)
+        FROM skein_claim('p', 'w'))sql");
+    other_.sql("DELETE FROM skein_sweeps; DELETE FROM skein_jobs WHERE queue = 'b'");
+    before_each_write_in_b("PERFORM skein_signal('go')", "skein_sweeps");
+
+    const queue_choice choice({db_.queue("p"), db_.queue("b")});
+    std::vector<job> claimed = sync_wait(choice.claim_many(2));
+    ASSERT_EQ(claimed.size(), 1U);
+    EXPECT_EQ(claimed.front().payload(), "2");
+    sync_wait(claimed.front().ack());
+    EXPECT_EQ(sync_wait(choice.try_claim()).value().payload(), "1");
 }
 
 TEST_F(PostgresSharedCalls, DoNotKeepAnEnqueueWaitingUntilASlowCallEnds)

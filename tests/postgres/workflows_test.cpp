@@ -186,6 +186,27 @@ TEST_F(PostgresWorkflows, WakeAParentWhoseLastChildrenEndInOverlappingTransactio
     EXPECT_TRUE(claim_parent());
 }
 
+TEST_F(PostgresWorkflows, LoseNoSignalOfATransactionThatAlsoClaims)
+{
+    start_parent();
+    other_.sql("BEGIN; SELECT skein_signal('go'); SELECT skein_claim('children', 'w')");
+    EXPECT_THROW(sync_wait(parent_->wait_for("go", forever)), suspension);
+    suspend_parent();
+    other_.sql("COMMIT");
+    EXPECT_TRUE(claim_parent());
+}
+
+TEST_F(PostgresWorkflows, LoseNoEndOfAChildWhoseTransactionAlsoClaims)
+{
+    start_family(1);
+    other_.sql("BEGIN;" + ack(ids_[0]) + "; SELECT skein_claim('parents', 'w')");
+    EXPECT_THROW(sync_wait(parent_->wait_all(ids_)), suspension);
+    suspend_parent();
+    EXPECT_FALSE(claim_parent());
+    other_.sql("COMMIT");
+    EXPECT_TRUE(claim_parent());
+}
+
 TEST_F(PostgresWorkflows, LetChildrenEndWhileTheirParentIsLocked)
 {
     start_family(600); // more than one slice of requests

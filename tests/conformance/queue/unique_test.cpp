@@ -95,6 +95,18 @@ TEST_F(UniqueJobs, RetriedJobLeavesItsKeyToANewerJobThatHasTakenIt)
     EXPECT_EQ(add("3", {.key = "k"}).id, second.id);
 }
 
+TEST_F(UniqueJobs, RetriedJobTakesItsKeyBackAfterANewerJobHasFinished)
+{
+    const enqueued_job first = add("1", {.key = "k"});
+    job running = claim();
+    EXPECT_TRUE(add("2", {.key = "k"}).is_created());
+    EXPECT_TRUE(db_.run(claim().ack()));
+
+    EXPECT_EQ(db_.run(running.retry(10s)), retry_outcome::waiting);
+
+    EXPECT_EQ(add("3", {.key = "k"}).id, first.id);
+}
+
 TEST_F(UniqueJobs, APeriodKeepsTheKeyTakenAfterTheEnd)
 {
     const unique_options unique{.key = "k", .period = 60s};

@@ -270,6 +270,21 @@ TEST_F(BegunJob, TakesTurnsWithOtherKeysWithOrWithoutPermits)
     EXPECT_THAT(take(), IsEmpty());
 }
 
+// There are enough jobs to raise the low watermark of the key on a server.
+TEST_F(BegunJob, LeavesItsKeyToAnOlderNewJobAfterManyHaveResumed)
+{
+    job_ids ids;
+    while (ids.size() != 80) {
+        ids.push_back(put_to_sleep(begin({.concurrency = tenant})));
+    }
+    ids.push_back(enqueue("2", {.concurrency = tenant}));
+    db_.advance(10s);
+    for (const std::int64_t id : ids) {
+        ASSERT_THAT(take(), ElementsAre(id));
+        finish_taken();
+    }
+}
+
 TEST_F(BegunJob, IsTakenOverWithoutAPermitAfterALapse)
 {
     db_.run(queue_.replace_settings({.rate = paced(1, 24h)}));

@@ -89,7 +89,7 @@ SELECT count(*) FILTER (WHERE is_ahead) AS ahead, count(*) AS checked FROM (
 SELECT h.* FROM unnest(ARRAY[_skein_processing(), _skein_pending()]) AS wanted (state), LATERAL (
     SELECT j.id, j.worker IS NULL AS is_pending FROM skein_jobs j
     WHERE j.queue = s.queue AND j.limit_key = s.limit_key AND j.state = wanted.state
-    ORDER BY j.priority DESC, _skein_key_time(j), j.id LIMIT :holders) AS h
+    ORDER BY _skein_key_position(j) LIMIT :holders) AS h
 WHERE NOT (s.is_paused AND h.is_pending)
 
 -- fragment: slots_of_key

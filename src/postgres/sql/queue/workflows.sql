@@ -39,7 +39,7 @@ SELECT _skein_replace_signal(:clock, :name, :value, :ttl);
 
 -- name: deliver_signals(clock: real?) -> one bool
 -- Returns whether there is more to do.
-SELECT has_more FROM _skein_deliver_signals(NULL, :clock);
+SELECT has_more FROM _skein_deliver_signals(NULL, :clock, true);
 
 -- name: prune_signals(clock: real?, max_count: int) -> one int
 SELECT _skein_remove_expired_signals(_skein_now(:clock), :max_count);

@@ -133,8 +133,8 @@ CREATE INDEX IF NOT EXISTS skein_jobs_unique ON skein_jobs (queue, unique_key, i
 WHERE state < _skein_finished() AND unique_key IS NOT NULL;
 
 CREATE INDEX IF NOT EXISTS skein_jobs_limited
-ON skein_jobs (queue, limit_key, state, priority DESC,
-    _skein_sort_time(has_begun AND worker IS NULL, run_at), id)
+ON skein_jobs (queue, limit_key, state,
+    (ARRAY[~priority, _skein_sort_time(has_begun AND worker IS NULL, run_at), id]))
 WHERE limit_key IS NOT NULL;
 
 CREATE INDEX IF NOT EXISTS skein_jobs_ended ON skein_jobs (queue, state, ended_at, id)
@@ -199,6 +199,7 @@ BEGIN
         ranges skein_ranges, -- where in the index to search
         raises_watermark BOOLEAN,
         has_chores BOOLEAN,
+        follows_chosen_jobs BOOLEAN, -- whether the call has chosen jobs of other queues
 
         -- What the chores have found.
         is_paused BOOLEAN,

@@ -10,6 +10,7 @@ CREATE TABLE IF NOT EXISTS skein_job_keys (
     look_at BIGINT NOT NULL, -- when `_skein_forget_keys` next checks whether the row is needed
     taken_at BIGINT, -- the start of the period
     requested_at BIGINT, -- the first request of a debounce with a longest wait, in microseconds
+    first_id BIGINT NOT NULL DEFAULT 0, -- a low watermark: no live job with the key has a lower id
     PRIMARY KEY (queue, key)
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
 
@@ -24,7 +25,7 @@ CREATE TABLE IF NOT EXISTS skein_job_limits (
     key TEXT,
     slot_count BIGINT NOT NULL, -- the producer's limit, which stored settings override
     look_at BIGINT NOT NULL, -- as in `skein_job_keys`
-    -- A low watermark: none of the key's due jobs sorts before this position.
+    -- A low watermark: where the scans for the key's due jobs begin; see `_skein_jobs_of_key`.
     first BIGINT[] NOT NULL DEFAULT '{-9223372036854775808,-9223372036854775808,0}',
     -- The epoch microsecond of the next permit, if a held job waits for it. A time that is too
     -- early does no harm, because the next claim corrects it.

@@ -39,6 +39,10 @@ CREATE TABLE IF NOT EXISTS skein_key_settings (
     arrival BIGINT,
     spacing BIGINT GENERATED ALWAYS AS (least((per - 1) / permits + 1,
         4611686018427387903 / burst + (burst > 4611686018427387903)::int)) STORED,
+    -- The second of `arrival - spacing * burst`, when the bucket was empty. With an index on the
+    -- exact time, each permit would check the key against its dead versions.
+    empty_second BIGINT GENERATED ALWAYS AS ((arrival - burst * least((per - 1) / permits + 1,
+        4611686018427387903 / burst + (burst > 4611686018427387903)::int)) / 1000000) STORED,
     PRIMARY KEY (queue, key)
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
 
@@ -50,8 +54,7 @@ ON skein_key_settings (queue COLLATE "C", key COLLATE "C");
 
 -- The keys that have a rate, by the time at which their bucket was empty.
 CREATE INDEX IF NOT EXISTS skein_key_settings_paced
-ON skein_key_settings (queue COLLATE "POSIX", (arrival - spacing * burst))
-WHERE permits IS NOT NULL;
+ON skein_key_settings (queue COLLATE "POSIX", empty_second) WHERE permits IS NOT NULL;
 
 -- See functions/queues/places.sql.
 CREATE TABLE IF NOT EXISTS skein_place_watermarks (

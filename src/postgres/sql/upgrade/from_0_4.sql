@@ -17,6 +17,11 @@ BEGIN
     IF 'queues' = ANY (outdated) THEN
         ALTER TABLE skein_job_limits RENAME most TO slot_count;
         ALTER TABLE skein_queue_settings ADD keep_finished BIGINT;
+        ALTER TABLE skein_job_keys ADD first_id BIGINT NOT NULL DEFAULT 0;
+        DROP INDEX skein_key_settings_paced;
+        ALTER TABLE skein_key_settings ADD empty_second BIGINT GENERATED ALWAYS AS (
+            (arrival - burst * least((per - 1) / permits + 1, 4611686018427387903 / burst
+                + (burst > 4611686018427387903)::int)) / 1000000) STORED;
         -- The inventory of 0.4 checks the schema's version only if it does not find this index.
         ALTER INDEX skein_jobs_held RENAME TO skein_jobs_held_by_id;
 
@@ -130,17 +135,17 @@ DECLARE
         abbreviate, ack, add_usage, admit_jobs, await_jobs, cancel, change, change_request,
         change_setting, checked_headers, checked_json, choose_drops, claim, claim_batch,
         claim_from_each, claim_jobs, claims_lock, configure, configure_key, configure_queue,
-        copy_grants, dead_letter_message, drop_old_marks, enforce_capacity, enqueue,
-        enqueue_checked, enqueue_plain, extend, fail, find_watermark, finish, finish_one,
+        copy_grants, dead_letter_message, deliver_signals, drop_old_marks, enforce_capacity,
+        enqueue, enqueue_checked, enqueue_plain, extend, fail, find_watermark, finish, finish_one,
         finish_with_lists, fire_schedules, first_jobs, first_pending, first_unknown_job,
         forget_keys, harel_finish, harel_publish, harel_publish_at, harel_renew_lapsed,
         harel_stored_groups, has_more_slot_requests, heartbeat, is_ready_for_claims, job_scans,
-        keys_lock, lapsed_jobs, lock_claims, lock_first_jobs, lock_free_usage, lock_key_permit,
-        lock_limit, max_prefetched_bytes, name_columns, needs_admission, pause_of_claim,
-        pause_until_release, prepare_admission, prepare_slots, queue_allowance, recall_change,
-        record_passed_jobs, release, remember_change, renew_lapsed_jobs, repeat_change, retry,
-        retry_for_suspects, save_step, serve_slot_requests, serve_waits, settings,
-        slots_by_settings, snooze, stored_name, sweep, take_permits, vacuum_early}';
+        jobs_of_key, keys_lock, lapsed_jobs, lock_claims, lock_first_jobs, lock_free_usage,
+        lock_key_permit, lock_limit, max_prefetched_bytes, name_columns, needs_admission,
+        pause_of_claim, pause_until_release, prepare_admission, prepare_slots, queue_allowance,
+        recall_change, record_passed_jobs, release, remember_change, renew_lapsed_jobs,
+        repeat_change, retry, retry_for_suspects, save_step, serve_slot_requests, serve_waits,
+        settings, slots_by_settings, snooze, stored_name, sweep, take_permits, vacuum_early}';
     -- These get the prefix of internal functions. They keep their owner, their privileges, and the
     -- indexes and triggers that depend on them.
     renamed CONSTANT TEXT[] := '{
@@ -151,7 +156,7 @@ DECLARE
         choice_option, class_count, commit_lock, commits_at_once, count_backlog, count_drops,
         count_earlier_jobs, count_jobs, countable_jobs, cover_new_jobs, cron_fields, cron_first,
         cron_first_of_day, cron_has, cron_part, dead, dead_letter_all_expired, dead_letter_expired,
-        default_max_attempts, deliver_signals, dependency_error, draw_turns, drop_dead_letters,
+        default_max_attempts, dependency_error, draw_turns, drop_dead_letters,
         due_time, earliest_true_time, empty_at, end_of, end_reservation, end_signal_waits,
         ends_in_rows, enqueue_batch, enqueue_if_room, enqueue_keyed, enqueue_scheduled,
         enter_consumer, escape_rounds, escaped, exact_now, find_end, finish_message, finished,
@@ -164,7 +169,7 @@ DECLARE
         harel_take_turn, has_open_writer, has_timed_jobs, held, hold_displaced, hold_for_jobs,
         hold_new_jobs, hold_overtaken, instant, is_extended, is_held_for_jobs, is_in_period,
         is_kept, is_leased, is_lock_taken, is_own_role, is_passed_over, is_still_leased, is_suspect,
-        is_time_to_raise, job_fence, job_options, job_position, jobs_of_key, jobs_of_list,
+        is_time_to_raise, job_fence, job_options, job_position, jobs_of_list,
         jobs_per_watermark_step, kept_ends, kept_errors, key_has_room, key_holder, key_lifetime,
         key_outlasts_claim, key_places, last_old_drop, last_older_event, lease_end, lease_option,
         limit_wait, live_dependency, lock_among_expired, lock_candidate, lock_for_step, lock_keys,

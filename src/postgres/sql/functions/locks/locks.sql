@@ -14,7 +14,6 @@ CREATE OR REPLACE FUNCTION _skein_acquire_lock(clock DOUBLE PRECISION, lock_name
 RETURNS TABLE (number BIGINT, seconds_left DOUBLE PRECISION, expires_at BIGINT, fence BIGINT)
 LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
-#variable_conflict use_column
 DECLARE
     now CONSTANT DOUBLE PRECISION := _skein_instant(clock);
     granted_at BIGINT;
@@ -54,7 +53,6 @@ CREATE OR REPLACE FUNCTION _skein_renew_locks(clock DOUBLE PRECISION, names TEXT
 RETURNS TABLE (number BIGINT, seconds_left DOUBLE PRECISION, expires_at BIGINT)
 LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
-#variable_conflict use_column
 DECLARE
     now CONSTANT DOUBLE PRECISION := _skein_instant(clock);
     granted_at BIGINT;

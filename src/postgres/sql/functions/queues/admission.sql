@@ -47,11 +47,10 @@ DECLARE
     settings skein_key_settings;
     now BIGINT;
 BEGIN
-    IF EXISTS (SELECT FROM skein_key_settings s
-        WHERE s.queue = queue_name AND s.key = key_name AND (s.permits IS NOT NULL) IS TRUE)
-    THEN
+    IF (SELECT s.permits FROM _skein_find_key_settings(queue_name, key_name) AS s) IS NOT NULL THEN
         SELECT * INTO settings FROM skein_key_settings s
-        WHERE s.queue = queue_name AND s.key = key_name FOR NO KEY UPDATE SKIP LOCKED;
+        WHERE s.queue = queue_name AND s.key BETWEEN key_name AND key_name
+        ORDER BY s.key DESC LIMIT 1 FOR NO KEY UPDATE SKIP LOCKED;
         now := _skein_exact_now(clock);
         retry_at := CASE WHEN NOT FOUND THEN now + _skein_locked_pause() ELSE (
             SELECT b.next_permit_at
@@ -65,8 +64,7 @@ CREATE OR REPLACE FUNCTION _skein_key_places(queue_name TEXT, key_name TEXT)
 RETURNS BIGINT LANGUAGE plpgsql STABLE AS $$
 BEGIN
     RETURN (SELECT coalesce(
-            (SELECT s.concurrency FROM skein_key_settings s
-                WHERE s.queue = queue_name AND s.key = key_name),
+            (SELECT s.concurrency FROM _skein_find_key_settings(queue_name, key_name) AS s),
             (SELECT s.key_concurrency FROM _skein_find_settings(queue_name) AS s),
             l.slot_count)
         - (SELECT count(*)

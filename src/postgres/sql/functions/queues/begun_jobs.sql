@@ -29,9 +29,9 @@ RETURNS BIGINT[] LANGUAGE plpgsql STABLE AS $$
 BEGIN
     RETURN ARRAY(
         WITH begun AS (
-            SELECT * FROM _skein_begun_jobs_of_key(stored.queue, stored.key,
+            SELECT id, worker, job_position FROM _skein_begun_jobs_of_key(stored.queue, stored.key,
                 least(stored.slot_count, _skein_slice_size()))
-            WHERE job_position >= stored.first
+            WHERE plain_position >= stored.first
         ), front AS (
             SELECT job.*, s.state FROM (VALUES (_skein_processing(), NULL),
                     (_skein_pending(), NULL), (_skein_held(),
@@ -57,13 +57,14 @@ CREATE OR REPLACE FUNCTION _skein_grant_by_permits(stored skein_job_limits, rate
     request skein_slot_requests, now BIGINT)
 RETURNS BIGINT LANGUAGE plpgsql AS $$
 DECLARE
-    bucket CONSTANT RECORD := _skein_bucket(rate.arrival, rate.spacing, rate.burst, now);
-    chosen_ids CONSTANT BIGINT[] :=
-        _skein_choose_by_permits(stored, bucket.permits, request.has_new_settings);
+    bucket RECORD;
+    chosen_ids BIGINT[];
     holder_ids BIGINT[];
     next_ids BIGINT[];
     granted_ids BIGINT[];
 BEGIN
+    SELECT * INTO bucket FROM _skein_bucket(rate.arrival, rate.spacing, rate.burst, now);
+    chosen_ids := _skein_choose_by_permits(stored, bucket.permits, request.has_new_settings);
     PERFORM _skein_end_reservation(stored.queue, stored.key), _skein_take_slots_back(ARRAY(
         SELECT id
         FROM _skein_jobs_of_key(stored.queue, stored.key, stored.first, _skein_pending(), NULL)

@@ -122,7 +122,6 @@ RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, dead_letters JSON, id BIGI
     claimed_at BIGINT, headers TEXT, checkpoint TEXT, had_lapsed BOOLEAN, uncounted BIGINT,
     lapses BIGINT, has_begun BOOLEAN)
 LANGUAGE plpgsql AS $$
-#variable_conflict use_column
 DECLARE
     exact_now CONSTANT BIGINT := _skein_exact_now(clock);
     now CONSTANT BIGINT := _skein_to_seconds(exact_now);
@@ -130,7 +129,7 @@ DECLARE
     previous skein_search;
     unended skein_search[]; -- the searches that have more to do than to lease their jobs
     deadline TIMESTAMPTZ;
-    ids BIGINT[] := '{NULL}'; -- the job for each request
+    chosen_ids BIGINT[] := '{NULL}'; -- the job for each request
     lapsed_ids BIGINT[];
     dead_ids BIGINT[];
 BEGIN
@@ -152,6 +151,7 @@ BEGIN
         -- Prepare.
         IF search.has_chores THEN
             deadline := coalesce(deadline, clock_timestamp() + INTERVAL '50 ms');
+            search.follows_chosen_jobs := chosen_ids <> '{NULL}';
             search := _skein_prepare_search(search, clock, exact_now);
             dead_ids := dead_ids || search.dead_ids;
         END IF;
@@ -159,7 +159,7 @@ BEGIN
         -- Choose.
         search := _skein_choose_jobs(search, now, spare_attempts);
         IF search.ids IS NOT NULL THEN
-            ids[number:number + cardinality(search.ids) - 1] := search.ids;
+            chosen_ids[number:number + cardinality(search.ids) - 1] := search.ids;
             number := number + cardinality(search.ids);
             lapsed_ids := lapsed_ids || search.lapsed_ids;
         END IF;
@@ -174,7 +174,7 @@ BEGIN
     END IF;
 
     -- Lease. The only possible plan goes through the requests in their order.
-    IF ids <> '{NULL}' THEN
+    IF chosen_ids <> '{NULL}' THEN
         RETURN QUERY
         UPDATE skein_jobs j SET state = _skein_processing(), worker = request.worker,
             attempts = j.attempts + 1, lapses = j.lapses + num_nonnulls(j.worker),
@@ -182,7 +182,7 @@ BEGIN
             leased_until = now + least(_skein_max_bigint() - abs(now),
                 coalesce(request.length, visibilities[array_position(queues, j.queue)])),
             released_at = NULL, release_number = NULL
-        FROM (SELECT generate_subscripts(ids, 1) AS number, unnest(ids) AS id,
+        FROM (SELECT generate_subscripts(chosen_ids, 1) AS number, unnest(chosen_ids) AS id,
             unnest(workers) AS worker, unnest(lease_lengths) AS length) AS request
         WHERE request.id IS NOT NULL AND j.id = ANY (ARRAY[request.id])
             AND (j.state = _skein_pending()) IS TRUE
@@ -196,7 +196,7 @@ BEGIN
         FOR number, pause, dead_letters IN
             SELECT s.first_number, min(_skein_pause_of_search(s, clock, exact_now)),
                 CASE WHEN s.first_number = first_numbers[1] THEN dead_letters END
-            FROM unnest(unended) AS s WHERE ids[s.first_number] IS NULL GROUP BY 1
+            FROM unnest(unended) AS s WHERE chosen_ids[s.first_number] IS NULL GROUP BY 1
         LOOP
             RETURN NEXT;
         END LOOP;

@@ -83,7 +83,8 @@ BEGIN
         locked_ids := (SELECT _skein_watch_jobs(array_agg(id)) FROM unnest(ids) AS id
             WHERE id <= (SELECT greatest(_skein_last_old_drop(),
                     _skein_first_known_block() * 64 + 63))
-                OR row_security_active('skein_jobs')
+                -- Even if this role is exempt, that of the review may not be.
+                OR (SELECT c.relrowsecurity FROM pg_class c WHERE c.oid = 'skein_jobs'::regclass)
             HAVING count(*) > 0);
     END IF;
     ids := ARRAY(SELECT unnest(ids)

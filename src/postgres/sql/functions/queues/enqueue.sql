@@ -133,7 +133,6 @@ CREATE OR REPLACE FUNCTION _skein_enqueue_batch(clock DOUBLE PRECISION, queues T
 RETURNS TABLE (number BIGINT, id BIGINT, outcome TEXT)
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
-#variable_conflict use_column
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
@@ -210,9 +209,9 @@ BEGIN
                 unnest(all_headers) AS headers, unnest(unique_keys) AS unique_key,
                 unnest(are_unique_running) AS is_unique_running, unnest(limit_keys) AS limit_key,
                 unnest(due_ats) AS due_at, unnest(delayed_ats) AS delayed_at) AS j
-            RETURNING id
+            RETURNING skein_jobs.id
         )
-        SELECT array_agg(id), min(id) INTO ids, first_id FROM added;
+        SELECT array_agg(a.id), min(a.id) INTO ids, first_id FROM added a;
         new_ids := ids;
         IF unique_count > 0 THEN
             PERFORM _skein_give_key(n.queue, n.key, n.id, _skein_add(now, n.period), now,

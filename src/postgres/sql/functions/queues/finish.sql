@@ -123,7 +123,6 @@ CREATE OR REPLACE FUNCTION _skein_finish(clock DOUBLE PRECISION, ids BIGINT[], w
 RETURNS TABLE (number BIGINT, is_dead BOOLEAN, lease_end BIGINT, is_stopping BOOLEAN)
 LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
-#variable_conflict use_column
 DECLARE
     accepted BIGINT[]; -- the indexes of the actions that take effect, in order
     retentions BIGINT[];
@@ -178,7 +177,7 @@ BEGIN
             array_agg(l.id), array_agg(l.id) FILTER (WHERE l.is_in_workflow),
             array_agg(l.retention ORDER BY l.number)
         INTO accepted, queues, keys, changed_ids, workflow_ids, retentions
-        FROM (SELECT *, min(number) OVER (PARTITION BY id) AS first_number FROM locked) AS l
+        FROM (SELECT *, min(a.number) OVER (PARTITION BY a.id) AS first_number FROM locked a) AS l
         WHERE l.number = l.first_number;
         IF accepted IS NULL THEN
             RETURN;

@@ -42,6 +42,14 @@ RETURNS BOOLEAN LANGUAGE sql IMMUTABLE AS $$
     SELECT ends_at > now AND (taken_at > now + _skein_max_clock_skew()) IS NOT TRUE
 $$;
 
+-- The live jobs with a unique key. The comparison of rows keeps a plan from using the primary key.
+CREATE OR REPLACE FUNCTION _skein_jobs_of_unique_key(queue_name TEXT, key_name TEXT,
+    first_id BIGINT)
+RETURNS SETOF skein_jobs LANGUAGE sql STABLE AS $$
+    SELECT * FROM skein_jobs j WHERE j.queue = queue_name AND j.state < _skein_finished()
+        AND (j.unique_key, j.id) >= (key_name, first_id) AND j.unique_key <= key_name
+$$;
+
 -- Locks a unique key, and returns the id of the job that holds it, or NULL. If that job is not
 -- claimed yet, it stays unclaimed until this transaction ends. A job that a claim has passed over
 -- counts as claimed; see passed_jobs.sql. So does a job that has begun.
@@ -53,10 +61,13 @@ DECLARE
     locked_id BIGINT;
     is_processing BOOLEAN;
 BEGIN
-    INSERT INTO skein_job_keys AS k (queue, key, id, look_at)
-    VALUES (queue_name, key_name, 0, now + _skein_key_lifetime())
-    ON CONFLICT (queue, key) DO UPDATE SET id = k.id WHERE false;
-    SELECT * INTO key_row FROM skein_job_keys k WHERE k.queue = queue_name AND k.key = key_name;
+    LOOP
+        SELECT * INTO key_row FROM skein_job_keys k
+        WHERE k.queue = queue_name AND k.key BETWEEN key_name AND key_name
+        ORDER BY k.key DESC LIMIT 1 FOR NO KEY UPDATE; -- as in newest_rows.sql
+        EXIT WHEN FOUND;
+        PERFORM _skein_lock_keys(now, ARRAY[queue_name], ARRAY[key_name]);
+    END LOOP;
     IF _skein_is_in_period(key_row.taken_at, key_row.ends_at, now) THEN
         PERFORM _skein_lock_unclaimed_job(key_row.id)
         WHERE NOT _skein_is_passed_over(key_row.id, now);
@@ -65,9 +76,9 @@ BEGIN
     LOOP -- search again after the lock, since a claim may come between the two
         SELECT j.id,
             j.state = _skein_processing() OR j.has_begun OR _skein_is_passed_over(j.id, now)
-        INTO holder_id, is_processing FROM skein_jobs j
-        WHERE j.queue = queue_name AND j.unique_key = key_name AND j.state < _skein_finished()
-            AND (j.state <> _skein_processing() AND j.worker IS NULL AND j.attempts < j.max_attempts
+        INTO holder_id, is_processing
+        FROM _skein_jobs_of_unique_key(queue_name, key_name, key_row.first_id) AS j
+        WHERE (j.state <> _skein_processing() AND j.worker IS NULL AND j.attempts < j.max_attempts
                     AND (j.expires_at IS NULL OR j.expires_at > now)
                     AND NOT j.has_begun AND NOT _skein_is_passed_over(j.id, now)
                 OR j.is_unique_running AND (j.state = _skein_processing()
@@ -102,8 +113,12 @@ RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
     UPDATE skein_job_keys k
     SET id = job_id, taken_at = now, ends_at = period_end, requested_at = first_request,
-        look_at = greatest(now + _skein_key_lifetime(), period_end)
-    WHERE k.queue = queue_name AND k.key = key_name;
+        look_at = greatest(now + _skein_key_lifetime(), period_end),
+        -- A redriven job has an old id, and is not inserted yet. A new key skips the search.
+        first_id = CASE WHEN k.id = 0 THEN k.first_id ELSE least(job_id, (
+            SELECT j.id FROM _skein_jobs_of_unique_key(queue_name, key_name, k.first_id) AS j
+            ORDER BY j.unique_key, j.id LIMIT 1)) END
+    WHERE k.ctid = (SELECT tid FROM _skein_find_unique_key(queue_name, key_name));
 END $$;
 
 -- The same for a key that may have had a job before.
@@ -113,7 +128,7 @@ RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
     UPDATE skein_jobs j SET is_unique_running = false
     WHERE j.is_unique_running AND j.state <> _skein_dead() AND j.id = (
-        SELECT k.id FROM skein_job_keys k WHERE k.queue = queue_name AND k.key = key_name);
+        SELECT k.id FROM _skein_find_unique_key(queue_name, key_name) AS k);
     PERFORM _skein_give_key(queue_name, key_name, job_id, period_end, now, first_request);
 END $$;
 

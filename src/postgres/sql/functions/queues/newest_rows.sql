@@ -1,4 +1,4 @@
--- Finds the rows of a queue that claims rewrite. Like `_skein_find_watermark`, each function scans
+-- Finds the rows that are rewritten often. Like `_skein_find_watermark`, each function scans
 -- backward, and so meets the live version before the dead ones that an old snapshot keeps.
 
 CREATE OR REPLACE FUNCTION _skein_find_sweep(queue_name TEXT)
@@ -18,6 +18,18 @@ CREATE OR REPLACE FUNCTION _skein_find_settings_tid(queue_name TEXT)
 RETURNS SETOF TID LANGUAGE sql STABLE AS $$
     SELECT s.ctid FROM skein_queue_settings s
     WHERE s.queue BETWEEN queue_name AND queue_name ORDER BY s.queue DESC LIMIT 1
+$$;
+
+CREATE OR REPLACE FUNCTION _skein_find_key_settings(queue_name TEXT, key_name TEXT)
+RETURNS SETOF skein_key_settings LANGUAGE sql STABLE AS $$
+    SELECT * FROM skein_key_settings s
+    WHERE s.queue = queue_name AND s.key BETWEEN key_name AND key_name ORDER BY s.key DESC LIMIT 1
+$$;
+
+CREATE OR REPLACE FUNCTION _skein_find_unique_key(queue_name TEXT, key_name TEXT)
+RETURNS TABLE (tid TID, id BIGINT) LANGUAGE sql STABLE AS $$
+    SELECT k.ctid, k.id FROM skein_job_keys k
+    WHERE k.queue = queue_name AND k.key BETWEEN key_name AND key_name ORDER BY k.key DESC LIMIT 1
 $$;
 
 -- The scan can stop early only in the usual call, whose queues are all the same.

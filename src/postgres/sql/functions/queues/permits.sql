@@ -43,8 +43,8 @@ DECLARE
     bucket RECORD;
 BEGIN
     SELECT b.*, b.permits = s.burst AS is_full INTO bucket
-    FROM skein_key_settings s, _skein_bucket(s.arrival, s.spacing, s.burst, now) AS b
-    WHERE s.queue = stored.queue AND s.key = stored.key;
+    FROM _skein_find_key_settings(stored.queue, stored.key) AS s,
+        _skein_bucket(s.arrival, s.spacing, s.burst, now) AS b;
     slots := least(key_limit, greatest(_skein_add(processing_count, bucket.permits),
         CASE WHEN NOT has_new_settings THEN holder_count END));
     IF slots < key_limit AND NOT bucket.is_full AND slots < holder_count + (
@@ -66,8 +66,9 @@ DECLARE
 BEGIN
     IF _skein_commits_at_once() THEN
         own_keys := ARRAY(SELECT unlocked.key FROM unnest(keys) AS n (key), LATERAL (
-            SELECT l.key FROM skein_job_limits l WHERE l.queue = queue_name AND l.key = n.key
-            FOR NO KEY UPDATE SKIP LOCKED) AS unlocked);
+            SELECT l.key FROM skein_job_limits l
+            WHERE l.queue = queue_name AND l.key BETWEEN n.key AND n.key
+            ORDER BY l.key DESC LIMIT 1 FOR NO KEY UPDATE SKIP LOCKED) AS unlocked);
         INSERT INTO skein_slot_requests (queue, key, is_for_claims)
         SELECT queue_name, others.key, true
         FROM (SELECT unnest(keys) EXCEPT SELECT unnest(own_keys)) AS others (key);
@@ -76,7 +77,8 @@ BEGIN
 END $$;
 
 -- Releases the jobs of one slice of the keys whose next permit has come, and corrects the buckets
--- that were used before the clock went back. Returns whether the next claim can go on with more.
+-- that were used before the clock went back. One that is ahead only within the current second stays
+-- empty until the clock catches up. Returns whether the next claim can go on with more.
 CREATE OR REPLACE FUNCTION _skein_wake_paced_keys(queue_name TEXT, clock DOUBLE PRECISION)
 RETURNS BOOLEAN LANGUAGE plpgsql AS $$
 DECLARE
@@ -90,8 +92,8 @@ BEGIN
         WHERE s.ctid = ANY (ARRAY(
             SELECT ahead.ctid FROM skein_key_settings ahead
             WHERE ahead.queue COLLATE "POSIX" = queue_name AND ahead.permits IS NOT NULL
-                AND ahead.arrival - ahead.spacing * ahead.burst > now
-            ORDER BY ahead.arrival - ahead.spacing * ahead.burst LIMIT _skein_slice_size()
+                AND ahead.empty_second > now / 1000000
+            ORDER BY ahead.empty_second LIMIT _skein_slice_size()
             FOR NO KEY UPDATE SKIP LOCKED))
         RETURNING s.key
     )
@@ -146,8 +148,9 @@ BEGIN
         UPDATE skein_key_settings s SET arrival = _skein_arrival_after(
             cardinality(array_positions(taken.keys, s.key)), s.arrival, s.spacing, s.burst, now)
         WHERE s.ctid = ANY (ARRAY(SELECT (SELECT own.ctid FROM skein_key_settings own
-                WHERE own.queue = queue_name AND own.key = n.key
-                    AND (own.permits IS NOT NULL) IS TRUE FOR NO KEY UPDATE SKIP LOCKED)
+                WHERE own.queue = queue_name AND own.key BETWEEN n.key AND n.key
+                    AND (own.permits IS NOT NULL) IS TRUE
+                ORDER BY own.key DESC LIMIT 1 FOR NO KEY UPDATE SKIP LOCKED)
             FROM unnest(taken.keys) AS n (key)))
         RETURNING s.key
     )

@@ -33,7 +33,7 @@ LANGUAGE sql STABLE AS $$
             OFFSET 0) AS has_limits,
         EXISTS (SELECT FROM skein_key_settings s
             WHERE s.queue COLLATE "POSIX" = queue_name AND s.permits IS NOT NULL
-            OFFSET 0) AS has_paced_keys
+            ORDER BY s.empty_second DESC OFFSET 0) AS has_paced_keys
         FROM (SELECT) AS one_row LEFT JOIN _skein_find_sweep(queue_name) AS sweep ON true
         OFFSET 0) AS chores
 $$;
@@ -142,11 +142,14 @@ BEGIN
     END IF;
 END $$;
 
--- Does one slice of what the ends of jobs and signals have left to claims.
+-- Does one slice of what the ends of jobs and signals have left to claims. Signals also reach the
+-- jobs of other queues, unless a long transaction might keep those locked, or one of them might
+-- take the key slot of a job that this call has chosen.
 CREATE OR REPLACE FUNCTION _skein_serve_waits(INOUT search skein_search, clock DOUBLE PRECISION)
 LANGUAGE plpgsql AS $$
 DECLARE
-    signals CONSTANT RECORD := _skein_deliver_signals(search.queue, clock);
+    signals CONSTANT RECORD := _skein_deliver_signals(search.queue, clock,
+        _skein_commits_at_once() AND NOT search.follows_chosen_jobs);
     reviews CONSTANT RECORD := _skein_serve_reviews(search.queue, clock);
 BEGIN
     search.dead_ids := search.dead_ids || reviews.dead_ids;

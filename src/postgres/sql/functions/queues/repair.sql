@@ -28,6 +28,9 @@ RETURNS TABLE (kind TEXT, queue TEXT, id BIGINT, key TEXT) LANGUAGE plpgsql STAB
 DECLARE
     missing_ids CONSTANT BIGINT[] := ARRAY(SELECT * FROM _skein_absent_jobs(ids));
 BEGIN
+    IF row_security_active('skein_jobs') THEN -- a hidden job would look deleted
+        RETURN;
+    END IF;
     RETURN QUERY
     SELECT 'capacity', b.queue, b.id, NULL FROM skein_bounded_jobs b WHERE b.id = ANY (missing_ids)
     UNION ALL
@@ -96,9 +99,10 @@ BEGIN
 END $$;
 
 -- Repairs one slice, as if its missing jobs had been cancelled. `last_id` is NULL after the last.
+-- It fails for a role under row security, which would remove the steps of the jobs it cannot see.
 CREATE OR REPLACE FUNCTION _skein_repair_slice(after_id BIGINT, clock DOUBLE PRECISION,
     OUT repairs BIGINT, OUT last_id BIGINT)
-LANGUAGE plpgsql AS $$
+LANGUAGE plpgsql SET row_security = off AS $$
 DECLARE
     ids CONSTANT BIGINT[] := _skein_ids_to_repair(after_id);
     damage RECORD;

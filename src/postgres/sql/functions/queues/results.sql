@@ -245,8 +245,8 @@ BEGIN
         END IF;
     ELSE
         -- An ack leaves no trace. So a job without a record has finished if its id was ever drawn,
-        -- unless it may be hidden, its record may have been removed, or this role may not read the
-        -- sequence.
+        -- unless it may be hidden, or its record may have been removed. To a role that may not read
+        -- the sequence, only a later job proves that, such as the one that lists it in `after`.
         SELECT * INTO job_end FROM skein_job_ends e WHERE e.id = job_id;
         IF EXISTS (SELECT FROM skein_dropped_jobs d WHERE d.id = job_id) THEN
             outcome := _skein_outcome_dropped();
@@ -268,7 +268,10 @@ BEGIN
                 THEN _skein_outcome_gone()
             WHEN job_id BETWEEN 1 AND _skein_last_old_drop() THEN _skein_outcome_gone()
             WHEN NOT has_sequence_privilege(pg_get_serial_sequence('skein_jobs', 'id'),
-                'SELECT, USAGE') THEN _skein_outcome_gone()
+                'SELECT, USAGE')
+                THEN CASE WHEN job_id BETWEEN 1 AND (
+                        SELECT j.id FROM skein_jobs j WHERE j.id > job_id ORDER BY 1 DESC LIMIT 1)
+                    THEN _skein_outcome_finished() ELSE _skein_outcome_gone() END
             WHEN job_id BETWEEN 1 AND coalesce(pg_sequence_last_value(
                 pg_get_serial_sequence('skein_jobs', 'id')::regclass), 0)
                 THEN _skein_outcome_finished()

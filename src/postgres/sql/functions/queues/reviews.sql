@@ -141,13 +141,15 @@ SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off AS $$
 DECLARE
     request_rows TID[];
     ids BIGINT[];
+    transaction_ids BIGINT[];
     held_ids BIGINT[];
     review RECORD;
     served_rows TID[];
 BEGIN
-    SELECT coalesce(array_agg(r.ctid), '{}'), coalesce(array_agg(r.job_id), '{}')
-    INTO request_rows, ids
-    FROM (SELECT own.ctid, own.job_id FROM skein_review_requests own
+    SELECT coalesce(array_agg(r.ctid), '{}'), coalesce(array_agg(r.job_id), '{}'),
+        array_agg(r.transaction_id)
+    INTO request_rows, ids, transaction_ids
+    FROM (SELECT own.ctid, own.job_id, own.transaction_id FROM skein_review_requests own
         WHERE own.queue = queue_name AND own.transaction_id >= _skein_request_horizon(queue_name)
         LIMIT _skein_slice_size() FOR UPDATE SKIP LOCKED) AS r;
     held_ids := ARRAY(SELECT j.id FROM skein_jobs j
@@ -155,7 +157,12 @@ BEGIN
     review := _skein_review_jobs(queue_name, held_ids, clock);
     PERFORM _skein_forget_workflows(ids);
 
-    served_rows := ARRAY(SELECT unnest(request_rows) EXCEPT
+    -- A job that is not locked here may be held and reviewed before this transaction commits. That
+    -- review would miss what this transaction has done, so its own requests for such a job stay.
+    served_rows := ARRAY(
+        SELECT r.tid FROM unnest(request_rows, ids, transaction_ids) AS r (tid, id, transaction_id)
+        WHERE r.transaction_id <> txid_current_if_assigned() OR r.id = ANY (review.reviewed_ids)
+        EXCEPT
         SELECT request_rows[array_position(ids, locked.id)]
         FROM (SELECT unnest(held_ids) EXCEPT SELECT unnest(review.reviewed_ids)) AS locked (id));
     DELETE FROM skein_review_requests r WHERE r.ctid = ANY (served_rows);

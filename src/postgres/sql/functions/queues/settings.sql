@@ -39,7 +39,7 @@ DECLARE
     slots BIGINT;
     new_wakes_at BIGINT;
 BEGIN
-    SELECT * INTO own FROM skein_key_settings s WHERE s.queue = stored.queue AND s.key = stored.key;
+    SELECT * INTO own FROM _skein_find_key_settings(stored.queue, stored.key);
     slots := coalesce(own.concurrency,
         (SELECT s.key_concurrency FROM _skein_find_settings(stored.queue) AS s),
         stored.slot_count);

@@ -19,7 +19,8 @@ LANGUAGE plpgsql AS $$
 BEGIN
     INSERT INTO skein_signal_deliveries (name, value, sent_at, expires_at)
     VALUES (signal.name, signal.value, signal.sent_at, signal.expires_at)
-    ON CONFLICT (name, sent_at) DO UPDATE SET value = signal.value, expires_at = signal.expires_at;
+    ON CONFLICT (name, sent_at) DO UPDATE
+    SET value = signal.value, expires_at = signal.expires_at, transaction_id = DEFAULT;
     PERFORM _skein_wake_queues('queue ', ARRAY(SELECT j.queue FROM skein_jobs j
         WHERE j.id = ANY (ARRAY(SELECT s.job_id
             FROM _skein_steps_awaiting(signal.name, signal.sent_at) AS s))));
@@ -154,16 +155,14 @@ RETURNS SETOF skein_steps LANGUAGE sql STABLE AS $$
 $$;
 
 -- Ends one slice of the waits whose signals have come, and removes the copies that have reached
--- all. Its results are like those of `_skein_serve_reviews`. A claim that may be part of a long
--- transaction locks only jobs of `own_queue`, so that it delays no others.
+-- all. Its results are like those of `_skein_serve_reviews`. Without `serves_all`, it locks only
+-- jobs of `own_queue`.
 CREATE OR REPLACE FUNCTION _skein_deliver_signals(own_queue TEXT, clock DOUBLE PRECISION,
-    OUT has_more BOOLEAN, OUT has_locked_jobs BOOLEAN)
+    serves_all BOOLEAN, OUT has_more BOOLEAN, OUT has_locked_jobs BOOLEAN)
 LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off
 SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off AS $$
 DECLARE
     now CONSTANT BIGINT := _skein_exact_now(clock);
-    serves_all CONSTANT BOOLEAN :=
-        own_queue IS NULL OR _skein_commits_at_once();
     delivery skein_signal_deliveries;
     steps skein_steps[];
     work_left BIGINT := _skein_slice_size();
@@ -186,6 +185,8 @@ BEGIN
             has_locked_jobs := true;
             CONTINUE;
         END IF;
+        -- Until this transaction commits, more waits can begin without seeing its signal.
+        CONTINUE WHEN delivery.transaction_id = txid_current_if_assigned();
         DELETE FROM skein_signal_deliveries WHERE ctid = ANY (ARRAY(
             SELECT d.ctid FROM skein_signal_deliveries d
             WHERE d.name = delivery.name AND d.sent_at = delivery.sent_at FOR UPDATE SKIP LOCKED));

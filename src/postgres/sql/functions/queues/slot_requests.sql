@@ -78,7 +78,8 @@ BEGIN
                         WHERE s.key_concurrency IS NOT NULL OFFSET 0)
                     -- Its test rules out a whole index-only scan.
                     OR EXISTS (SELECT FROM skein_key_settings s
-                        WHERE s.queue = q AND num_nonnulls(s.concurrency, s.permits) > 0 OFFSET 0)))
+                        WHERE s.queue = q AND num_nonnulls(s.concurrency, s.permits) > 0
+                        ORDER BY s.key DESC OFFSET 0)))
         ),
         ARRAY(SELECT unnest(r.arrivals) FROM unnest(requests) AS r), _skein_now(clock));
 END $$;
@@ -130,7 +131,7 @@ RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
     PERFORM _skein_submit_slot_requests(ARRAY(
         SELECT ROW(NULL, n.queue, n.key, (max(ARRAY[n.number, n.slots]))[2],
-            min((SELECT _skein_job_position(j.priority, _skein_key_time(j), j.id) FROM skein_jobs j
+            min((SELECT _skein_job_position(j.priority, j.run_at, j.id) FROM skein_jobs j
                 WHERE j.id = n.id)), CASE WHEN count(n.slots) > 0 THEN floor(instant) END,
             NULL, NULL, NULL, array_remove(array_agg(n.id), NULL), false, NULL)::skein_slot_requests
         FROM unnest(queues, keys, ids, limits) WITH ORDINALITY AS n (queue, key, id, slots, number)

@@ -7,36 +7,48 @@
 --
 -- slot_requests.sql decides when that happens, because it locks the key's row. That row is seldom
 -- rewritten, since each lookup would walk over its old versions beside a backup.
--- Its column `first` is a low watermark: none of the key's due jobs sorts before that position.
+-- Its column `first` is a low watermark for the *plain positions* of the key's due jobs, which are
+-- those that they would have if none had begun.
 
--- The time by which a job sorts within its key. A job with a worker does not move forward with its
--- first step: it would fall below the key's low watermark, and its slot would look free.
-CREATE OR REPLACE FUNCTION _skein_key_time(job skein_jobs) RETURNS BIGINT
+-- The position of a job within its key. One that has begun comes first only while it has no worker.
+CREATE OR REPLACE FUNCTION _skein_key_position(job skein_jobs) RETURNS BIGINT[]
 LANGUAGE sql IMMUTABLE AS $$
-    SELECT _skein_sort_time(job.has_begun AND job.worker IS NULL, job.run_at)
+    SELECT ARRAY[~job.priority, _skein_sort_time(job.has_begun AND job.worker IS NULL, job.run_at),
+        job.id]
 $$;
 
--- The first jobs of a key in one state. The subquery hides the state from the planner, which could
--- otherwise choose the index of all pending jobs.
+-- The first jobs of a key in one state, from the position `start` on if there is one.
+--
+-- The jobs of the watermark's priority that have begun have a range of their own, since the dead
+-- rows of all other jobs come next. Both ranges begin at the same `run_at` and id, so a claim
+-- cannot move a job out of them. A watermark whose time is not positive covers its whole priority.
+--
+-- The subquery hides the state from the planner, which could otherwise choose the index of all
+-- pending jobs.
 CREATE OR REPLACE FUNCTION _skein_jobs_of_key(queue_name TEXT, key_name TEXT, first BIGINT[],
-    job_state INTEGER, max_jobs BIGINT)
-RETURNS TABLE (id BIGINT, worker TEXT, job_position BIGINT[]) LANGUAGE sql STABLE AS $$
-    SELECT job.id, job.worker, _skein_job_position(job.priority, job.run_at, job.id)
-    FROM (VALUES (~first[1], ~first[1], first[2], first[3]), -- that priority, then lower ones
-        (~(nullif(first[1], _skein_max_bigint()) + 1), _skein_min_bigint(), _skein_min_bigint(), 0)
-    ) AS scan (high, low, run_at, id) CROSS JOIN LATERAL (
-        SELECT j.id, j.priority, _skein_key_time(j) AS run_at, j.worker FROM skein_jobs j
+    job_state INTEGER, max_jobs BIGINT, start BIGINT[] = NULL)
+RETURNS TABLE (id BIGINT, worker TEXT, job_position BIGINT[], plain_position BIGINT[])
+LANGUAGE sql STABLE AS $$
+    SELECT job.* FROM (VALUES
+        (ARRAY[first[1], _skein_sort_time(true, first[2]), first[3]],
+            CASE WHEN first[2] > 0 THEN ARRAY[first[1], 0] END),
+        (CASE WHEN first[2] > 0 THEN first ELSE first[:1] END, '{NULL}') -- NULL sorts last
+    ) AS scan (low, high) CROSS JOIN LATERAL (
+        SELECT j.id, j.worker, _skein_key_position(j),
+            _skein_job_position(j.priority, j.run_at, j.id)
+        FROM skein_jobs j
         WHERE j.queue = queue_name AND j.limit_key = key_name AND j.state = (SELECT job_state)
-            AND j.priority BETWEEN scan.low AND scan.high
-            AND (_skein_key_time(j), j.id) >= (scan.run_at, scan.id)
-        ORDER BY j.priority DESC, _skein_key_time(j), j.id LIMIT max_jobs) AS job
+            AND _skein_key_position(j) >= greatest(scan.low, start)
+            AND _skein_key_position(j) < scan.high
+        ORDER BY _skein_key_position(j) LIMIT max_jobs) AS job
     LIMIT max_jobs
 $$;
 
 -- The first pending and held jobs of a key that have begun, like `_skein_jobs_of_key`.
 CREATE OR REPLACE FUNCTION _skein_begun_jobs_of_key(queue_name TEXT, key_name TEXT, max_jobs BIGINT)
-RETURNS TABLE (id BIGINT, worker TEXT, job_position BIGINT[]) LANGUAGE sql STABLE AS $$
-    SELECT j.id, j.worker, _skein_job_position(j.priority, _skein_key_time(j), j.id)
+RETURNS TABLE (id BIGINT, worker TEXT, job_position BIGINT[], plain_position BIGINT[])
+LANGUAGE sql STABLE AS $$
+    SELECT j.id, j.worker, _skein_key_position(j), _skein_job_position(j.priority, j.run_at, j.id)
     FROM skein_jobs j
     WHERE j.queue = queue_name AND j.limit_key || '' = key_name
         AND (j.has_begun AND j.limit_key IS NOT NULL
@@ -86,10 +98,16 @@ BEGIN
     IF has_settings OR stored.wakes_at IS NOT NULL THEN
         stored.slot_count := _skein_slots_by_settings(stored, instant, request);
     END IF;
+    IF is_lowered OR request.has_new_settings THEN
+        PERFORM _skein_hold_displaced(stored) WHERE stored.slot_count IS NOT NULL;
+        -- Locked jobs have kept their slots. Their claim may roll back, so later claims look again.
+        INSERT INTO skein_slot_requests (queue, key, has_new_settings, is_for_claims)
+        SELECT stored.queue, stored.key, true, true
+        FROM _skein_jobs_of_key(stored.queue, stored.key, stored.first, _skein_pending(), NULL) AS j
+        HAVING bool_or(j.worker IS NULL) AND count(*) > _skein_key_places(stored.queue, stored.key);
+    END IF;
     IF stored.slot_count IS NULL THEN
         RETURN NULL;
-    ELSIF is_lowered OR request.has_new_settings THEN
-        PERFORM _skein_hold_displaced(stored);
     END IF;
     RETURN stored;
 END $$;
@@ -186,11 +204,10 @@ DECLARE
     stand_in CONSTANT BIGINT := (
         SELECT j.id FROM skein_jobs j
         WHERE j.queue = queue_name AND j.limit_key = key_name AND j.state = _skein_held()
-            AND _skein_job_position(j.priority, _skein_key_time(j), j.id) >= (
+            AND _skein_job_position(j.priority, j.run_at, j.id) >= (
                 SELECT l.first FROM skein_job_limits l
                 WHERE l.queue = queue_name AND l.key = key_name)
-        ORDER BY j.priority DESC, _skein_key_time(j), j.id LIMIT 1
-        FOR NO KEY UPDATE SKIP LOCKED);
+        ORDER BY _skein_key_position(j) LIMIT 1 FOR NO KEY UPDATE SKIP LOCKED);
 BEGIN
     IF stand_in IS NOT NULL THEN
         PERFORM _skein_release_jobs(ARRAY[stand_in],
@@ -222,20 +239,20 @@ BEGIN
             LATERAL (SELECT CASE
                 WHEN (l.slot_count > 2 * _skein_min_reservation() OR l.reserved_ids IS NOT NULL)
                     AND _skein_reserve_slots(l,
-                        ARRAY(SELECT held.id FROM _skein_jobs_of_key(l.queue, l.key,
-                                first_held.job_position, _skein_held(), max_jobs) AS held
+                        ARRAY(SELECT held.id FROM _skein_jobs_of_key(l.queue, l.key, l.first,
+                                _skein_held(), max_jobs, first_held.job_position) AS held
                             -- Otherwise the key is probably full.
                             WHERE first_held.id = ANY (arrivals)))
                 THEN max_jobs
                 ELSE (SELECT l.slot_count - count(*) + CASE
                         WHEN count(*) > l.slot_count OR EXISTS (SELECT FROM _skein_jobs_of_key(
-                            l.queue, l.key, first_held.job_position, _skein_pending(), 1))
+                            l.queue, l.key, l.first, _skein_pending(), 1, first_held.job_position))
                         THEN _skein_hold_displaced(l) ELSE 0 END
                     FROM (VALUES (_skein_pending()), (_skein_processing())) AS s (state),
                         _skein_jobs_of_key(l.queue, l.key, l.first, s.state, NULL) AS holder)
                 END AS free OFFSET 0) AS slots,
-            _skein_jobs_of_key(l.queue, l.key, first_held.job_position, _skein_held(),
-                greatest(slots.free, 0)) AS job
+            _skein_jobs_of_key(l.queue, l.key, l.first, _skein_held(), greatest(slots.free, 0),
+                first_held.job_position) AS job
         LIMIT max_jobs) AS with_slots;
     IF next.ids IS NULL THEN
         RETURN;
@@ -261,13 +278,16 @@ BEGIN
     END IF;
 END $$;
 
--- Raises the low watermark of a locked key to its first due job.
+-- Raises the low watermark of a locked key to the first due job of either range. If that of the
+-- second range has begun, it has a lower priority, all of which its negative time then covers.
 CREATE OR REPLACE FUNCTION _skein_raise_key_watermark(stored skein_job_limits) RETURNS VOID
 LANGUAGE plpgsql AS $$
 DECLARE
-    first_job CONSTANT BIGINT[] := (SELECT min(job.job_position)
+    first_job CONSTANT BIGINT[] := (
+        SELECT min(CASE WHEN scan.start IS NULL THEN job.plain_position ELSE job.job_position END)
         FROM (VALUES (_skein_pending()), (_skein_processing()), (_skein_held())) AS s (state),
-            _skein_jobs_of_key(stored.queue, stored.key, stored.first, s.state, 1) AS job);
+            (VALUES (NULL), (ARRAY[stored.first[1], 0])) AS scan (start),
+            _skein_jobs_of_key(stored.queue, stored.key, stored.first, s.state, 1, scan.start) job);
 BEGIN
     IF first_job > stored.first THEN
         UPDATE skein_job_limits l SET first = first_job
@@ -299,12 +319,12 @@ BEGIN
             WHERE lapsed.queue = queue_name AND num_nonnulls(lapsed.limit_key) = 1
                 AND (lapsed.state = _skein_pending() AND lapsed.worker IS NOT NULL) IS TRUE
                 AND (lapsed.id = ANY (ids_over_limit)
-                    OR (~lapsed.priority, _skein_sort_time(lapsed.has_begun, lapsed.run_at),
-                        lapsed.id) > (
-                        SELECT ~held.priority, _skein_key_time(held), held.id FROM skein_jobs held
+                    OR _skein_job_position(lapsed.priority,
+                        _skein_sort_time(lapsed.has_begun, lapsed.run_at), lapsed.id) > (
+                        SELECT _skein_key_position(held) FROM skein_jobs held
                         WHERE held.queue = queue_name AND held.limit_key = lapsed.limit_key
                             AND held.state = _skein_held()
-                        ORDER BY held.priority DESC, _skein_key_time(held), held.id LIMIT 1))
+                        ORDER BY _skein_key_position(held) LIMIT 1))
             FOR UPDATE SKIP LOCKED))
         RETURNING j.id, j.limit_key
     )

@@ -40,7 +40,7 @@ RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
     last_place CONSTANT BIGINT := (
         SELECT job.place FROM _skein_jobs_of_list(queue_name, list_name) AS job
-        ORDER BY job.place DESC LIMIT 1);
+        WHERE job.place >= microsecond ORDER BY job.place DESC LIMIT 1);
 BEGIN
     UPDATE skein_jobs j SET hold_reason = 'rate_limit', hold_subject = list_name,
         hold_attempt = j.attempts,

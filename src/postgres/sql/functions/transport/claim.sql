@@ -148,7 +148,6 @@ CREATE OR REPLACE FUNCTION _skein_harel_claim(min_priority BIGINT, routing_keys 
 RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, seq BIGINT, group_id TEXT, event TEXT,
     lease_end DOUBLE PRECISION, had_lapsed BOOLEAN, headers TEXT, attempts BIGINT)
 LANGUAGE plpgsql AS $$
-#variable_conflict use_column
 DECLARE
     requested CONSTANT BIGINT := cardinality(tokens);
     claimed BIGINT := 0;

@@ -66,7 +66,6 @@ CREATE OR REPLACE FUNCTION _skein_harel_finish(moment DOUBLE PRECISION, seqs BIG
     new_headers TEXT[], letters_of TEXT[], all_errors TEXT[])
 RETURNS TABLE (number BIGINT, lease_end DOUBLE PRECISION) LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
-#variable_conflict use_column
 DECLARE
     extended BIGINT[]; -- the indexes of the extensions whose token holds
     held BIGINT[]; -- the other indexes whose token holds
