@@ -335,12 +335,19 @@ if(TARGET faults_tests)
     target_link_options(server_clock PRIVATE -fno-sanitize=all)
     add_dependencies(faults_tests server_clock)
     skein_register(faults NIGHTLY ONLY OddNumbersDeathTest.*) # it finds most under UBSan
-    skein_register( # each starts a server, and CI has the same test with the longest jumps
+    skein_register( # CI has the same tests with the longest jumps
         faults NIGHTLY NEEDS postgres
         ONLY *ServerClockJumpsLoseNothing/Second *ServerClockJumpsLoseNothing/Hour
+            WildClock.LosesNothingOnAServer/Second WildClock.LosesNothingOnAServer/Hour
     )
 endif()
 if(TARGET postgres_tests AND TARGET skein_command AND NOT sanitized)
+    skein_test(
+        postgres.lint EXTENDED NEEDS postgres plpgsql_check psycopg BUILDS skein_command
+        COMMAND
+            ${SKEIN_PYTHON_WITH_PSYCOPG} ${CMAKE_CURRENT_SOURCE_DIR}/postgres/lint_test.py
+            $<TARGET_FILE:skein_command> ${CMAKE_CURRENT_BINARY_DIR}/postgres_server
+    )
     skein_test(
         postgres.old_snapshot EXTENDED NEEDS postgres psycopg BUILDS skein_command
         COMMAND

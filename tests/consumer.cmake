@@ -38,7 +38,7 @@ if(SKEIN_USE_BOOST_ASIO)
     set(own_asio boost ${Boost_INCLUDE_DIRS})
 endif()
 skein_test(
-    consumer.other_asio EXTENDED NEEDS python pkg-config
+    consumer.other_asio NIGHTLY NEEDS python pkg-config
     COMMAND
         ${CMAKE_CURRENT_SOURCE_DIR}/consumer/other_asio_test.py ${CMAKE_CXX_COMPILER}
         ${CMAKE_CURRENT_BINARY_DIR}/consumer/prefix ${own_asio}
