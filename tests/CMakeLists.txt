@@ -347,6 +347,7 @@ if(TARGET postgres_tests AND TARGET skein_command AND NOT sanitized)
         COMMAND
             ${SKEIN_PYTHON_WITH_PSYCOPG} ${CMAKE_CURRENT_SOURCE_DIR}/postgres/lint_test.py
             $<TARGET_FILE:skein_command> ${CMAKE_CURRENT_BINARY_DIR}/postgres_server
+        PROPERTIES SKIP_REGULAR_EXPRESSION "OK .skipped"
     )
     skein_test(
         postgres.old_snapshot EXTENDED NEEDS postgres psycopg BUILDS skein_command
