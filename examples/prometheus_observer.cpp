@@ -47,12 +47,15 @@ void prometheus_observer::on_job(const skein::job_event& event)
     const prometheus::Labels labels = labels_of(event);
     const overloaded count{
         [&](const job::enqueued&) { enqueued_.Add(labels).Increment(); },
-        [&](const job::scheduled&) { enqueued_.Add(labels).Increment(); },
+        [&](const job::fired&) { enqueued_.Add(labels).Increment(); },
         [&](const job::redriven&) { enqueued_.Add(labels).Increment(); },
         [&](const job::claimed& claim) { observe(waited_, claim.waited, labels); },
         [&](const job::acked& end) { count_end(labels, "acked", end.held); },
         [&](const job::retried& end) { count_end(labels, "retried", end.held); },
         [&](const job::released& end) { count_end(labels, "released", end.held); },
+        [&](const job::suspended& end) { count_end(labels, "suspended", end.held); },
+        [&](const job::held& end) { count_end(labels, "held", end.held); },
+        [&](const job::dropped&) { count_end(labels, "dropped", {}); },
         [&](const job::failed& end) { count_end(labels, "dead", end.held); },
         [&](const job::exhausted& end) { count_end(labels, "dead", end.held); },
         [&](const job::abandoned&) { count_end(labels, "dead", {}); },

@@ -250,6 +250,12 @@ if(TARGET command_tests)
         COMMAND promtool test rules ${CMAKE_CURRENT_SOURCE_DIR}/command/alerts_test.yml
     )
 endif()
+if(TARGET command_tests AND TARGET skein_web AND TARGET skein_postgres)
+    skein_test(
+        command.interface EXTENDED NEEDS python restinio libpq BUILDS skein_command
+        COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/command/interface_test.py $<TARGET_FILE:skein_command>
+    )
+endif()
 if(TARGET command_tests AND TARGET skein_web)
     skein_test(
         command.services EXTENDED NEEDS python restinio systemd

@@ -7,13 +7,16 @@
 # none is forgotten. Run it in two terminals, and they share the work.
 set -eu
 
-# A file that is already queued is not added again.
-find "$1" -type f ! -name '*.gz' | skein enqueue compress --text --unique-payload --while-processing
+skein init
+
+# A file that is already queued is not added again. Exit code 1 means that there were no files.
+find "$1" -type f ! -name '*.gz' | skein enqueue compress --text --unique-payload --while-processing ||
+    [ $? = 1 ]
 
 # gzip removes the file once its compressed copy is complete.
 skein work compress --text --until-empty --concurrency "$(nproc)" -- sh -c 'gzip -f "$(cat)"'
 
 if skein dead ls compress; then
-    echo "These have failed. To try them again: skein dead redrive compress --all" >&2
+    echo "These have failed. To try them again: skein dead redrive --queue compress --all" >&2
     exit 1
 fi

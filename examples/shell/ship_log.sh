@@ -9,6 +9,7 @@ set -eu
 log=$1
 shift
 
+skein init
 tail -n 0 -F --pid=$$ "$log" | skein stream publish log --text &
 reader=$!
 skein stream tail log --consumer shipper -- "$@" &

@@ -34,6 +34,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <stop_token>
 #include <string>
 #include <string_view>
@@ -284,6 +285,13 @@ public:
                                                        const awaited_payload& value,
                                                        time_to_live ttl = {}) const;
 
+    /// Reads the stored value of a signal.
+    ///
+    /// Returns: nothing if no signal of this name is kept.
+    /// Stability: provisional.
+    [[nodiscard]] asio::awaitable<std::optional<std::string>>
+    find_signal(std::string_view name) const;
+
     /// Ends the sleep or the wait in which a job of any queue is suspended, as if its time were up.
     /// The job is due at once.
     ///
@@ -300,6 +308,17 @@ public:
     /// committed, and another call continues the work.
     /// Cost: works from the top down, in slices of at most 500 jobs.
     [[nodiscard]] asio::awaitable<std::size_t> cancel_with_descendants(std::int64_t id) const;
+
+    /// Finds out what else would be lost if these jobs or dead letters were removed now. It only
+    /// reads, and not in one snapshot.
+    ///
+    /// `ids`: of any queues; copied.
+    /// Cost: a few lookups for each of these jobs, their descendants and their dependents, in
+    /// slices of at most 500.
+    /// Stability: provisional.
+    [[nodiscard]] asio::awaitable<removal_effects>
+    preview_removal(std::span<const std::int64_t> ids,
+                    removal_scope scope = removal_scope::jobs) const;
 
     /// Explains why a job of any queue is not running, and what would change that. It only reads.
     ///
@@ -359,6 +378,14 @@ public:
     /// `errc::file_replaced`.
     /// Cancellation: possible at any time.
     [[nodiscard]] asio::awaitable<void> ping(duration limit = std::chrono::seconds{5}) const;
+
+    /// Returns whether the database has any of skein's tables, of any version, or those of honker
+    /// or harel. Reads treat missing tables as empty, so a tool calls this to tell a wrong file or
+    /// schema from an idle database.
+    ///
+    /// Cost: reads only the catalog.
+    /// Stability: provisional.
+    [[nodiscard]] asio::awaitable<bool> has_tables() const;
 
     /// Looks for current and upcoming problems: damage in a SQLite file, backlogs, queues that
     /// nobody works on, dead letters, lagging consumers, overdue schedules, a disk that is nearly

@@ -8,6 +8,7 @@
 #include <skein/list_page.hpp>
 #include <skein/maintenance.hpp>
 #include <skein/parameters.hpp>
+#include <skein/payload.hpp>
 #include <skein/transaction.hpp>
 
 #include <cstddef>
@@ -41,7 +42,7 @@ struct dead_letter_filter {
     /// Matches a substring of the error. It must not be empty.
     std::optional<text_ref> error_contains = {};
 
-    /// Matches a substring of the payload as stored, byte for byte. It must not be empty.
+    /// Matches a substring of the payload; see `job_filter::payload_contains`.
     std::optional<text_ref> payload_contains = {};
 
     /// Matches exactly this kind; see `job_info::kind`. It must not be empty.
@@ -137,6 +138,17 @@ public:
     /// Returns: false if the queue has no such dead letter.
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     [[nodiscard]] bool redrive(transaction& tx, std::int64_t id) const;
+
+    /// Redrives a dead letter with a corrected payload, in one commit. As with `queue::change`, a
+    /// job that has stored a step keeps its steps and its checkpoint, and any other job loses its
+    /// checkpoint if the payload differs. A message gets the JSON text as its payload.
+    ///
+    /// `payload`: as for `queue::enqueue`.
+    /// Returns: false when the queue has no such dead letter.
+    /// Throws: `errc::invalid_payload`, `errc::payload_too_large` and `errc::queue_full`. The dead
+    /// letter then stays as it was.
+    [[nodiscard]] asio::awaitable<bool> redrive(std::int64_t id,
+                                                const awaited_payload& payload) const;
 
     /// Redrives the dead letters that match a filter, in slices. Messages return to their groups in
     /// the order of their deaths. Jobs that die meanwhile are left alone.

@@ -17,7 +17,7 @@ struct job_filter {
     /// `change_many` need either this or a condition, so that a forgotten filter does no harm.
     bool all = false;
 
-    /// Matches jobs in this state. Absent: all three live states.
+    /// Matches jobs in this state. Absent: all live states.
     std::optional<live_state> state = {};
 
     /// Matches the key that a job was enqueued with; see `enqueue_options::unique` and
@@ -36,7 +36,8 @@ struct job_filter {
     /// for this comparison.
     std::optional<clock::wall_time> due_before = {};
 
-    /// Matches a substring of the payload as stored, byte for byte. It must not be empty.
+    /// Matches a substring of the payload, either as stored or with its JSON escapes decoded: `a/b`
+    /// also finds `"a\/b"`. Case matters. It must not be empty.
     std::optional<text_ref> payload_contains = {};
 
     /// Matches exactly this kind; see `job_info::kind`. It must not be empty.

@@ -33,14 +33,14 @@ public:
 
 /// Returns the name of the enumerator, such as "pending" or "cancelled".
 [[nodiscard]] SKEIN_EXPORT std::string to_string(job_state state);
+[[nodiscard]] SKEIN_EXPORT std::string to_string(live_state state);
 [[nodiscard]] SKEIN_EXPORT std::string to_string(job_outcome outcome);
 
-/// What can keep a job from being claimed, apart from its due time.
+/// What can hold a job; see `job_state::held`.
 enum class hold_reason {
     pause,           ///< its queue is paused
     concurrency_key, ///< its key is full or has no permit; see `enqueue_options::concurrency`
     rate_limit,      ///< it waits for a permit; see `throttled`
-    other_jobs,      ///< it waits for other jobs; see `enqueue_options::after` and `job::wait_all`
 };
 
 /// Returns the name of the enumerator, such as "concurrency_key".
@@ -53,6 +53,25 @@ struct job_hold {
     std::string name = {};
 
     friend bool operator==(const job_hold&, const job_hold&) = default;
+};
+
+/// What a suspended job waits for. `database::find_workflow` has the details.
+struct job_wait {
+    step_kind kind = step_kind::sleep; ///< `sleep`, `signal` or `jobs`
+    std::string name = {};             ///< the name of the sleep or the signal; otherwise empty
+    /// When the sleep ends, or the time limit of the wait passes. Absent without a limit.
+    std::optional<clock::wall_time> deadline = {};
+    /// For `step_kind::jobs`: the highest id among the awaited jobs that are live, if there is one.
+    std::optional<std::int64_t> awaited_job = {};
+    /// Whether a handler has begun the wait. Otherwise the job waits for those in its
+    /// `enqueue_options::after`, and `database::end_wait` does not apply.
+    bool is_step = true;
+    /// Whether the job only needs the next claim of its queue. That claim makes a dead letter of a
+    /// job whose `after` has failed. On PostgreSQL, it also resumes a job whose signal has come, or
+    /// whose awaited jobs have ended.
+    bool is_over = false;
+
+    friend bool operator==(const job_wait&, const job_wait&) = default;
 };
 
 /// Why an attempt failed.
@@ -83,11 +102,12 @@ struct job_info {
     /// When the job is or was due. The time is exact until the job is due, and rounded down
     /// afterwards.
     clock::wall_time run_at;
-    /// Whether something other than its due time keeps the job from being claimed.
-    bool is_held = false;
     /// Why the job is held, in the order of `hold_reason`. A job of a paused queue may have two
-    /// reasons.
+    /// reasons, and lists the pause even while it is suspended. Empty in all other states.
     std::vector<job_hold> holds;
+    /// What the job waits for. Present if the job is suspended. On SQLite, a job whose running
+    /// dependency was cancelled is pending until the next claim, and has a wait that is over.
+    std::optional<job_wait> wait;
 
     /// The current or lapsed claim: the worker, and the last second in which the lease holds.
     std::optional<std::string> worker;
@@ -138,22 +158,27 @@ struct estimated_counts {
     bool pending = false;
     bool scheduled = false;
     bool held = false;
+    bool suspended = false;
     bool processing = false; ///< also stands for `lapsed`
     bool finished = false;
     bool dead = false;
 
-    /// Whether the sum of the pending, scheduled and processing jobs is an estimate.
-    [[nodiscard]] bool live() const noexcept { return pending || scheduled || processing; }
+    /// Whether `queue_counts::live` is an estimate.
+    [[nodiscard]] bool live() const noexcept
+    {
+        return pending || scheduled || held || suspended || processing;
+    }
 
     /// Whether any count is an estimate.
     [[nodiscard]] bool any() const noexcept { return live() || finished || dead; }
 };
 
-/// How many jobs a queue has, by state.
+/// How many jobs a queue has in each `job_state`.
 struct queue_counts {
     std::size_t pending = 0;
     std::size_t scheduled = 0;
-    std::size_t held = 0;       ///< part of `scheduled`, see `job_info::is_held`
+    std::size_t held = 0;
+    std::size_t suspended = 0;
     std::size_t processing = 0; ///< claimed, whether or not the lease has lapsed
     std::size_t lapsed = 0;     ///< part of `processing`: the lease has lapsed
     std::size_t finished = 0;   ///< still kept, see `queue_settings::keep_finished`
@@ -161,7 +186,8 @@ struct queue_counts {
 
     /// When the pending job that has waited longest fell due.
     std::optional<clock::wall_time> oldest_ready;
-    /// The exact due time of the first scheduled job that is not held.
+    /// The exact time at which the next scheduled job falls due, or the deadline of a suspended job
+    /// passes. Absent while the queue is paused.
     std::optional<clock::wall_time> next_due;
 
     /// Which counts are estimates; only an `inventory` has any. If `pending` is an estimate,
@@ -170,6 +196,12 @@ struct queue_counts {
     ///
     /// Stability: provisional.
     estimated_counts estimated = {};
+
+    /// Returns how many jobs have not ended.
+    [[nodiscard]] std::size_t live() const noexcept
+    {
+        return pending + scheduled + held + suspended + processing;
+    }
 };
 
 } // namespace skein::inline v1_0

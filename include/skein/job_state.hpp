@@ -4,19 +4,40 @@
 
 namespace skein::inline v1_0 {
 
-/// The state of a job that the database holds.
+/// The state of a stored job. A job is in exactly one state, whose name is the same in SQL, the
+/// command, the metrics and the dashboard.
 enum class job_state {
-    pending,    ///< it can be claimed
-    scheduled,  ///< waits until it is due, or is held
-    processing, ///< claimed; also after the lease has lapsed, until the next claim
-    finished,   ///< acknowledged; to keep it, see `queue_settings::keep_finished`
-    dead,       ///< will not run again, see `dead_letters`
-    other,      ///< a state that skein does not know: no claim takes it
+    /// The job is due, and waits for its turn. The concurrency and the rate of its queue only
+    /// decide how fast pending jobs are claimed.
+    pending,
+
+    /// The job is not due yet: it was delayed or snoozed, or waits for its next attempt.
+    scheduled,
+
+    /// A pause, a concurrency key or a rate limit keeps the job back; see `job_info::holds`. A
+    /// pause also holds the jobs that would be scheduled.
+    held,
+
+    /// The job sleeps, or waits for a signal or for other jobs; see `job_info::wait`. It stays
+    /// suspended while its queue is paused, until the wait is over.
+    suspended,
+
+    /// A worker has claimed the job. After the lease has lapsed, this lasts until the next claim.
+    processing,
+
+    /// The job was acknowledged, and is still kept; see `queue_settings::keep_finished`.
+    finished,
+
+    /// The job will not run again; see `dead_letters`.
+    dead,
+
+    /// Another program has stored a state that skein does not know. No claim takes the job.
+    other,
 };
 
 /// The states of a live job, as in `job_state`. For the other states, see `queue::list_finished`
 /// and `dead_letters`.
-enum class live_state { pending, scheduled, processing };
+enum class live_state { pending, scheduled, held, suspended, processing };
 
 /// What `enqueue` has done. Only a job with `unique_options` is ever changed or skipped.
 enum class enqueue_outcome {

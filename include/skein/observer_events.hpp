@@ -2,6 +2,7 @@
 
 #include <skein/clock.hpp>
 #include <skein/export.hpp>
+#include <skein/job_state.hpp>
 #include <skein/payload.hpp>
 
 #include <chrono>
@@ -35,7 +36,7 @@ struct job_event {
 
     /// The job was added by a schedule, for an occurrence that this database object served or by
     /// `run_now`.
-    struct scheduled {
+    struct fired {
         const skein::headers* headers;
     };
 
@@ -70,16 +71,28 @@ struct job_event {
         std::string_view error; ///< the error that the worker gave
     };
 
-    /// The job was given back without counting the attempt, as by `job::release`, `job::snooze` and
-    /// a wait that suspends it. The delay of a wait is the time until its limit, or zero if it
-    /// waits for other jobs.
+    /// The job was given back without counting the attempt, as by `job::release` and `job::snooze`.
     struct released {
         std::int64_t attempt = 0;
         held_time held;
         duration delay{}; ///< the time until it can be claimed again
-        /// If `throttled` holds the job, the name of the limit with its key; the delay is then
-        /// unknown, and zero. Otherwise empty.
-        std::string_view rate_limit = {};
+    };
+
+    /// The job's handler has begun a wait, which frees its worker. The attempt does not count.
+    struct suspended {
+        std::int64_t attempt = 0;
+        held_time held;
+        step_kind wait = step_kind::sleep;      ///< `sleep`, `signal` or `jobs`
+        std::string_view name;                  ///< of the wait; see `step_info::name`
+        std::optional<duration> time_left = {}; ///< until its deadline, if it has one
+    };
+
+    /// `throttled` had no permit for the job, which now waits for one. The attempt does not count.
+    /// A pause or a concurrency key holds jobs without an event.
+    struct held {
+        std::int64_t attempt = 0;
+        held_time held;
+        std::string_view rate_limit; ///< the name of the limit, with its key
     };
 
     /// The job became a dead letter because its worker reported a permanent failure.
@@ -125,10 +138,15 @@ struct job_event {
     /// The job was removed by `queue::cancel` or `queue::cancel_many`.
     struct cancelled {};
 
+    /// The job was removed from its full queue; see `overflow_policy::drop_oldest`. The database
+    /// object whose call needed the room reports it, after the jobs that this call has added. For a
+    /// new job with `enqueue_outcome::dropped`, this is the only event.
+    struct dropped {};
+
     /// The alternatives of `what`: one struct for each thing that can happen to a job.
-    using details = std::variant<enqueued, scheduled, redriven, claimed, acked, retried, released,
+    using details = std::variant<enqueued, fired, redriven, claimed, acked, retried, released,
                                  failed, exhausted, abandoned, expired, lease_lapsed, lease_lost,
-                                 cancelled, dependency_failed>;
+                                 cancelled, dependency_failed, suspended, held, dropped>;
 
     std::string_view queue;
     std::int64_t id = 0;

@@ -286,7 +286,7 @@ public:
     /// Lists a page of the live jobs that match a filter; by default all. Scheduled jobs come
     /// first, in the order they fall due, together with those that have become due since the last
     /// claim. The other pending jobs follow, in claim order. Processing jobs come last, in the
-    /// order in which their leases end. The order of held jobs depends on the engine.
+    /// order in which their leases end. The order of held and suspended jobs depends on the engine.
     ///
     /// Returns: a page; see `list_page` for reading all of them. A job that keeps its state appears
     /// once; a job that changes state meanwhile may appear again.
@@ -308,8 +308,8 @@ public:
 
     /// Counts the queue's jobs by state.
     ///
-    /// Cost: reads an index entry of each job, including finished jobs and dead letters. Other
-    /// operations continue meanwhile; see `database`.
+    /// Cost: reads an index entry of each job, including finished jobs and dead letters, and the
+    /// wait of each suspended job. Other operations continue meanwhile; see `database`.
     [[nodiscard]] asio::awaitable<queue_counts> counts() const;
 
     /// Counts the live jobs that match a filter, such as those that `cancel_many` would cancel.
@@ -357,11 +357,16 @@ public:
     ///
     /// A job that has stored a step keeps its steps, its checkpoint and its wait, unless
     /// `job_change::starts_over` is set. Another payload makes a suspended job due, since its
-    /// handler may now wait for another signal. A wait that is not over suspends the job again; see
-    /// `database::end_wait`. A job without steps starts over when it gets another payload.
+    /// handler may now wait for another signal. A wait that is not over suspends the job again. A
+    /// job without steps starts over when it gets another payload.
+    ///
+    /// While a handler's wait suspends a job, that wait decides when the job is due; to end it, use
+    /// `database::end_wait`. A job that waits for its `enqueue_options::after` takes a new due
+    /// time, and still waits for those jobs.
     ///
     /// Returns: false when no such job of the queue waits, because a worker holds it or it is dead.
-    /// Nothing has changed then.
+    /// Also false if `job_change::due` is given for a job in a handler's wait, unless the job
+    /// starts over. Nothing has changed then.
     /// Throws: `errc::invalid_payload` and `errc::payload_too_large`. A larger payload needs room
     /// under `queue_settings::max_bytes`: without that room, the call drops other jobs or throws
     /// `errc::queue_full`, and never waits.
@@ -424,7 +429,7 @@ public:
     ///
     /// A lower capacity removes nothing by itself. Under `overflow_policy::drop_oldest`, each later
     /// enqueue drops up to about 500 of the excess jobs; excess dead letters are removed in the
-    /// same gradual way.
+    /// same gradual way. `count_excess` says beforehand how many these are.
     ///
     /// Returns: false when the queue had these settings already.
     /// Throws: `errc::invalid_argument` for a limit, a rate or a duration that is not positive, and
@@ -435,6 +440,16 @@ public:
     /// Cost: a new `key_concurrency` is applied to 500 keys at once, and claims apply it to the
     /// others. Meanwhile no claim of skein exceeds the new limit, but a key may stay below it.
     [[nodiscard]] asio::awaitable<bool> replace_settings(queue_settings settings) const;
+
+    /// Counts the jobs and dead letters that the queue would have to drop to fit these settings. It
+    /// changes nothing. Once the settings are stored, the next enqueues and deaths drop that many,
+    /// in addition to the room that they need themselves. Jobs that are never dropped do not count;
+    /// see `overflow_policy::drop_oldest`.
+    ///
+    /// Throws: `errc::invalid_argument` in the same cases as `replace_settings`.
+    /// Cost: reads all live jobs if the policy is `drop_oldest`, and counts the dead letters if
+    /// they are limited. Other operations continue meanwhile; see `database`.
+    [[nodiscard]] asio::awaitable<queue_excess> count_excess(queue_settings settings) const;
 
     /// Replaces the stored settings of one concurrency key, whether or not the key has jobs. They
     /// apply to the next claim of every process. They take precedence over

@@ -5,6 +5,7 @@
 #include <skein/job_state.hpp>
 #include <skein/rate_limit.hpp>
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -81,6 +82,14 @@ struct queue_usage {
     std::int64_t dropped_dead_letters = 0; ///< see `queue_settings::max_dead_letters`
 
     friend bool operator==(const queue_usage&, const queue_usage&) = default;
+};
+
+/// What a queue would lose under other settings; see `queue::count_excess`.
+struct queue_excess {
+    std::size_t jobs = 0; ///< always zero unless the policy is `overflow_policy::drop_oldest`
+    std::size_t dead_letters = 0;
+
+    friend bool operator==(const queue_excess&, const queue_excess&) = default;
 };
 
 /// The settings of one concurrency key that the database stores; see `queue::replace_settings`.

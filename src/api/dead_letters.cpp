@@ -35,12 +35,21 @@ dead_letters::list(dead_letter_filter filter, list_options options, dead_letter_
 
 asio::awaitable<bool> dead_letters::redrive(std::int64_t id) const
 {
-    return runtime::await_verb(state_->engine(), [&] { return state_->redrive(id); });
+    return runtime::await_verb(state_->engine(), [&] { return state_->redrive(id, std::nullopt); });
+}
+
+asio::awaitable<bool> dead_letters::redrive(std::int64_t id, const awaited_payload& payload) const
+{
+    return runtime::await_verb(state_->engine(), [&] {
+        std::string encoded;
+        const std::string_view text = payload.text(encoded);
+        return state_->redrive(id, arguments::checked_change(*state_, {.payload = text}).payload);
+    });
 }
 
 bool dead_letters::redrive(transaction& tx, std::int64_t id) const
 {
-    return runtime::run_in(tx.open_, *state_->engine(), state_->redrive(id));
+    return runtime::run_in(tx.open_, *state_->engine(), state_->redrive(id, std::nullopt));
 }
 
 asio::awaitable<std::size_t> dead_letters::redrive_many(dead_letter_filter filter,

@@ -1,4 +1,5 @@
 #include "core/capacity.hpp"
+#include "core/job.hpp"
 #include "core/workflow.hpp"
 #include "text/format.hpp"
 
@@ -19,7 +20,12 @@ namespace skein::inline v1_0 {
 
 std::string to_string(job_state state)
 {
-    return std::string(text::name_of(state));
+    return std::string(core::text_of(state));
+}
+
+std::string to_string(live_state state)
+{
+    return to_string(core::to_job_state(state));
 }
 
 std::string to_string(job_outcome outcome)
@@ -29,8 +35,7 @@ std::string to_string(job_outcome outcome)
 
 std::string to_string(hold_reason reason)
 {
-    constexpr std::array<std::string_view, 4> names{"pause", "concurrency_key", "rate_limit",
-                                                    "other_jobs"};
+    constexpr std::array<std::string_view, 3> names{"pause", "concurrency_key", "rate_limit"};
     return std::string(names.at(static_cast<std::size_t>(reason)));
 }
 
@@ -54,15 +59,16 @@ std::string to_string(reason_kind kind)
 std::string to_string(finding_kind kind)
 {
     constexpr std::array names{
-        "no_worker",        "backlog",          "limited_backlog", "long_running",
-        "crashing_job",     "crashing_workers", "lapsed_leases",   "unknown_kind",
-        "paused",           "queue_full",       "dropped_jobs",    "waiting_jobs",
-        "dead_letters",     "parked_groups",    "orphaned_groups", "empty_groups",
-        "consumer_lag",     "overdue_schedule", "dead_worker",     "hung_handler",
-        "low_disk",         "disk_full",        "damage",          "unchecked",
-        "large_log",        "free_pages",       "wrong_clock",     "unsafe_location",
-        "sqlite_bug",       "altered_index",    "older_program",   "open_transaction",
-        "ambiguous_schema", "missing_jobs",     "unsafe_wrapper"};
+        "no_worker",       "backlog",          "limited_backlog",  "long_running",
+        "crashing_job",    "crashing_workers", "lapsed_leases",    "unknown_kind",
+        "paused",          "queue_full",       "dropped_jobs",     "expired_jobs",
+        "waiting_jobs",    "dead_letters",     "parked_groups",    "orphaned_groups",
+        "empty_groups",    "consumer_lag",     "overdue_schedule", "dead_worker",
+        "hung_handler",    "low_disk",         "disk_full",        "damage",
+        "unchecked",       "large_log",        "free_pages",       "wrong_clock",
+        "unsafe_location", "sqlite_bug",       "altered_index",    "older_program",
+        "unknown_state",   "open_transaction", "ambiguous_schema", "no_tables",
+        "missing_jobs",    "unsafe_wrapper"};
     static_assert(names.size() == static_cast<std::size_t>(finding_kind::unsafe_wrapper) + 1);
     return names.at(static_cast<std::size_t>(kind));
 }

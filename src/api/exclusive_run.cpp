@@ -8,21 +8,9 @@
 #include <chrono>
 #include <new>
 #include <optional>
-#include <sstream>
 #include <utility>
 
 namespace skein::api {
-
-namespace {
-
-std::string in_seconds(runtime::steady_time::duration length)
-{
-    std::ostringstream text;
-    text << std::chrono::duration<double>(length).count() << " s";
-    return text.str();
-}
-
-} // namespace
 
 exclusive_run::exclusive_run(const asio::any_io_executor& executor, exclusive_run_settings settings)
     : strand_(runtime::without_stop_token(executor)), settings_(std::move(settings)),
@@ -121,7 +109,7 @@ asio::awaitable<void> exclusive_run::back_off(run_handle self, std::string reaso
     const std::shared_ptr<runtime::engine>& engine = settings.lock->engine();
     const auto pause = engine->make_pause(
         {length}, runtime::in_one_line(settings.subject + ": " + reason + "; the next try is in " +
-                                       in_seconds(length)));
+                                       runtime::seconds_text(length)));
     co_await runtime::await_operation(engine, pause);
 }
 

@@ -1,5 +1,6 @@
 // The text forms of an observer's events.
 
+#include "core/workflow.hpp"
 #include "runtime/errors.hpp"
 
 #include <skein/inspection/storage_event.hpp>
@@ -39,10 +40,10 @@ public:
         text_ << ' ' << name << '=' << value.count() << 's';
     }
 
-    void add_if_present(std::string_view name, const std::optional<std::chrono::nanoseconds>& value)
+    void add_if_present(std::string_view name, const std::optional<duration>& value)
     {
         if (value) {
-            add(name, duration(*value));
+            add(name, *value);
         }
     }
 
@@ -76,6 +77,14 @@ void add_details(event_line& line, const Details& details)
     }
     if constexpr (requires { details.delay; }) {
         line.add("delay", details.delay);
+    }
+    if constexpr (requires { details.wait; }) {
+        line.add("wait", core::text_of(details.wait));
+        line.add("name", details.name);
+        line.add_if_present("time_left", details.time_left);
+    }
+    if constexpr (requires { details.rate_limit; }) {
+        line.add("rate_limit", details.rate_limit);
     }
     if constexpr (requires { details.error; }) {
         line.add("error", details.error);
@@ -143,9 +152,9 @@ std::string name_of(const Details& what, Names... names)
 
 std::string to_string(const job_event::details& what)
 {
-    return name_of(what, "enqueued", "scheduled", "redriven", "claimed", "acked", "retried",
-                   "released", "failed", "exhausted", "abandoned", "expired", "lease_lapsed",
-                   "lease_lost", "cancelled", "dependency_failed");
+    return name_of(what, "enqueued", "fired", "redriven", "claimed", "acked", "retried", "released",
+                   "failed", "exhausted", "abandoned", "expired", "lease_lapsed", "lease_lost",
+                   "cancelled", "dependency_failed", "suspended", "held", "dropped");
 }
 
 std::string to_string(const message_event::details& what)

@@ -286,6 +286,14 @@ asio::awaitable<queue_settings> queue::settings() const
     return runtime::await_verb(state_->engine(), [&] { return state_->find_settings(); });
 }
 
+asio::awaitable<queue_excess> queue::count_excess(queue_settings settings) const
+{
+    return runtime::await_verb(state_->engine(), [&] {
+        arguments::require_settings(settings);
+        return state_->count_excess(backend::capacity_of(settings));
+    });
+}
+
 asio::awaitable<queue_usage> queue::usage() const
 {
     return runtime::await_verb(state_->engine(), [&] { return state_->usage(); });

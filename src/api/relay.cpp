@@ -448,8 +448,8 @@ runtime::steady_time::duration checked_pause(duration pause, duration shortest,
 {
     if (!(pause > duration::zero() && pause >= shortest)) {
         throw error(errc::invalid_argument,
-                    std::string(argument) + ": " + std::to_string(pause.count()) +
-                        " s is not accepted; both pauses must be more than zero, and backoff.max "
+                    std::string(argument) + ": " + runtime::seconds_text(pause) +
+                        " is not accepted; both pauses must be more than zero, and backoff.max "
                         "must be at least backoff.initial");
     }
     // Half of the representable range, since the pauses are doubled.

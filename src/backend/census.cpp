@@ -36,7 +36,9 @@ census::census(const std::vector<std::string>& names, const std::vector<std::str
 
 census census::of_queues(const std::vector<std::string>& names)
 {
-    return {names, {"pending", "due", "later", "held", "leased", "lapsed", "finished", "dead"}};
+    return {
+        names,
+        {"pending", "due", "later", "held", "suspended", "leased", "lapsed", "finished", "dead"}};
 }
 
 census census::of_channels(const std::vector<std::string>& names)
@@ -67,12 +69,12 @@ std::vector<tally*> census::open()
     return entries;
 }
 
-void census::record(tally& entry, std::int64_t count,
+void census::record(tally& entry, std::int64_t rows, std::int64_t skipped,
                     std::optional<clock::wall_time> earliest) const noexcept
 {
-    entry.counted = count;
+    entry.counted = rows - skipped;
     entry.earliest = earliest;
-    entry.is_exact = count < limit();
+    entry.is_exact = rows < limit();
 }
 
 void census::add_sample(const std::string& name, const std::string& part, double rows)
@@ -109,8 +111,7 @@ queue_counts census::counts_of(const std::string& queue, bool holds_all) const
         counts.next_due = add("later", counts.scheduled, estimated.scheduled);
     }
     add("held", counts.held, estimated.held);
-    counts.scheduled += counts.held;
-    estimated.scheduled = estimated.scheduled || estimated.held;
+    add("suspended", counts.suspended, estimated.suspended);
     add("lapsed", counts.lapsed, estimated.processing);
     counts.processing = counts.lapsed;
     add("leased", counts.processing, estimated.processing);

@@ -49,6 +49,7 @@ class census {
 public:
     /// Each job is in one of these parts:
     ///
+    /// - "suspended", if it is; otherwise:
     /// - "pending", "held", "finished" and "dead", by its stored state;
     /// - "due" and "later", if it is stored as scheduled;
     /// - "leased" and "lapsed", if it has a worker.
@@ -62,7 +63,9 @@ public:
     [[nodiscard]] bool begin_round();
     [[nodiscard]] std::vector<tally*> open();
     [[nodiscard]] std::int64_t limit() const noexcept { return share_ + 1; }
-    void record(tally& entry, std::int64_t count,
+
+    /// `rows`: how many were read. `skipped`: how many of those belong to another part.
+    void record(tally& entry, std::int64_t rows, std::int64_t skipped = 0,
                 std::optional<clock::wall_time> earliest = {}) const noexcept;
 
     /// Adds the rows that a piece of the sample stands for. Unknown names and parts are ignored.

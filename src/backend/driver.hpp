@@ -123,11 +123,13 @@ public:
     /// once they have about `core::max_page_bytes`, so only an empty result means that none is
     /// left.
     [[nodiscard]] virtual runtime::request<std::vector<job_texts>>
-    read_job_texts(std::int64_t highest_id, std::int64_t limit) const = 0;
+    read_job_texts(std::int64_t highest_id, std::int64_t limit,
+                   std::optional<job_state> state) const = 0;
     [[nodiscard]] virtual runtime::request<std::map<std::string, queue_counts>> queues() const = 0;
     [[nodiscard]] virtual runtime::request<std::int64_t> changed(std::int64_t seen) const = 0;
     /// Reaches the storage without writing, and without needing a table. It has no time limit.
     [[nodiscard]] virtual runtime::request<void> ping() const = 0;
+    [[nodiscard]] virtual asio::awaitable<bool> has_any_tables() const = 0;
     /// Leaves out workers, totals, backlogs and overdue schedules, which api/inspection.cpp adds.
     [[nodiscard]] virtual asio::awaitable<inventory> inspect() const = 0;
     [[nodiscard]] virtual asio::awaitable<storage_check> check() const = 0;

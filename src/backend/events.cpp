@@ -32,11 +32,6 @@ std::string_view name_of(message_action::kind type) noexcept
     return "fail";
 }
 
-std::string_view awaited_limit(const job_action& action) noexcept
-{
-    return action.permit_wait ? std::string_view(action.permit_wait->list) : std::string_view();
-}
-
 const headers* headers_or_null(const headers& values) noexcept
 {
     return values.empty() ? nullptr : &values;
@@ -68,7 +63,7 @@ job_event::details new_job_details(job_origin origin, const headers* job_headers
 {
     switch (origin) {
     case job_origin::schedule:
-        return job_event::scheduled{job_headers};
+        return job_event::fired{job_headers};
     case job_origin::redrive:
         return job_event::redriven{job_headers};
     case job_origin::program:
@@ -138,6 +133,11 @@ void emit_cancelled(runtime::event_sink& sink, const reported_job& job)
     emit_job(sink, job, job_event::cancelled{});
 }
 
+void emit_dropped(runtime::event_sink& sink, const reported_job& job)
+{
+    emit_job(sink, job, job_event::dropped{});
+}
+
 void emit_swept(runtime::event_sink& sink, const reported_job& job, std::string_view reason,
                 std::int64_t lapsed_attempt)
 {
@@ -194,8 +194,16 @@ void emit_outcome(runtime::event_sink& sink, const reported_claim& claim, const 
         return emit_job(sink, job, job_event::failed{attempt, held, action.error});
     case job_action::kind::release:
     case job_action::kind::snooze:
-        return emit_job(sink, job,
-                        job_event::released{attempt, held, delay, awaited_limit(action)});
+        if (action.wait) {
+            const auto time_left = action.wait->has_deadline ? std::optional(delay) : std::nullopt;
+            return emit_job(sink, job,
+                            job_event::suspended{attempt, held, action.wait->kind,
+                                                 action.wait->name, time_left});
+        }
+        if (action.permit_wait) {
+            return emit_job(sink, job, job_event::held{attempt, held, action.permit_wait->list});
+        }
+        return emit_job(sink, job, job_event::released{attempt, held, delay});
     case job_action::kind::extend:
         return;
     }

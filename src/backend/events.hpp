@@ -55,6 +55,7 @@ void emit_enqueued(runtime::event_sink& sink, const reported_job& job, job_origi
                    const std::optional<std::string>& stored_headers);
 
 void emit_cancelled(runtime::event_sink& sink, const reported_job& job);
+void emit_dropped(runtime::event_sink& sink, const reported_job& job);
 
 /// Reports a job that became a dead letter while no worker held it. `reason` is the dead letter's
 /// error, and `lapsed_attempt` the attempt whose lease had lapsed, or 0.

@@ -144,8 +144,7 @@ struct job_action {
 /// Returns `job_info::holds` for the facts that an engine has stored.
 [[nodiscard]] inline std::vector<job_hold> holds_of(bool is_paused,
                                                     const std::optional<std::string>& key,
-                                                    const std::optional<std::string>& list,
-                                                    bool awaits_jobs = false)
+                                                    const std::optional<std::string>& list)
 {
     std::vector<job_hold> holds;
     if (is_paused) {
@@ -157,10 +156,26 @@ struct job_action {
     if (list) {
         holds.push_back({hold_reason::rate_limit, *list});
     }
-    if (awaits_jobs) {
-        holds.push_back({hold_reason::other_jobs});
-    }
     return holds;
+}
+
+/// Converts the columns in which an engine describes the wait of a suspended job. `wait_kind` is
+/// NULL unless the wait is a step.
+template <class Row>
+[[nodiscard]] job_wait wait_of(const Row& row)
+{
+    job_wait wait{.kind = row.wait_kind ? core::step_kind_of(*row.wait_kind) : step_kind::jobs,
+                  .is_step = row.wait_kind.has_value(),
+                  .is_over = row.is_wait_over};
+    if (wait.kind == step_kind::jobs) {
+        wait.awaited_job = row.awaited_job;
+    } else {
+        wait.name = row.wait_name;
+    }
+    if (row.wait_deadline) {
+        wait.deadline = runtime::from_microseconds(*row.wait_deadline);
+    }
+    return wait;
 }
 
 /// The strings of a job that a search checks.
@@ -173,6 +188,7 @@ struct job_texts {
     std::optional<std::string> headers;         ///< see `header_text`
     std::optional<std::string> errors;          ///< a JSON array of objects with a member `text`
     std::optional<std::string> last_error;      ///< of a dead letter
+    bool is_in_state = true;                    ///< false if the search asks for another state
 
     /// Takes the strings out of the row of an engine's query.
     template <class Row>

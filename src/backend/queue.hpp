@@ -224,6 +224,8 @@ public:
     /// Counts the jobs that the queue had before its capacity, unless that has been done.
     [[nodiscard]] virtual bulk_operation count_earlier_jobs() const = 0;
     [[nodiscard]] virtual runtime::request<queue_usage> usage() const = 0;
+    [[nodiscard]] virtual runtime::request<queue_excess>
+    count_excess(core::capacity limits) const = 0;
     /// Waits until the status differs from `known`, and returns it; nothing on timeout. It may
     /// notice a higher usage late, but not a lower one.
     [[nodiscard]] virtual runtime::request<std::optional<capacity_status>>
@@ -236,7 +238,8 @@ public:
     [[nodiscard]] virtual runtime::request<list_page<job_info>>
     list_dead_letters(core::dead_letter_filter filter, const std::optional<job_cursor>& after,
                       std::int64_t limit) const = 0;
-    [[nodiscard]] virtual runtime::request<bool> redrive(std::int64_t id) const = 0;
+    [[nodiscard]] virtual runtime::request<bool>
+    redrive(std::int64_t id, std::optional<std::string> new_payload) const = 0;
     [[nodiscard]] virtual bulk_operation redrive_many(core::dead_letter_filter filter) const = 0;
     [[nodiscard]] virtual runtime::request<bool> remove_dead_letter(std::int64_t id) const = 0;
     /// Removes the dead letters that match the filter and are not kept by the limits.

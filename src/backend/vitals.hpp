@@ -3,8 +3,11 @@
 #include "core/true_time.hpp"
 #include "runtime/time.hpp"
 
+#include <skein/inspection/inventory.hpp>
+
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 
 // The rules by which both engines fill `job_vitals` and `message_vitals`, which document them.
 
@@ -28,6 +31,32 @@ struct credible_times {
     std::int64_t earliest;
     std::int64_t latest;
 };
+
+[[nodiscard]] inline std::optional<clock::wall_time> time_if_any(std::optional<std::int64_t> second)
+{
+    return second ? std::optional(runtime::from_seconds(*second)) : std::nullopt;
+}
+
+/// Converts the row of an engine's query `ages`.
+template <class Row>
+void add_ages(job_vitals& vitals, const Row& row)
+{
+    vitals.dead_since = time_if_any(row.dead_since);
+    vitals.dropped_at = time_if_any(row.dropped_at);
+    vitals.paused_due_since = time_if_any(row.paused_due_since);
+    vitals.lapsed_since = time_if_any(row.lapsed_since);
+    vitals.resumable_since = time_if_any(row.resumable_since);
+}
+
+/// Converts the row of an engine's query `oldest_held`, which has either a key or a list.
+template <class Row>
+void add_oldest_held(job_vitals& vitals, const Row& row)
+{
+    vitals.held_since = runtime::from_seconds(row.run_at);
+    vitals.held_job = row.id;
+    vitals.hold = row.list ? job_hold{hold_reason::rate_limit, *row.list}
+                           : job_hold{hold_reason::concurrency_key, row.key.value_or("")};
+}
 
 /// Estimates the size of many payloads from a sample of each state that they are stored in.
 class size_estimate {

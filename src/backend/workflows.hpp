@@ -45,6 +45,15 @@ struct descendant {
     std::string queue;
 };
 
+/// What would be lost with a live job or a dead letter. A job has one entry for each dependent
+/// that needs it to finish, or a single one without a dependent.
+struct job_stake {
+    std::int64_t id = 0;
+    bool is_live = false;
+    std::int64_t steps = 0;
+    std::optional<std::int64_t> dependent;
+};
+
 /// Stores the steps, dependencies and signals of a database. api/workflow has the policy.
 ///
 /// **Steps** belong to a live job or a dead letter. They go when the job does, however it ends, and
@@ -138,6 +147,11 @@ public:
     // These only read, and also work on a file that has not been upgraded.
 
     [[nodiscard]] virtual runtime::request<workflow_info> find(std::int64_t job_id) const = 0;
+    /// The entries of one job are adjacent. `ids` is distinct.
+    [[nodiscard]] virtual runtime::request<std::vector<job_stake>>
+    stakes_of(std::vector<std::int64_t> ids) const = 0;
+    [[nodiscard]] virtual runtime::request<std::optional<std::string>>
+    find_signal(std::string name) const = 0;
     /// See `inventory::waits`.
     [[nodiscard]] virtual runtime::request<std::vector<queue_waits>> waits() const = 0;
 };

@@ -6,10 +6,12 @@
 
 #include <skein/error.hpp>
 
+#include <array>
 #include <iostream>
 #include <new>
 #include <string_view>
 #include <system_error>
+#include <utility>
 
 namespace skein::command {
 
@@ -17,6 +19,32 @@ namespace {
 
 // SQLITE_NOTADB, whose value is stable.
 constexpr int not_a_database = 26;
+
+/// The library's errors begin with the name of the argument. Replaces it with that of the option.
+std::string with_option_name(const std::string& text)
+{
+    constexpr auto options = std::to_array<std::pair<std::string_view, std::string_view>>({
+        {"after:", "--after:"},
+        {"burst:", "--burst:"},
+        {"concurrency:", "--concurrency:"},
+        {"keep_finished:", "--keep-finished:"},
+        {"min_priority:", "--min-priority:"},
+        {"per:", "--rate:"},
+        {"prefix:", "--transport:"},
+        {"read_token:", "SKEIN_WEB_READ_TOKEN:"},
+        {"time_limit:", "--time-limit:"},
+        {"token:", "SKEIN_WEB_TOKEN:"},
+        {"ttl:", "--ttl:"},
+        {"unique period", "--unique-for"},
+        {"visibility:", "--lease:"},
+    });
+    for (const auto& [argument, option] : options) {
+        if (text.starts_with(argument)) {
+            return std::string(option) + text.substr(argument.size());
+        }
+    }
+    return text;
+}
 
 /// Maps an error of the library to an exit code, and adds advice to its text.
 failure explained(const error& thrown)
@@ -30,12 +58,16 @@ failure explained(const error& thrown)
         return {exit_code::later, "the file is locked: another program has been writing to it for "
                                   "a long time. Try again, or wait longer with --timeout"};
     }
-    if (thrown.code() == errc::unavailable || thrown.code() == errc::outcome_unknown) {
+    if (thrown.code() == errc::unavailable || thrown.code() == errc::outcome_unknown ||
+        thrown.code() == errc::lock_lost) {
         return {exit_code::later, text};
     }
+    if (thrown.code() == errc::lease_lost || thrown.code() == errc::lagged) {
+        return {exit_code::nothing, text};
+    }
     if (thrown.code() == errc::queue_full) {
-        return {exit_code::later,
-                text + ". `skein configure QUEUE` shows and changes the capacity"};
+        return {exit_code::later, text + ". Try again when it has room; `skein configure QUEUE` "
+                                         "shows and changes the capacity"};
     }
     if (thrown.code() == errc::schema_too_new) {
         return {exit_code::unusable, text + ". Install that version of skein, or a newer one"};
@@ -63,9 +95,10 @@ failure explained(const error& thrown)
         const std::string cause = text.substr(0, text.find(skein::text::binary_payload_advice));
         return {exit_code::misuse, cause + ". To store any text, give --text"};
     }
-    const bool is_misuse =
-        thrown.code() == errc::invalid_argument || thrown.code() == errc::payload_too_large;
-    return {is_misuse ? exit_code::misuse : exit_code::unusable, text};
+    if (thrown.code() == errc::invalid_argument || thrown.code() == errc::payload_too_large) {
+        return {exit_code::misuse, with_option_name(text)};
+    }
+    return {exit_code::unusable, text};
 }
 
 exit_code print(const failure& reason)

@@ -9,12 +9,14 @@ namespace skein::command {
 
 /// What the program returns to the shell. `lock run` also returns what its command returned.
 enum class exit_code : int {
-    done = 0,
-    nothing = 1,  ///< nothing was there: no due job, no such schedule, a claim that is over; also a
-                  ///< warning of `check`
+    done = 0,     ///< it is done, or it was so already
+    nothing = 1,  ///< what was named does not exist or does not allow this, or nothing was there;
+                  ///< also a warning of `check`
     misuse = 2,   ///< the command line, or a payload, is wrong
     critical = 2, ///< an error of `check`; monitors expect this number
     unusable = 3, ///< the database is missing, damaged, full, from a newer skein, or none
+    not_yet = 4,  ///< the job has not ended
+    failed = 5,   ///< the job has ended without success
     later = 75,   ///< locked, not reachable, or a full queue: it may succeed later
     broken_pipe = 141 ///< the output's reader has exited: 128 + SIGPIPE
 };

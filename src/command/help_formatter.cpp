@@ -61,7 +61,7 @@ std::string path_of(const CLI::App& command)
 
 std::string value_of(const CLI::Option& option)
 {
-    return option.get_type_size() == 0 ? "" : ' ' + option.get_type_name();
+    return option.get_items_expected_max() == 0 ? "" : ' ' + option.get_type_name();
 }
 
 } // namespace skein::command

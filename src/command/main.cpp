@@ -1,5 +1,6 @@
 // Parses the command line, and runs the subcommand that it selects.
 
+#include "command/command_line.hpp"
 #include "command/failure.hpp"
 #include "command/format/values.hpp"
 #include "command/help_formatter.hpp"
@@ -10,7 +11,6 @@
 
 #include <CLI/App.hpp>
 
-#include <algorithm>
 #include <chrono>
 #include <cstdlib>
 #include <exception>
@@ -23,50 +23,6 @@ namespace skein::command {
 
 namespace {
 
-/// Prepended to an argument to hide its leading bracket from CLI11.
-constexpr char mark = '\x01';
-
-std::string unmarked(std::string text)
-{
-    return text.starts_with(mark) ? text.substr(1) : text;
-}
-
-void unmark_options(CLI::App& app)
-{
-    for (CLI::Option* const option : app.get_options()) {
-        if (option->get_type_size() != 0) {
-            option->transform(unmarked);
-        }
-    }
-    for (CLI::App* const part : app.get_subcommands({})) {
-        unmark_options(*part);
-    }
-}
-
-/// Parses the arguments of `main`. Where an option takes several values, CLI11 splits "[1,2]" as a
-/// list. Here such an argument is JSON or part of a command, so this function passes it on
-/// unchanged.
-void parse_plainly(CLI::App& app, int count, const char* const* arguments)
-{
-    unmark_options(app);
-    std::vector<std::string> texts(arguments + 1, arguments + count);
-    for (std::string& text : texts) {
-        if (text.starts_with('[') || text.starts_with(mark)) {
-            text.insert(0, 1, mark);
-        }
-    }
-    std::ranges::reverse(texts); // CLI11 expects the arguments in reverse
-    app.parse(texts);
-}
-
-/// The options that every command takes, in front of its name or after it.
-struct common_options {
-    std::string database;
-    std::string schema;
-    duration timeout = std::chrono::seconds{5};
-    bool is_json = false;
-};
-
 void add_common(CLI::App& app, common_options& options)
 {
     app.add_option("--db", options.database,
@@ -78,7 +34,7 @@ void add_common(CLI::App& app, common_options& options)
         ->envname("SKEIN_SCHEMA")
         ->type_name("NAME");
     add_duration(app, "--timeout", options.timeout,
-                 "How long to wait for a locked file, or for a server (default: 5s)");
+                 "How long to wait for a locked file, a server, or room in a queue (default: 5s)");
     app.add_flag("--json", options.is_json, "Print JSON, one object per line");
     app.set_version_flag("--version", SKEIN_VERSION_STRING);
     app.require_subcommand(1);
@@ -91,7 +47,7 @@ void add_commands(const command_group& program)
     add_init(program);
     add_schema(program);
     add_ls(program);
-    add_show(program);
+    add_info(program);
     add_stats(program);
     add_workers(program);
     add_check(program);
@@ -103,6 +59,7 @@ void add_commands(const command_group& program)
     add_result(program);
     add_signal(program);
     add_end_wait(program);
+    add_job_lists(program);
     add_why(program);
     add_jobs(program);
     add_queue_state(program);
@@ -128,9 +85,10 @@ void add_commands(const command_group& program)
 
 /// The footer of --help and of the manual page.
 constexpr const char* notes =
-    R"text(Exit codes: 0 done; 1 nothing was found or changed; 2 invalid arguments; 3 the
-database cannot be used; 75 locked or not reachable: try again later; 128 plus the
-number of a signal that ended the command.
+    R"text(Exit codes: 0 done, or it was so already; 1 not found, not allowed in this state, or
+nothing was there; 2 invalid arguments; 3 the database cannot be used; 4 the job has
+not ended; 5 the job has ended without success; 75 locked, not reachable or full: try
+again later; 128 plus the number of a signal that ended the command.
 
 Example: thumbnails of all pictures, two at a time, each tried again if it fails.
 
@@ -139,21 +97,13 @@ Example: thumbnails of all pictures, two at a time, each tried again if it fails
   skein work pictures --text --concurrency 2 -- sh -c 'make-thumbnail "$(cat)"')text";
 
 /// Prints what `--help` and `--version` ask for, or what is wrong with the command line.
-exit_code answer(const CLI::App& app, const CLI::ParseError& thrown)
+exit_code answer(const CLI::App& app, const command_line& line, const CLI::ParseError& thrown)
 {
     if (thrown.get_exit_code() == 0) {
         return app.exit(thrown) == 0 ? exit_code::done : exit_code::unusable;
     }
-    const CLI::App* named = &app;
-    while (!named->get_subcommands().empty()) {
-        named = named->get_subcommands().front();
-    }
-    std::string text = thrown.what();
-    if (!named->get_subcommands({}).empty()) {
-        const std::vector<std::string> unknown = app.remaining(true);
-        text = unknown.empty() ? "which command?" : "there is no command '" + unknown.front() + "'";
-    }
-    std::cerr << "skein: " + text + "\nSee: " + path_of(*named) + " --help\n";
+    print_error(thrown.what());
+    std::cerr << "See: " + path_of(line.command()) + " --help\n";
     return exit_code::misuse;
 }
 
@@ -166,11 +116,14 @@ exit_code run_program(int count, const char* const* arguments)
     add_common(app, options);
     add_commands({app, chosen});
     app.footer(notes); // commands added after this would inherit it
+    command_line line(app);
     try {
-        parse_plainly(app, count, arguments);
+        line.parse(std::vector<std::string>(arguments + 1, arguments + count));
     } catch (const CLI::ParseError& thrown) {
-        return answer(app, thrown);
+        return answer(app, line, thrown);
     }
+    // The schema of `move` may be that of its target.
+    options.requires_server = line.has_option("--schema") && line.command().get_name() != "move";
     if (!options.database.empty()) {
         // Child processes inherit the database.
         ::setenv("SKEIN_DB", options.database.c_str(), 1);   // NOLINT(concurrency-mt-unsafe)
@@ -178,9 +131,10 @@ exit_code run_program(int count, const char* const* arguments)
     }
     try {
         const stop_signals signals;
-        const session ctx(output(options.is_json, signals.descriptor()), options.database,
-                          options.schema, options.timeout);
-        return signals.run(chosen(ctx));
+        const session ctx(output(options.is_json, signals.descriptor()), options);
+        const exit_code code = signals.run(chosen(ctx));
+        ctx.report_drops();
+        return code;
     } catch (...) {
         return report(std::current_exception());
     }

@@ -37,13 +37,14 @@ struct sent_payload {
 };
 
 /// Sends payloads in one commit: all of them or none.
-using payload_sender =
-    std::function<asio::awaitable<std::vector<sent_payload>>(std::vector<std::string>)>;
+using payload_sender = std::function<asio::awaitable<std::vector<sent_payload>>(
+    skein::database, std::vector<std::string>)>;
 
-/// Sends all payloads. Lines of standard input are sent as they arrive, in batches.
+/// Opens or creates the database, and sends all payloads. Lines of standard input are sent as they
+/// arrive, in batches. The syntax of a regular file is checked before its first line is sent.
 ///
-/// Throws: when a line is refused, or cannot be sent. All lines before it are sent, and none after
-/// it; standard error says how many.
+/// Throws: if there is no payload, or one cannot be sent. Standard error then says how many lines
+/// were sent.
 [[nodiscard]] asio::awaitable<exit_code> send_payloads(session ctx, payload_options options,
                                                        payload_sender send);
 

@@ -1,19 +1,23 @@
 #include "command/session.hpp"
 
 #include "command/failure.hpp"
+#include "command/format/values.hpp"
 #include "command/process/descriptors.hpp"
 #include "command/process/own_process.hpp"
 #include "command/terminal/input.hpp"
 #include "command/terminal/plain_text.hpp"
 #include "text/database_names.hpp"
 
+#include <skein/observer.hpp>
 #include <skein/open.hpp>
 
+#include <atomic>
 #include <cstdlib>
 #include <filesystem>
 #include <iostream>
 #include <optional>
 #include <system_error>
+#include <variant>
 #include <vector>
 
 namespace skein::command {
@@ -28,15 +32,48 @@ void print_warning(log_level level, std::string_view text)
     }
 }
 
-void require_usable_path(const std::string& name, intent access)
+/// Even opening an empty file for changes would write to it.
+bool is_missing_or_empty(const std::string& path)
 {
-    if (const std::string reason = text::why_no_path(name); !reason.empty()) {
+    std::error_code cause;
+    return std::filesystem::file_size(path, cause) == 0 ||
+           cause == std::errc::no_such_file_or_directory;
+}
+
+void require_usable_path(const common_options& options)
+{
+    if (const std::string reason = text::why_no_path(options.database); !reason.empty()) {
         throw failure(exit_code::misuse, "--db: " + reason);
     }
-    std::error_code ignored;
-    if (access != intent::add && !std::filesystem::exists(name, ignored)) {
+    if (options.database == ":memory:") {
+        throw failure(exit_code::misuse, "--db: a database in memory would end with the command");
+    }
+    if (options.requires_server) {
+        throw failure(exit_code::misuse, "--schema: only a server has schemas, but --db is a file");
+    }
+}
+
+void require_contents(const std::string& path)
+{
+    if (is_missing_or_empty(path)) {
+        const char* const cause =
+            std::filesystem::exists(path) ? ": the file is empty" : ": there is no such file";
         throw failure(exit_code::unusable,
-                      name + ": there is no such file. To create it: skein --db " + name + " init");
+                      path + cause + ". To create it: skein --db " + path + " init");
+    }
+}
+
+/// The commands that wait for their database run until they are stopped, so a stop is a success.
+asio::awaitable<bool> has_tables_after_outage(skein::database db)
+{
+    try {
+        const bool has_tables = co_await retry_transient([&] { return db.has_tables(); });
+        co_return has_tables;
+    } catch (const std::system_error& end) {
+        if (end.code() != asio::error::operation_aborted) {
+            throw;
+        }
+        throw failure(exit_code::done, "stopped before the database has answered");
     }
 }
 
@@ -77,27 +114,116 @@ void require_file(const skein::database& db, std::string_view purpose)
     }
 }
 
-skein::database session::open(intent access) const
+struct session::drop_counter : observer {
+    void on_job(const job_event& event) override
+    {
+        count += std::holds_alternative<job_event::dropped>(event.what) ? 1U : 0U;
+    }
+
+    std::atomic<std::size_t> count = 0;
+};
+
+session::session(output stream, common_options options)
+    : out(stream), options_(std::move(options)), drops_(std::make_shared<drop_counter>())
+{
+}
+
+skein::database session::connect(intent access) const
 {
     if (!is_server(database())) {
-        require_usable_path(database(), access);
+        require_usable_path(options_);
+        if (access != intent::create) {
+            require_contents(database());
+        }
     }
     database_options options{.read_only = access == intent::read, .log = print_warning};
-    options.sqlite.journal = access == intent::add ? journal_mode::wal : journal_mode::unchanged;
-    options.sqlite.busy_timeout = timeout_;
-    options.postgres.timeout = timeout_;
-    options.postgres.schema = schema_;
+    if (access == intent::add || access == intent::create) {
+        options.observer = drops_;
+    }
+    options.sqlite.journal = access == intent::create ? journal_mode::wal : journal_mode::unchanged;
+    options.sqlite.busy_timeout = timeout();
+    options.postgres.timeout = timeout();
+    options.postgres.schema = schema();
     return skein::open(database(), std::move(options));
+}
+
+asio::awaitable<skein::database> session::open(intent access, on_outage policy) const
+{
+    skein::database db = connect(access);
+    auto lookup = policy == on_outage::wait ? has_tables_after_outage(db) : db.has_tables();
+    const bool has_tables = co_await std::move(lookup);
+    if (!has_tables) {
+        throw failure(exit_code::unusable,
+                      "there are no tables of skein in " + place() +
+                          ". If that is the right place, create them with `skein init`");
+    }
+    co_return db;
+}
+
+asio::awaitable<skein::database> session::open_or_create(first_write rehearse) const
+{
+    bool has_tables = false;
+    if (is_server(database()) || !is_missing_or_empty(database())) {
+        skein::database db = connect(intent::add);
+        has_tables = co_await db.has_tables();
+        if (has_tables && is_server(database())) {
+            co_return db;
+        }
+    }
+    if (has_tables) {
+        co_return connect(intent::create); // a restored file may lack its write-ahead log
+    }
+    const skein::database scratch(":memory:");
+    co_await rehearse(scratch);
+    skein::database db = connect(intent::create);
+    print_error("creating a new database in " + place());
+    co_return db;
+}
+
+void session::report_drops() const
+{
+    if (const std::size_t count = drops_->count; count != 0) {
+        print_error("warning: the queue was full, and has dropped " + counted(count, "job"));
+    }
+}
+
+std::string session::place() const
+{
+    if (!is_server(database())) {
+        return database();
+    }
+    return schema().empty() ? "the default schema of this connection"
+                            : "the schema '" + schema() + "'";
 }
 
 const std::string& session::database() const
 {
-    if (database_.empty()) {
+    if (options_.database.empty()) {
         throw failure(exit_code::misuse,
                       "which database? Give --db with a file or a PostgreSQL connection, or set "
                       "SKEIN_DB");
     }
-    return database_;
+    return options_.database;
+}
+
+asio::awaitable<void> warn_if_unknown(skein::database db, std::string queue)
+{
+    const skein::queue jobs = db.queue(queue);
+    try {
+        const list_options first{.limit = 1};
+        const list_page<job_info> live = co_await jobs.list({}, first);
+        if (!live.empty()) {
+            co_return; // this saves the inventory
+        }
+        const inventory snapshot = co_await db.inspect();
+        if (snapshot.queues.contains(queue)) {
+            co_return;
+        }
+    } catch (const error&) {
+        co_return; // the command may still work, for example after it has upgraded the schema
+    }
+    print_error("warning: the queue '" + queue +
+                "' has no jobs, and may never have been used. `skein ls` lists the queues");
 }
 
 bool can_ask()

@@ -14,6 +14,7 @@
 #include <asio/use_awaitable.hpp>
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,8 +26,24 @@ namespace skein::command {
 enum class intent {
     read,   ///< changes nothing, and needs no right to write
     change, ///< changes what is there, or waits for it; the file keeps its journal mode
-    add,    ///< adds something, and makes the file if there is none
+    add,    ///< like `change`, but may add jobs, so it counts those that a full queue drops
+    create, ///< like `add`, but makes the file if there is none, and gives it a write-ahead log
 };
+
+/// What a command does if the database is locked or unreachable when it starts.
+enum class on_outage { fail, wait };
+
+/// The options that every command takes, in front of its name or after it.
+struct common_options {
+    std::string database;
+    std::string schema;
+    duration timeout = std::chrono::seconds{5};
+    bool is_json = false;
+    bool requires_server = false; ///< whether `--schema` is given, which a file would ignore
+};
+
+/// The first write of a command that may create its database.
+using first_write = std::function<asio::awaitable<void>(skein::database)>;
 
 /// Returns whether a database name is a PostgreSQL connection string.
 [[nodiscard]] bool is_server(std::string_view name);
@@ -37,29 +54,49 @@ void require_file(const skein::database& db, std::string_view purpose);
 /// The context of a command: its output and its database. Cheap to copy.
 class session {
 public:
-    session(output stream, std::string database, std::string schema, duration timeout)
-        : out(stream), database_(std::move(database)), schema_(std::move(schema)), timeout_(timeout)
-    {
-    }
+    session(output stream, common_options options);
 
     output out;
 
     /// Opens the database that `--db` or SKEIN_DB names. It is closed with the last copy.
     ///
-    /// Throws: `failure` if none is named, or if a file that must exist is missing.
-    [[nodiscard]] skein::database open(intent access) const;
+    /// Throws: `failure` if none is named, or if it is missing or has none of skein's tables.
+    [[nodiscard]] asio::awaitable<skein::database> open(intent access,
+                                                        on_outage policy = on_outage::fail) const;
+
+    /// Opens the database even if it is missing or has no tables, and then says that it is new.
+    ///
+    /// `rehearse`: in that case it first runs on a database in memory, so that arguments which the
+    /// library refuses leave nothing behind.
+    [[nodiscard]] asio::awaitable<skein::database> open_or_create(first_write rehearse) const;
+
+    /// Opens the database without looking for its tables.
+    [[nodiscard]] skein::database connect(intent access) const;
+
+    /// Says how many jobs were dropped to make room for those of this command, if any.
+    void report_drops() const;
 
     /// Returns the value of `--db` or SKEIN_DB. Throws a `failure` if neither is set.
     [[nodiscard]] const std::string& database() const;
 
     /// Returns the value of `--schema` or SKEIN_SCHEMA, which may be empty.
-    [[nodiscard]] const std::string& schema() const noexcept { return schema_; }
+    [[nodiscard]] const std::string& schema() const noexcept { return options_.schema; }
+
+    [[nodiscard]] duration timeout() const noexcept { return options_.timeout; }
 
 private:
-    std::string database_;
-    std::string schema_;
-    duration timeout_;
+    struct drop_counter;
+
+    /// Names the database in a message, without the password that a connection may have.
+    [[nodiscard]] std::string place() const;
+
+    common_options options_;
+    std::shared_ptr<drop_counter> drops_;
 };
+
+/// Warns if the database has no trace of a queue. Queues need not be created, so a mistyped name
+/// would go unnoticed.
+[[nodiscard]] asio::awaitable<void> warn_if_unknown(skein::database db, std::string queue);
 
 /// Asks a question such as "Remove 3 dead letters of 'mail'?".
 ///

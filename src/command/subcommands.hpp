@@ -91,14 +91,14 @@ void add_thresholds(CLI::App& command, check_options& thresholds); ///< of `chec
 
 // inventory.cpp
 void add_ls(const command_group& program);
-void add_show(const command_group& program);
+void add_info(const command_group& program);
 
 // enqueue.cpp
 void add_enqueue(const command_group& program);
 void add_result(const command_group& program);
 
 // jobs.cpp
-void add_jobs(const command_group& program);        ///< `find`, `cancel`, `change`, `stop`
+void add_jobs(const command_group& program);        ///< `cancel`, `change`, `stop`
 void add_queue_state(const command_group& program); ///< `pause`, `resume`
 
 // waits.cpp
@@ -125,6 +125,7 @@ void add_manual(const command_group& program);
 void add_claims(const command_group& program); ///< `claim`, `ack` and the others
 void add_configure(const command_group& program);
 void add_dead(const command_group& program);
+void add_job_lists(const command_group& program); ///< `jobs`, `search`, `show`
 void add_lock(const command_group& program);
 void add_notifications(const command_group& program); ///< `notify`, `listen`
 void add_schema(const command_group& program);

@@ -4,6 +4,7 @@
 #include "core/error.hpp"
 #include "core/error_pattern.hpp"
 #include "core/json.hpp"
+#include "core/json_escapes.hpp"
 #include "core/saturating.hpp"
 
 #include <algorithm>
@@ -111,9 +112,16 @@ bool id_condition::accepts(std::int64_t id) const noexcept
     return !is_set() || std::ranges::binary_search(*sorted_, id);
 }
 
+bool job_filter::accepts(std::string_view payload) const
+{
+    return (!payload_part || json_contains(payload, *payload_part)) &&
+           (!kind || kind_of(payload) == *kind);
+}
+
 bool dead_letter_filter::accepts(std::string_view payload, std::string_view error) const
 {
-    return (!kind || kind_of(payload) == *kind) &&
+    return (!payload_part || json_contains(payload, *payload_part)) &&
+           (!kind || kind_of(payload) == *kind) &&
            (!error_group || error_group_of(error) == *error_group);
 }
 

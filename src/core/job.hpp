@@ -5,6 +5,7 @@
 
 #include <skein/job_state.hpp>
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -198,6 +199,10 @@ struct job_filter {
     friend bool operator==(const job_filter&, const job_filter&) = default;
 
     [[nodiscard]] bool selects_all() const { return *this == job_filter(); }
+
+    /// Whether it has conditions that SQL cannot decide, and whether a job meets those.
+    [[nodiscard]] bool needs_contents() const noexcept { return kind || payload_part; }
+    [[nodiscard]] bool accepts(std::string_view payload) const;
 };
 
 /// The limits of a `job_standing`.
@@ -240,7 +245,10 @@ struct dead_letter_filter {
     }
 
     /// Whether it has conditions that SQL cannot decide, and whether a letter meets those.
-    [[nodiscard]] bool needs_contents() const noexcept { return kind || error_group; }
+    [[nodiscard]] bool needs_contents() const noexcept
+    {
+        return kind || payload_part || error_group;
+    }
     [[nodiscard]] bool accepts(std::string_view payload, std::string_view error) const;
 };
 
@@ -250,5 +258,19 @@ struct retention_limits {
     std::optional<std::int64_t> older_than = std::nullopt; ///< seconds
     std::optional<std::int64_t> keep = std::nullopt;       ///< the number of newest entries to keep
 };
+
+[[nodiscard]] constexpr std::string_view text_of(job_state state)
+{
+    constexpr std::array<std::string_view, 8> names{"pending",    "scheduled", "held", "suspended",
+                                                    "processing", "finished",  "dead", "other"};
+    return names.at(static_cast<std::size_t>(state));
+}
+
+/// The live states come first in `job_state`, in the same order.
+[[nodiscard]] constexpr job_state to_job_state(live_state state) noexcept
+{
+    return static_cast<job_state>(state);
+}
+static_assert(to_job_state(live_state::processing) == job_state::processing);
 
 } // namespace skein::core

@@ -51,6 +51,8 @@ struct wait_status {
 struct suspended_wait {
     std::int64_t step_number = 0;
     step_kind kind = step_kind::sleep;
+    std::string name = {};
+    bool has_deadline = false;
 };
 
 /// How many seconds a signal is kept by default: 400 days, which outlast a yearly sleep.

@@ -7,7 +7,10 @@
 #include <skein/expected.hpp>
 
 #include <algorithm>
+#include <cmath>
+#include <locale>
 #include <optional>
+#include <sstream>
 
 namespace skein::inline v1_0 {
 
@@ -274,6 +277,16 @@ bool is_final(const std::exception_ptr& failure)
 bool is_final_or_corrupt(const std::exception_ptr& failure)
 {
     return is_final(failure) || is_damage(failure);
+}
+
+std::string seconds_text(std::chrono::duration<double> length)
+{
+    const bool is_long = std::abs(length.count()) >= 100;
+    std::ostringstream text;
+    text.imbue(std::locale::classic());
+    text.precision(is_long ? 12 : 3);
+    text << (is_long ? std::round(length.count()) : length.count()) << " s";
+    return text.str();
 }
 
 std::string one_line_of(const std::exception_ptr& failure)

@@ -2,6 +2,7 @@
 
 #include <skein/error.hpp>
 
+#include <chrono>
 #include <exception>
 #include <string>
 
@@ -57,6 +58,10 @@ template <class Exception>
 /// Whether the failure is final or the file is corrupt. Work in progress may still finish on a
 /// corrupt file, but waiting does not repair it, so long-running loops stop.
 [[nodiscard]] bool is_final_or_corrupt(const std::exception_ptr& failure);
+
+/// Formats a duration for a log line or an error: "6.1 s". It keeps three significant digits, or
+/// all whole seconds.
+[[nodiscard]] std::string seconds_text(std::chrono::duration<double> length);
 
 // These replace control characters with spaces. A log entry must be one line, but names and the
 // messages of triggers may contain anything.

@@ -1,13 +1,13 @@
 #pragma once
 
 #include "text/format.hpp"
+#include "text/states.hpp"
 
 #include <skein/consumer.hpp>
 #include <skein/job_info.hpp>
 
 #include <cstdint>
 #include <string>
-#include <utility>
 #include <vector>
 
 // How counts are written that may be estimates or lower bounds.
@@ -44,17 +44,13 @@ inline constexpr const char* estimate_legend = "~ marks a count that is estimate
     return backlog.events >= 100'000;
 }
 
-/// Returns the names of the counts that are estimates.
+/// Returns the names of the states whose counts are estimates.
 [[nodiscard]] inline std::vector<std::string> estimated_names(const estimated_counts& estimated)
 {
     std::vector<std::string> names;
-    for (const auto& [name, is_estimated] :
-         {std::pair("pending", estimated.pending), std::pair("scheduled", estimated.scheduled),
-          std::pair("held", estimated.held), std::pair("processing", estimated.processing),
-          std::pair("lapsed", estimated.processing), std::pair("finished", estimated.finished),
-          std::pair("dead", estimated.dead)}) {
-        if (is_estimated) {
-            names.emplace_back(name);
+    for (const counted_state& entry : counted_states) {
+        if (estimated.*entry.is_estimated) {
+            names.push_back(to_string(entry.state));
         }
     }
     return names;

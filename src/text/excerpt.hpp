@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/json_escapes.hpp"
 #include "core/utf8.hpp"
 
 #include <algorithm>
@@ -8,6 +9,13 @@
 #include <string_view>
 
 namespace skein::text {
+
+/// Decodes the needless escapes of JSON text, which keeps its value. Quotes, backslashes, control
+/// characters and invisible formatting stay escaped.
+[[nodiscard]] inline std::string readable_json(std::string_view json)
+{
+    return core::decode_json_escapes(json, core::is_readable);
+}
 
 /// Shortens an error to about `max_bytes` by leaving out its middle, since the cause is often at
 /// its end. The last of several lines keeps its beginning, where a traceback names the exception.

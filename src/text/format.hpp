@@ -124,13 +124,6 @@ template <std::integral Number = std::int64_t>
     return "now";
 }
 
-[[nodiscard]] inline std::string_view name_of(job_state state)
-{
-    constexpr std::array<std::string_view, 6> names{"pending",  "scheduled", "processing",
-                                                    "finished", "dead",      "other"};
-    return names.at(static_cast<std::size_t>(state));
-}
-
 [[nodiscard]] inline std::string_view name_of(job_outcome outcome)
 {
     constexpr std::array<std::string_view, 6> names{"finished", "dead",    "cancelled",
@@ -138,18 +131,13 @@ template <std::integral Number = std::int64_t>
     return names.at(static_cast<std::size_t>(outcome));
 }
 
-/// Returns, for example, "held by a pause and the rate limit hosts/a.org" or "held for other jobs".
+/// Returns, for example, "held by a pause and the rate limit hosts/a.org".
 [[nodiscard]] inline std::string describe_holds(const job_info& job)
 {
-    constexpr std::array<std::string_view, 4> words{"a pause", "the key ", "the rate limit ",
-                                                    "other jobs"};
+    constexpr std::array<std::string_view, 3> words{"a pause", "the key ", "the rate limit "};
     std::string text = "held";
-    std::string_view last_preposition;
     for (const job_hold& hold : job.holds) {
-        const std::string_view preposition =
-            hold.reason == hold_reason::other_jobs ? "for " : "by ";
-        text += last_preposition.empty() ? " " : " and ";
-        text += std::exchange(last_preposition, preposition) == preposition ? "" : preposition;
+        text += &hold == &job.holds.front() ? " by " : " and ";
         text += words.at(static_cast<std::size_t>(hold.reason));
         text += hold.name;
     }
@@ -168,21 +156,6 @@ template <std::integral Number = std::int64_t>
 {
     constexpr std::array<std::string_view, 3> names{"note", "warning", "error"};
     return names.at(static_cast<std::size_t>(level));
-}
-
-/// Finds a state of live jobs by its name.
-[[nodiscard]] inline std::optional<live_state> find_live_state(std::string_view name)
-{
-    if (name == name_of(job_state::pending)) {
-        return live_state::pending;
-    }
-    if (name == name_of(job_state::scheduled)) {
-        return live_state::scheduled;
-    }
-    if (name == name_of(job_state::processing)) {
-        return live_state::processing;
-    }
-    return std::nullopt;
 }
 
 } // namespace skein::text

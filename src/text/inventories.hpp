@@ -1,5 +1,7 @@
 #pragma once
 
+#include "text/states.hpp"
+
 #include <skein/inspection/inventory.hpp>
 #include <skein/inspection/worker_info.hpp>
 #include <skein/job_info.hpp>
@@ -34,6 +36,15 @@ template <class Value>
     return find_named(contents.transport_vitals, prefix).value_or(message_vitals());
 }
 
+/// Returns when the oldest job fell due that is pending, or that a key or a rate limit holds.
+[[nodiscard]] inline std::optional<clock::wall_time> oldest_due(const inventory& contents,
+                                                                const std::string& queue)
+{
+    const auto pending = find_named(contents.queues, queue).value_or(queue_counts()).oldest_ready;
+    const auto held = queue_vitals(contents, queue).held_since;
+    return held && (!pending || *held < *pending) ? held : pending;
+}
+
 /// Adds up the counts of queues; of the times, the earliest ones are kept.
 [[nodiscard]] inline queue_counts sum_of(const std::map<std::string, queue_counts>& queues)
 {
@@ -44,18 +55,11 @@ template <class Value>
     };
     queue_counts sum;
     for (const auto& [name, counts] : queues) {
-        sum.pending += counts.pending;
-        sum.scheduled += counts.scheduled;
-        sum.held += counts.held;
-        sum.processing += counts.processing;
-        sum.lapsed += counts.lapsed;
-        sum.finished += counts.finished;
-        sum.dead += counts.dead;
-        for (const auto flag : {&estimated_counts::pending, &estimated_counts::scheduled,
-                                &estimated_counts::held, &estimated_counts::processing,
-                                &estimated_counts::finished, &estimated_counts::dead}) {
-            sum.estimated.*flag = sum.estimated.*flag || counts.estimated.*flag;
+        for (const counted_state& entry : counted_states) {
+            sum.*entry.count += counts.*entry.count;
+            sum.estimated.*entry.is_estimated |= counts.estimated.*entry.is_estimated;
         }
+        sum.lapsed += counts.lapsed;
         keep_earlier(sum.oldest_ready, counts.oldest_ready);
         keep_earlier(sum.next_due, counts.next_due);
     }

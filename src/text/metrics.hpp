@@ -5,6 +5,7 @@
 #include "text/format.hpp"
 #include "text/inventories.hpp"
 #include "text/percent_codes.hpp"
+#include "text/states.hpp"
 
 #include <skein/inspection/finding.hpp>
 #include <skein/inspection/inventory.hpp>
@@ -122,20 +123,18 @@ private:
     void add_queue(const std::string& name, const queue_counts& counts)
     {
         const std::string queue = label("queue", name);
-        constexpr metric jobs{"jobs", "Jobs by state. Each job is in exactly one."};
-        add(jobs, queue + R"(,state="pending")", counts.pending);
-        add(jobs, queue + R"(,state="scheduled")", counts.scheduled - counts.held);
-        add(jobs, queue + R"(,state="held")", counts.held);
-        add(jobs, queue + R"(,state="processing")", counts.processing - counts.lapsed);
-        add(jobs, queue + R"(,state="lapsed")", counts.lapsed);
-        add(jobs, queue + R"(,state="finished")", counts.finished);
-        add(jobs, queue + R"(,state="dead")", counts.dead);
+        for (const counted_state& entry : counted_states) {
+            add({"jobs", "Jobs by state. Each job is in exactly one."},
+                queue + ',' + label("state", to_string(entry.state)), counts.*entry.count);
+        }
+        add({"lapsed_jobs", "Processing jobs whose lease has lapsed."}, queue, counts.lapsed);
         for (const std::string& state : estimated_names(counts.estimated)) {
             add({"jobs_estimated", "1 for each series of skein_jobs that is an estimate."},
                 queue + ',' + label("state", state), 1);
         }
-        add({"oldest_due_job_age_seconds", "How long the oldest pending job has been due."}, queue,
-            seconds_since(counts.oldest_ready));
+        add({"oldest_due_job_age_seconds",
+             "How long the oldest job has been due that is pending, or held by a key or a rate."},
+            queue, seconds_since(oldest_due(contents_, name)));
         add({"queue_stored_bytes",
              "The estimated size of all payloads, including those of ended jobs."},
             queue, queue_vitals(contents_, name).payload_bytes);
@@ -236,6 +235,7 @@ private:
     }
 
     /// Findings can share all labels, for example those about two consumers of one stream.
+    /// The name of a worker is left out, since each restart would make a new series.
     void add_findings(const std::vector<finding>& findings)
     {
         std::map<std::string, int> counts;
@@ -243,7 +243,7 @@ private:
             ++counts[label("kind", to_string(problem.kind)) + ',' +
                      label("severity", name_of(problem.level)) + ',' +
                      label("subject", name_of(problem.subject)) + ',' +
-                     label("name", problem.name)];
+                     label("name", problem.subject == finding_subject::worker ? "" : problem.name)];
         }
         for (const auto& [labels, count] : counts) {
             add({"findings", "What skein check finds."}, labels, count);

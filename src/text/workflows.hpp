@@ -33,6 +33,30 @@ namespace skein::text {
     return milliseconds < 1 ? "<1 ms" : std::to_string(std::llround(milliseconds)) + " ms";
 }
 
+/// Returns, for example, "waits for job 7" or "sleeps in 'cool off', ends in 5 h".
+[[nodiscard]] inline std::string describe_wait(const job_wait& wait, clock::wall_time now)
+{
+    if (wait.is_over) {
+        return wait.kind == step_kind::signal
+                   ? "waits for the next claim: its signal has come"
+                   : "waits for the next claim: an awaited job has ended";
+    }
+    const bool is_sleep = wait.kind == step_kind::sleep;
+    std::string words = (is_sleep ? "sleeps in '" : "waits for the signal '") + wait.name + '\'';
+    if (wait.kind == step_kind::jobs) {
+        words = wait.awaited_job ? "waits for job " + std::to_string(*wait.awaited_job)
+                                 : "waits for other jobs";
+    }
+    if (!wait.deadline) {
+        return words;
+    }
+    if (*wait.deadline <= now) {
+        return words + ", due to continue";
+    }
+    return words + (is_sleep ? ", ends in " : ", times out in ") +
+           rough_length(from_now(*wait.deadline, now));
+}
+
 /// Returns the sleep or the wait in which the job is suspended, or null.
 [[nodiscard]] inline const step_info* find_current_wait(const workflow_info& workflow)
 {

@@ -27,7 +27,7 @@ public:
     void copy(std::string_view label, std::string_view table, std::string_view read,
               std::string_view write, trigger_installer install_triggers = {})
     {
-        steps_.copies.push_back({expand(label), expand(table), expand(read), expand(write),
+        steps_.copies.push_back({std::string(label), expand(table), expand(read), expand(write),
                                  std::move(install_triggers)});
     }
 
@@ -135,8 +135,8 @@ void add_history(plan_builder steps)
 void add_transport(plan_builder steps)
 {
     constexpr std::string_view messages = "<prefix>_transport_messages";
-    steps.copy("<prefix>_messages", messages, source::messages, target::messages);
-    steps.copy("<prefix>_groups", "<prefix>_transport_groups", source::groups, target::groups);
+    steps.copy("messages", messages, source::messages, target::messages);
+    steps.copy("groups", "<prefix>_transport_groups", source::groups, target::groups);
     steps.finish(steps.bind(target::advance_column, messages, "seq"),
                  steps.bind(source::last_rowid, messages));
     steps.finish(steps.bind(target::advance_sequence, "skein_<prefix>_turns"),
@@ -306,8 +306,8 @@ void add_history(plan_builder steps)
 void add_transport(plan_builder steps, const std::string& prefix)
 {
     constexpr std::string_view messages = "<prefix>_transport_messages";
-    steps.copy("<prefix>_groups", "<prefix>_transport_groups", source::groups, target::groups);
-    steps.copy("<prefix>_messages", messages, source::messages, target::messages);
+    steps.copy("groups", "<prefix>_transport_groups", source::groups, target::groups);
+    steps.copy("messages", messages, source::messages, target::messages);
     steps.copy("", "_skein_<prefix>_message_notes", source::message_metadata,
                target::message_metadata,
                installing(optional_triggers::message_notes, store::transport_schema(prefix)));

@@ -1,6 +1,7 @@
 #include "worker/intake.hpp"
 
 #include "api/arguments/common.hpp"
+#include "runtime/asio.hpp"
 #include "runtime/await.hpp"
 #include "runtime/errors.hpp"
 
@@ -31,7 +32,7 @@ void intake::prefetch(claim_size size)
 
 void intake::begin_claim(const claim_size& size, claim_kind kind)
 {
-    if (size.tasks == 0 || is_stopped_ || claim_.op || pause_) {
+    if (size.tasks == 0 || is_stopped_ || claim_.op || pause_ || is_looking_for_backlog_) {
         return;
     }
     kind_ = kind;
@@ -80,11 +81,36 @@ void intake::on_claimed(std::vector<std::shared_ptr<task>> claimed)
     should_prefetch_ = (run_.settings.prefetch != 0 || run_.settings.batches) &&
                        claimed.size() == max_count_ &&
                        std::ranges::all_of(claimed, &task::can_be_prefetched);
+    const bool is_working_until_empty =
+        run_.settings.mode == run_mode::until_empty && !run_.settings.is_for_tests;
     if (claimed.empty() && kind_ == claim_kind::prefetch) {
         run_.request_update(); // other tasks may be due, so this must not end a drain
+    } else if (claimed.empty() && is_working_until_empty && !is_stopped_) {
+        look_for_backlog();
     } else {
         run_.on_claimed(std::move(claimed));
     }
+}
+
+/// The claim for a backlog waits only briefly, because nothing wakes it if others take the rest.
+void intake::look_for_backlog()
+{
+    auto on_answer = [this, run = run_.shared_from_this()](const std::exception_ptr& failure,
+                                                           bool has_backlog) {
+        is_looking_for_backlog_ = false;
+        if (is_stopped_) {
+            return;
+        }
+        if (failure) {
+            run_.on_fatal_error(failure);
+        } else if (has_backlog) {
+            begin_claim({max_count_}, claim_kind::brief);
+        } else {
+            run_.on_claimed({});
+        }
+    };
+    is_looking_for_backlog_ = true;
+    asio::co_spawn(run_.strand, run_.source->has_backlog(), std::move(on_answer));
 }
 
 void intake::pause_after(const std::exception_ptr& failure)
@@ -97,7 +123,7 @@ void intake::pause_after(const std::exception_ptr& failure)
     const auto length = pause_after_failures(failures_, run_.random());
     run_.warn(std::string("no ") + run_.source->item_name() +
               " are claimed: " + runtime::one_line_of(failure) + "; the next try is in " +
-              std::to_string(duration(length).count()) + " s");
+              runtime::seconds_text(length));
     pause_ = run_.set_alarm(length, [this, weak = run_.weak_from_this()] {
         if (const auto run = weak.lock()) {
             pause_.reset();

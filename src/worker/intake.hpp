@@ -22,6 +22,7 @@ public:
     void claim(std::size_t free_slots);
 
     /// Like `claim`, but the claim returns immediately, possibly empty. Cancels a waiting claim.
+    /// Outside of tests, the run gets no empty claim while the source has a backlog.
     void claim_without_waiting(std::size_t free_slots);
 
     /// Like `claim`, for tasks that may have to wait for a slot. It returns immediately.
@@ -45,6 +46,7 @@ private:
     void begin_claim(const claim_size& size, claim_kind kind);
     void on_claim_completed(const std::exception_ptr& failure);
     void on_claimed(std::vector<std::shared_ptr<task>> claimed);
+    void look_for_backlog();
     void pause_after(const std::exception_ptr& failure);
 
     run_context& run_;
@@ -52,6 +54,7 @@ private:
     claim_kind kind_ = claim_kind::immediate; ///< of that claim
     std::size_t max_count_ = 0;               ///< of that claim
     bool should_prefetch_ = false;
+    bool is_looking_for_backlog_ = false;
     bool is_stopped_ = false;
     std::int64_t failures_ = 0; ///< consecutive failures
     std::unique_ptr<skein::alarm> pause_;

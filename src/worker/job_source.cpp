@@ -4,10 +4,12 @@
 #include "api/arguments/jobs.hpp"
 #include "backend/step_log.hpp"
 #include "core/json.hpp"
+#include "runtime/await.hpp"
 #include "runtime/time.hpp"
 #include "worker/kind_policy.hpp"
 #include "worker/throttle.hpp"
 
+#include <array>
 #include <string>
 #include <utility>
 
@@ -40,6 +42,20 @@ handled::way way_of(backend::job_action::kind action) noexcept
     default:
         return handled::way::failed;
     }
+}
+
+asio::awaitable<bool> has_job_in(const backend::queue* queue, live_state state)
+{
+    std::optional<backend::job_cursor> after;
+    do {
+        const auto listing = queue->list({.state = state}, after, 1);
+        const list_page<job_info> page = co_await runtime::await_request(queue->engine(), listing);
+        if (!page.empty()) {
+            co_return true;
+        }
+        after = backend::job_cursor::from(page.next);
+    } while (after);
+    co_return false;
 }
 
 } // namespace
@@ -136,6 +152,27 @@ std::shared_ptr<task> job_source::make_task(job claimed) const
 asio::awaitable<handled> job_source::handle(task& claimed)
 {
     return handler_.call(static_cast<job_task&>(claimed).handle());
+}
+
+asio::awaitable<bool> job_source::has_backlog() const
+{
+    // A held job may become pending between the two reads, so the held ones come first.
+    static constexpr std::array due_states{live_state::held, live_state::pending};
+    const std::vector<const backend::queue*> queues = source_->queues();
+    for (const backend::queue* const queue : queues) {
+        const auto lookup = queue->is_paused();
+        const bool is_paused = co_await runtime::await_request(engine(), lookup);
+        if (is_paused) {
+            continue;
+        }
+        for (const live_state state : due_states) {
+            const bool has_job = co_await has_job_in(queue, state);
+            if (has_job) {
+                co_return true;
+            }
+        }
+    }
+    co_return false;
 }
 
 std::int64_t job_source::count_refusal(const task& refused)

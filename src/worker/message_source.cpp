@@ -3,6 +3,8 @@
 #include "api/arguments/common.hpp"
 #include "api/arguments/messages.hpp"
 #include "core/error.hpp"
+#include "runtime/await.hpp"
+#include "runtime/errors.hpp"
 #include "worker/kind_policy.hpp"
 
 #include <skein/error.hpp>
@@ -58,6 +60,17 @@ asio::awaitable<handled> handle_exhausted()
     outcome.how = handled::way::failed_for_good;
     outcome.reason = core::lapsed_error;
     co_return outcome;
+}
+
+/// Whether a group has a message that a claim with this filter gets without waiting for a delay.
+bool has_due_message(const transport_group& group, const core::claim_filter& filter)
+{
+    const bool is_routed_here =
+        !filter.routing_keys ||
+        (group.routing_key ? std::ranges::count(*filter.routing_keys, *group.routing_key) != 0
+                           : filter.or_without_key);
+    const std::size_t in_flight = group.state == group_state::in_flight ? 1 : 0;
+    return is_routed_here && group.state != group_state::parked && group.messages > in_flight;
 }
 
 } // namespace
@@ -150,6 +163,25 @@ asio::awaitable<handled> message_source::handle(task& claimed)
     return held.is_exhausted() ? handle_exhausted() : handler_.call(held.handle());
 }
 
+asio::awaitable<bool> message_source::has_backlog() const
+{
+    const auto is_due = [this](const transport_group& group) {
+        return has_due_message(group, request_.filter);
+    };
+    backend::group_query query;
+    query.limit = backend::slice_size;
+    query.min_priority = request_.filter.min_priority;
+    do {
+        const auto listing = source_->groups(query);
+        const list_page<transport_group> page = co_await runtime::await_request(engine(), listing);
+        if (std::ranges::any_of(page, is_due)) {
+            co_return true;
+        }
+        query.after = page.next;
+    } while (query.after);
+    co_return false;
+}
+
 std::int64_t message_source::count_refusal(const task& refused)
 {
     const std::int64_t seq = message_of(refused).seq();
@@ -198,7 +230,7 @@ void message_source::on_recorded(const task& ended, const verdict& decision, tas
              decision.reason);
     } else if (end == task_end::dead) {
         warn(held.name() + " has failed permanently; it and its group wait for " +
-                 std::to_string(decision.delay.count()) + " s",
+                 runtime::seconds_text(decision.delay),
              decision.reason);
     }
 }

@@ -113,6 +113,7 @@ public:
     }
     task_claim make_claim(const claim_size& size, claim_kind kind) override;
     asio::awaitable<handled> handle(task& claimed) override;
+    asio::awaitable<bool> has_backlog() const override;
     std::int64_t count_refusal(const task& refused) override;
     finish_request finish(const std::vector<ended_task>& ended,
                           backend::lock_wait waiting) const override;

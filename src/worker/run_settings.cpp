@@ -1,6 +1,7 @@
 #include "worker/run_settings.hpp"
 
 #include "api/arguments/common.hpp"
+#include "runtime/errors.hpp"
 
 #include <skein/error.hpp>
 #include <skein/retry.hpp>
@@ -26,18 +27,13 @@ constexpr duration max_delay = arguments::longest_run;
                                             " is not accepted; expected " + std::string(accepted));
 }
 
-std::string in_seconds(duration length)
-{
-    return std::to_string(length.count()) + " s";
-}
-
 backoff checked_backoff(const backoff& retry_policy)
 {
     if (!(retry_policy.initial >= duration::zero())) {
-        refuse("backoff.initial", in_seconds(retry_policy.initial), "zero or more");
+        refuse("backoff.initial", runtime::seconds_text(retry_policy.initial), "zero or more");
     }
     if (!(retry_policy.max >= retry_policy.initial)) {
-        refuse("backoff.max", in_seconds(retry_policy.max), "backoff.initial or more");
+        refuse("backoff.max", runtime::seconds_text(retry_policy.max), "backoff.initial or more");
     }
     return {.initial = std::min(retry_policy.initial, max_delay),
             .max = std::min(retry_policy.max, max_delay)};
@@ -95,7 +91,7 @@ void add_batches(run_settings& settings, const batch_options& options)
 void require_lease(duration visibility)
 {
     if (!(visibility >= std::chrono::seconds{1})) {
-        refuse("visibility", in_seconds(visibility), "1 s or more");
+        refuse("visibility", runtime::seconds_text(visibility), "1 s or more");
     }
 }
 

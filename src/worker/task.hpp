@@ -174,6 +174,7 @@ private:
 enum class claim_kind {
     waiting,
     immediate,
+    brief,    ///< waits for a second
     prefetch, ///< also immediate, and only for tasks that `task::can_be_prefetched`
 };
 
@@ -185,6 +186,9 @@ struct claim_size {
 
 [[nodiscard]] inline runtime::timeout timeout_of(claim_kind kind) noexcept
 {
+    if (kind == claim_kind::brief) {
+        return runtime::timeout{std::chrono::seconds{1}};
+    }
     return kind == claim_kind::waiting ? runtime::timeout()
                                        : runtime::timeout{runtime::steady_time::duration::zero()};
 }
@@ -259,6 +263,10 @@ public:
     [[nodiscard]] virtual asio::awaitable<handled> handle(task& claimed) = 0;
     /// Returns the handler that replaces `handle` in a run with batches; otherwise null.
     [[nodiscard]] virtual const detail::batch_function* batch_handler() const { return nullptr; }
+
+    /// Whether tasks are due that only a rate or another worker keeps back. Ask after a claim has
+    /// found nothing, and keep the source alive until the answer.
+    [[nodiscard]] virtual asio::awaitable<bool> has_backlog() const = 0;
 
     /// Notes that the task's kind is unknown, or the disk is full. Returns how many claims of the
     /// task are known, including this one.

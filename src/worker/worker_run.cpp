@@ -337,7 +337,11 @@ void worker_run::on_recorded(const task& claimed, const verdict& decision, task_
     counts_.finished += end == task_end::finished ? 1U : 0U;
     counts_.retried += end == task_end::retried ? 1U : 0U;
     counts_.dead += end == task_end::dead ? 1U : 0U;
-    counts_.snoozed += end == task_end::snoozed ? 1U : 0U;
+    if (end == task_end::snoozed) {
+        ++(decision.wait          ? counts_.suspended
+           : decision.permit_wait ? counts_.held
+                                  : counts_.snoozed);
+    }
     counts_.lost += end == task_end::lost ? 1U : 0U;
     if (settings.is_for_tests && (end == task_end::retried || end == task_end::dead)) {
         testing::failed_attempt& failure = failures_.emplace_back(claimed.identity());

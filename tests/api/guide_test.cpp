@@ -154,7 +154,7 @@ TEST(Trial, EndsAfterAWeek)
     const skein::queue trials = db.queue("trials");
     skein::sync_wait(trials.enqueue("{}"));
 
-    EXPECT_EQ(skein::sync_wait(skein::testing::drain(trials, end_trial)).snoozed, 1U);
+    EXPECT_EQ(skein::sync_wait(skein::testing::drain(trials, end_trial)).suspended, 1U);
     clock->advance(24h * 7);
     EXPECT_EQ(skein::sync_wait(skein::testing::drain(trials, end_trial)).finished, 1U);
 }
@@ -189,7 +189,7 @@ TEST(Bill, IsTriedFiveTimesBeforeTheAccountIsClosed)
     skein::sync_wait(db.queue("bills").enqueue("{}"));
     bank account;
     const auto bill = [&](skein::job& job) { return bill_patiently(job, account); };
-    while (skein::sync_wait(skein::testing::drain(db.queue("bills"), bill)).snoozed == 1) {
+    while (skein::sync_wait(skein::testing::drain(db.queue("bills"), bill)).suspended == 1) {
         clock->advance(24h);
     }
     EXPECT_EQ(account.bills, 5);

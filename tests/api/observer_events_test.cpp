@@ -13,14 +13,15 @@ TEST(ObserverEvent, IsNamedAfterItsType)
 {
     const auto job_name = [](const job_event::details& what) { return to_string(what) + ' '; };
     using job = job_event;
-    EXPECT_EQ(job_name(job::enqueued{}) + job_name(job::scheduled{}) + job_name(job::redriven{}) +
+    EXPECT_EQ(job_name(job::enqueued{}) + job_name(job::fired{}) + job_name(job::redriven{}) +
                   job_name(job::claimed{}) + job_name(job::acked{}) + job_name(job::retried{}) +
                   job_name(job::released{}) + job_name(job::failed{}) + job_name(job::exhausted{}) +
                   job_name(job::abandoned{}) + job_name(job::expired{}) +
                   job_name(job::lease_lapsed{}) + job_name(job::lease_lost{}) +
-                  job_name(job::cancelled{}),
-              "enqueued scheduled redriven claimed acked retried released failed exhausted "
-              "abandoned expired lease_lapsed lease_lost cancelled ");
+                  job_name(job::cancelled{}) + job_name(job::suspended{}) + job_name(job::held{}) +
+                  job_name(job::dropped{}),
+              "enqueued fired redriven claimed acked retried released failed exhausted "
+              "abandoned expired lease_lapsed lease_lost cancelled suspended held dropped ");
 
     const auto name = [](const message_event::details& what) { return to_string(what) + ' '; };
     using message = message_event;
@@ -37,6 +38,11 @@ TEST(ObserverEvent, JobEventIsOneLineWithoutHeadersAndAbsentMembers)
         R"(job retried queue="mail" id=3 kind="welcome" attempt=1 held=0.25s delay=2s error="no route")");
     EXPECT_EQ(to_string(job_event{"q", 3, "", job_event::failed{1, {}, "two\n\"lines\""}}),
               R"(job failed queue="q" id=3 attempt=1 error="two \"lines\"")");
+    EXPECT_EQ(
+        to_string(job_event{"q", 3, "", job_event::suspended{1, {}, step_kind::signal, "go", 2s}}),
+        R"(job suspended queue="q" id=3 attempt=1 wait="signal" name="go" time_left=2s)");
+    EXPECT_EQ(to_string(job_event{"q", 3, "", job_event::held{1, 1s, "api"}}),
+              R"(job held queue="q" id=3 attempt=1 held=1s rate_limit="api")");
     const headers secret{{"token", "7"}};
     EXPECT_EQ(to_string(job_event{"q", 3, "", job_event::claimed{1, 3, "w", 5s, &secret}}),
               R"(job claimed queue="q" id=3 attempt=1 max_attempts=3 worker="w" waited=5s)");

@@ -103,7 +103,7 @@ protected:
         worker.cancel();
         db_->settle();
         const skein::queue_counts counts = db_->run(jobs().counts());
-        EXPECT_EQ(counts.pending + counts.processing + counts.scheduled + counts.dead, 0U);
+        EXPECT_EQ(counts.live() + counts.dead, 0U);
     }
 
     /// Another program takes all that is left, except for `spared` bytes.
@@ -442,7 +442,7 @@ TEST_F(SmallDisk, LetsPlainJobsMakeRoomForAStepThatDoesNotFit)
         worker.cancel();
         db_->settle();
         const skein::queue_counts counts = db_->run(jobs().counts());
-        EXPECT_EQ(counts.pending + counts.processing + counts.scheduled + counts.dead, 0U);
+        EXPECT_EQ(counts.live() + counts.dead, 0U);
     });
 }
 

@@ -41,3 +41,28 @@ tests:
         eval_time: 90m
         exp_samples:
           - {labels: '{alertname="SkeinMetricsMissing"}', value: 1}
+
+  # Short incidents raise alerts, which end by themselves.
+  - interval: 1m
+    input_series:
+      - {series: 'skein_workers{state="alive"}', values: 1+0x120}
+      - {series: 'skein_jobs_dropped_total{queue="bad burst"}', values: 0+0x29 7800+0x90}
+      - {series: 'skein_findings{kind="dropped_jobs",severity="warning",subject="queue",name="bad burst"}', values: _x30 1+0x59}
+      - {series: 'skein_jobs_dropped_total{queue="bad start"}', values: _x30 5+0x90}
+      - {series: 'skein_findings{kind="dropped_jobs",severity="warning",subject="queue",name="bad start"}', values: _x30 1+0x59}
+      - {series: 'skein_jobs_dropped_total{queue="bad lifted"}', values: 0+0x29 1 stale}
+      - {series: 'skein_dead_letters_dropped_total{queue="bad letters"}', values: 0+0x29 1+0x90}
+      - {series: 'skein_jobs_dropped_total{queue="long ago"}', values: 9+0x120}
+      - {series: 'skein_findings{kind="dropped_jobs",severity="note",subject="queue",name="long ago"}', values: 1+0x120}
+      - {series: 'skein_findings{kind="queue_full",severity="warning",subject="queue",name="bad"}', values: _x30 1 stale 1 stale 1 stale}
+      - {series: 'skein_findings{kind="queue_full",severity="warning",subject="queue",name="once"}', values: _x30 1 stale}
+    promql_expr_test:
+      - expr: sum without (alertstate, severity) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="SkeinJobsDropped",queue="bad burst"}', value: 1}
+          - {labels: '{alertname="SkeinJobsDropped",queue="bad start"}', value: 1}
+          - {labels: '{alertname="SkeinJobsDropped",queue="bad lifted"}', value: 1}
+          - {labels: '{alertname="SkeinJobsDropped",queue="bad letters"}', value: 1}
+          - {labels: '{alertname="SkeinQueueOftenFull",kind="queue_full",subject="queue",name="bad"}', value: 1}
+      - {expr: ALERTS, eval_time: 110m, exp_samples: []}

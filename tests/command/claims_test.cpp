@@ -16,7 +16,7 @@ claimed=$(skein claim 'my queue' --worker 'a:b')
 claim=$(echo "$claimed" | head -n 1)
 echo "$claimed"
 skein ack $claim
-skein find 'my queue' || echo empty)"),
+skein jobs 'my queue' 2> /dev/null || echo empty)"),
               "1\nmy%20queue:1:1:a%3Ab\n{\"n\":1}\nempty\n");
 }
 
@@ -75,7 +75,7 @@ TEST_F(CommandClaims, AreReleasedIfNobodyReadsTheOutput)
 {
     // The only reader has ended before the claim begins.
     EXPECT_EQ(output_of("skein enqueue q 1; mkfifo pipe; (exec 3<pipe) & exec 4>pipe; wait; "
-                        "skein claim q --wait 1min >&4; skein find q --json | grep -c pending"),
+                        "skein claim q --wait 1min >&4; skein jobs q --json | grep -c pending"),
               "1\n1\n");
 }
 

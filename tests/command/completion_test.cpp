@@ -16,7 +16,7 @@ TEST_F(CommandCompletion, WorksInBash)
 {
     terminal bash(arguments_for("export HOME=$PWD; exec bash --norc --noprofile -i"));
     bash.type("source <(skein completion bash)\n"
-              "skein fin\tmy\t--json | grep -o '\"queue.*\"state\"'; exit\n");
+              "skein job\tmy\t--json | grep -o '\"queue.*\"state\"'; exit\n");
     EXPECT_THAT(bash.read_until("\"queue\":\"my mail: new\""), HasSubstr("my mail: new\""));
     EXPECT_EQ(bash.wait(), 0);
 }
@@ -29,8 +29,8 @@ TEST_F(CommandCompletion, WorksInFish)
                          line + '"');
     };
     EXPECT_EQ(completed("skein sched"), "schedule\tJobs at set times\n");
-    EXPECT_EQ(completed("skein find "), "my mail: new\n") << "no files beside it";
-    EXPECT_EQ(completed("skein find 'my m"), "my mail: new\n");
+    EXPECT_EQ(completed("skein jobs "), "my mail: new\n") << "no files beside it";
+    EXPECT_EQ(completed("skein jobs 'my m"), "my mail: new\n");
     EXPECT_EQ(completed("skein backup a_"), "a_file\n");
 }
 
@@ -39,7 +39,7 @@ TEST_F(CommandCompletion, WorksInZsh)
     terminal zsh(arguments_for("export HOME=$PWD; exec zsh -f -i"));
     zsh.type(
         "autoload -U compinit; compinit -D -u; source <(skein completion zsh)\n"
-        "skein fin\tmy\t--json | grep -o '\"queue.*\"state\"'\n"
+        "skein job\tmy\t--json | grep -o '\"queue.*\"state\"'\n"
         "skein --db copy.db ini\t; skein --db copy.db enqueue q --text < a_\t; ls copy*; exit\n");
     EXPECT_THAT(zsh.read_until("\"queue\":\"my mail: new\""), HasSubstr("my mail: new\""));
     EXPECT_THAT(zsh.read_until("\ncopy.db"), HasSubstr("\ncopy.db"));

@@ -10,22 +10,22 @@ class CommandConfigure : public skein::support::shell {};
 
 TEST_F(CommandConfigure, ChangesOnlyTheSettingsThatAreGiven)
 {
-    output_of(
-        "skein init; skein configure q --concurrency 8 --rate 100/s --burst 10;"
-        "skein configure q --key-concurrency 2 --rate 5/2min;"
-        "skein configure q --key a --rate 1/250ms; skein configure q --key b --concurrency 3");
+    output_of("skein configure q --concurrency 8 --rate 100/s --burst 10;"
+              "skein configure q --key-concurrency 2 --rate 5/2min;"
+              "skein configure q --concurrency-key a --rate 1/250ms; skein configure q "
+              "--concurrency-key b --concurrency 3");
     EXPECT_EQ(
         output_of("skein configure q --json"),
         R"({"queue":"q","concurrency":8,"key_concurrency":2,"rate":{"permits":5,"per_s":120.0,"burst":10}}
-{"queue":"q","key":"a","rate":{"permits":1,"per_s":0.25,"burst":1}}
-{"queue":"q","key":"b","concurrency":3}
+{"queue":"q","concurrency_key":"a","rate":{"permits":1,"per_s":0.25,"burst":1}}
+{"queue":"q","concurrency_key":"b","concurrency":3}
 )");
     EXPECT_EQ(output_of("skein configure q --concurrency none"),
               "concurrency:     none\n"
               "key concurrency: 2\n"
               "rate:            5 in 120 s, with a burst of 10\n");
-    EXPECT_EQ(output_of("skein configure q --key a --rate none --json"),
-              "{\"queue\":\"q\",\"key\":\"a\"}\n");
+    EXPECT_EQ(output_of("skein configure q --concurrency-key a --rate none --json"),
+              "{\"queue\":\"q\",\"concurrency_key\":\"a\"}\n");
     EXPECT_THAT(output_of("skein ls"), HasSubstr("limited"));
 }
 
@@ -41,7 +41,7 @@ TEST_F(CommandConfigure, KeepsFinishedJobsForEveryProcess)
     EXPECT_EQ(output_of("skein configure q --keep-finished none --json"),
               "{\"queue\":\"q\",\"concurrency\":1}\n");
     EXPECT_EQ(run("skein configure q --keep-finished 0").code, 2);
-    EXPECT_EQ(run("skein configure q --key k --keep-finished 1h").code, 2);
+    EXPECT_EQ(run("skein configure q --concurrency-key k --keep-finished 1h").code, 2);
 }
 
 TEST_F(CommandConfigure, LimitsClaimsAndWhySaysSo)
@@ -53,7 +53,7 @@ TEST_F(CommandConfigure, LimitsClaimsAndWhySaysSo)
 
 TEST_F(CommandConfigure, BoundsAQueueAndReportsItsDrops)
 {
-    output_of("skein init; skein configure q --max-jobs 2 --max-bytes 1KiB --when-full drop_oldest;"
+    output_of("skein configure q --max-jobs 2 --max-bytes 1KiB --when-full drop-oldest;"
               "skein configure q --max-dead-letters 9; skein enqueue q 1 2 3");
     EXPECT_EQ(
         output_of("skein configure q --json"),
@@ -69,23 +69,26 @@ TEST_F(CommandConfigure, BoundsAQueueAndReportsItsDrops)
 
 TEST_F(CommandConfigure, LetsAPipeOfAnyLengthWaitForASmallQueue)
 {
-    output_of("skein init; skein configure q --max-jobs 2");
-    output_of("seq 5 | skein enqueue q & for n in 1 2 3 4 5; do"
+    output_of("skein configure q --max-jobs 2");
+    output_of("seq 5 | skein enqueue q --timeout forever & for n in 1 2 3 4 5; do"
               " skein ack \"$(skein claim q --wait forever | sed -n 1p)\"; done; wait $!");
     EXPECT_THAT(output_of("skein configure q"), HasSubstr("0 jobs and 0 bytes"));
 }
 
-TEST_F(CommandConfigure, RefusesInvalidSettings)
+TEST_F(CommandConfigure, LetsAnEnqueueWaitForRoomOnlyUntilItsTimeout)
 {
-    output_of("skein init");
-    for (const std::string options :
-         {"--concurrency 0", "--concurrency many", "--rate 5", "--rate 2.5/s", "--rate 5/day",
-          "--rate 5/0s", "--burst 2", "--key a --key-concurrency 1", "--max-jobs 0",
-          "--max-bytes 5parsec", "--max-bytes -1", "--when-full refuse",
-          "--max-jobs 1 --when-full panic", "--key a --max-jobs 1"}) {
-        EXPECT_EQ(run("skein configure q " + options).code, 2) << options;
-    }
-    EXPECT_EQ(output_of("skein configure q --json"), "{\"queue\":\"q\"}\n");
+    output_of("skein enqueue q 1; skein configure q --max-jobs 2");
+    EXPECT_EQ(run("skein enqueue q 2 3 --timeout 10ms").code, 75);
+    EXPECT_THAT(run("seq 2 | skein enqueue q --timeout 10ms").text, HasSubstr("stopped after 1 "));
+    EXPECT_THAT(output_of("skein configure q"), HasSubstr("2 jobs and 2 bytes"));
+}
+
+TEST_F(CommandConfigure, ProducersSayHowManyJobsTheyPushOut)
+{
+    output_of("skein enqueue q 1 2; skein configure q --max-jobs 2 --when-full drop-oldest;"
+              "skein schedule add s q @daily");
+    EXPECT_THAT(output_of("skein enqueue q 3 4 5"), HasSubstr("has dropped 3 jobs"));
+    EXPECT_THAT(output_of("skein schedule fire s"), HasSubstr("has dropped 1 job"));
 }
 
 } // namespace

@@ -13,9 +13,10 @@ class CommandEvents : public skein::support::shell {};
 
 TEST_F(CommandEvents, CanBeReadRepeatedly)
 {
-    EXPECT_EQ(output_of("skein stream publish t '{\"a\":1}' 2 --key k; skein stream publish t 3; "
-                        "skein stream read t; skein stream read t --key k --after 1"),
-              "1\n2\n3\n{\"a\":1}\n2\n3\n2\n");
+    EXPECT_EQ(
+        output_of("skein stream publish t '{\"a\":1}' 2 --event-key k; skein stream publish t 3; "
+                  "skein stream read t; skein stream read t --event-key k --after-offset 1"),
+        "1\n2\n3\n{\"a\":1}\n2\n3\n2\n");
     EXPECT_THAT(
         output_of("skein stream read t -n 1 --json"),
         MatchesRegex(
@@ -34,14 +35,14 @@ TEST_F(CommandEvents, AreFollowedByAConsumerThatGoesOnWhereItStopped)
     reader.kill();
     // What was printed may come again after a kill, and nothing is left out.
     EXPECT_THAT(output_of("skein stream publish t 7 > /dev/null; skein stream tail t --consumer c "
-                          "-n 1; skein stream forget t c"),
+                          "-n 1; skein stream forget t c --yes"),
                 MatchesRegex("6\n|7\n"));
 }
 
 TEST_F(CommandEvents, TailRegistersNoConsumer)
 {
     output_of("skein stream publish t 1");
-    child_process reader("/bin/sh", arguments_for("exec skein stream tail t --after 1"));
+    child_process reader("/bin/sh", arguments_for("exec skein stream tail t --after-offset 1"));
     output_of("skein stream publish t 2");
     EXPECT_EQ(reader.read_line(), "2");
     ::kill(reader.id(), SIGTERM);
@@ -72,15 +73,15 @@ TEST_F(CommandEvents, MayBeOlderThanTheRangeOfNanoseconds)
     EXPECT_THAT(output_of("skein stream consumers t"), ::testing::HasSubstr("91311 days ago"));
 }
 
-TEST_F(CommandEvents, TrimRemovesEventsThatAllConsumersHaveRead)
+TEST_F(CommandEvents, PruneRemovesEventsThatAllConsumersHaveRead)
 {
     EXPECT_EQ(output_of("seq 5 | skein stream publish t; skein stream tail t --consumer c -n 3 > "
                         "/dev/null; skein stream consumers t | cut -c -24; skein "
-                        "stream trim t --passed --yes"),
+                        "stream prune t --passed --yes"),
               "CONSUMER  OFFSET  BEHIND\n"
               "c              3       2\n"
               "3 removed\n");
-    EXPECT_EQ(output_of("skein stream trim t --keep 1 --dry-run; skein stream read t"),
+    EXPECT_EQ(output_of("skein stream prune t --keep 1 --dry-run; skein stream read t"),
               "1 to remove\n4\n5\n");
 }
 

@@ -36,23 +36,23 @@ TEST_F(CommandInspection, ListsObjectsOfOneShapeForScripts)
     EXPECT_THAT(
         output_of("skein ls --json"),
         MatchesRegex(
-            R"(\{"kind":"queue","name":"mail","is_paused":false,"pending":0,"scheduled":1,"held":0,"processing":0,"lapsed":0,"finished":0,"dead":0,"next_due":"20[-0-9T:]+Z","bytes":[1-9][0-9]*,"estimated":\[\]\}
-\{"kind":"transport","name":"harel","messages":1,"groups":1,"waiting":1,"in_flight":0,"parked":0,"orphans":0,"ghosts":0,"last_seq":1,"waiting_since":"20[-0-9T:]+Z","bytes":[1-9][0-9]*,"is_estimated":false\}
+            R"(\{"kind":"queue","name":"mail","is_paused":false,"pending":0,"scheduled":1,"held":0,"suspended":0,"processing":0,"finished":0,"dead":0,"estimated":\[\],"lapsed":0,"next_due_at":"20[-0-9T:]+Z","bytes":[1-9][0-9]*\}
+\{"kind":"transport","name":"harel","messages":1,"groups":1,"waiting":1,"in_flight":0,"parked":0,"lost_groups":0,"last_seq":1,"oldest_due_at":"20[-0-9T:]+Z","bytes":[1-9][0-9]*,"estimated":\[\]\}
 )"));
 }
 
 TEST_F(CommandInspection, JsonOutputKeepsPayloadsByteForByte)
 {
     const std::string payload = R"({ "n": 1.10, "big": 123456789012345678901234567890 })";
-    EXPECT_THAT(output_of("skein enqueue q '" + payload + "'; skein find q --json"),
+    EXPECT_THAT(output_of("skein enqueue q '" + payload + "'; skein jobs q --json"),
                 HasSubstr("\"payload\":" + payload + "}\n"));
 }
 
 TEST_F(CommandInspection, UnknownFormsAreNotTakenForOtherCommands)
 {
     output_of("skein enqueue q 1");
-    for (const std::string form : {"lock ls", "limit ls", "dead show q 1", "upgrade", "bench",
-                                   "init --dry-run", "metrics --json"}) {
+    for (const std::string form : {"lock ls", "limit ls", "dead show q 1", "upgrade", "find q",
+                                   "show q 1", "bench", "init --dry-run", "metrics --json"}) {
         EXPECT_EQ(run("skein " + form).code, 2) << form;
     }
 }
@@ -67,20 +67,13 @@ TEST_F(CommandInspection, ListsLocksThatAreHeld)
 TEST_F(CommandInspection, ShowsTheDatabaseAQueueAndAJob)
 {
     output_of("skein enqueue mail '{\"to\":\"ann\"}'");
-    EXPECT_THAT(output_of("skein show"),
+    EXPECT_THAT(output_of("skein info"),
                 AllOf(HasSubstr("place       " + database_), HasSubstr("engine      SQLite")));
-    EXPECT_THAT(output_of("skein show mail"), HasSubstr("pending       1\n"));
-    EXPECT_THAT(output_of("skein show mail 1 --json"), HasSubstr("\"payload\":{\"to\":\"ann\"}"));
-    EXPECT_EQ(run("skein show mail 2"), (script_end{1, "skein: 'mail' has no job 2\n"}));
-    EXPECT_EQ(run("skein show mali"), (script_end{1, "skein: there is no queue 'mali'\n"}));
-}
-
-TEST_F(CommandInspection, ShowsTheLoadOnceInAScript)
-{
-    output_of("skein enqueue mail 1 2 3");
-    EXPECT_THAT(output_of("skein stats"),
-                AllOf(StartsWith("KIND   NAME  PENDING  PROCESSING  SCHEDULED  DEAD  "),
-                      HasSubstr("\nqueue  mail        3           0          0     0 ")));
+    EXPECT_THAT(output_of("skein info mail"), HasSubstr("pending        1\n"));
+    EXPECT_THAT(output_of("skein show 1 --json"), HasSubstr("\"payload\":{\"to\":\"ann\"}"));
+    EXPECT_EQ(run("skein show 2"),
+              (script_end{1, "skein: no job 2 is stored: there has never been such a job\n"}));
+    EXPECT_EQ(run("skein info mali").code, 1);
 }
 
 TEST_F(CommandInspection, FollowsTheLoadForAScriptAfterEachChange)
@@ -131,15 +124,16 @@ TEST_F(CommandInspection, PruneNeedsARetentionAndAConfirmationToRemoveData)
     output_of("skein stream publish orders 1; skein enqueue mail 1 --attempts 1; skein work mail "
               "--until-empty -- false");
     EXPECT_EQ(run("skein prune"), (script_end{0, "nothing to remove\n"}));
-    EXPECT_EQ(run("skein prune --dead 0s").code, 2) << "without a terminal, nobody says yes";
+    EXPECT_EQ(run("skein prune --dead-older-than 0s").code, 2)
+        << "without a terminal, nobody says yes";
     const std::string counts = "{\"dead_letters\":0,\"results\":0,\"finished_jobs\":0,"
                                "\"unique_keys\":0,\"notifications\":0,\"events\":1,"
                                "\"rate_limits\":0,\"signals\":0,\"free_pages\":0}\n";
     EXPECT_EQ(output_of("sqlite3 app.db 'UPDATE _honker_stream SET created_at = created_at - 7200';"
-                        " skein prune --events 1h --dry-run --json;"
-                        " skein prune --events 1h --dry-run"),
+                        " skein prune --events-older-than 1h --dry-run --json;"
+                        " skein prune --events-older-than 1h --dry-run"),
               counts + "TO REMOVE   \nevents     1\n");
-    EXPECT_EQ(output_of("skein prune --events 1h --yes --json"), counts);
+    EXPECT_EQ(output_of("skein prune --events-older-than 1h --yes --json"), counts);
 }
 
 TEST_F(CommandInspection, SkipsLongNamesOfOtherProgramsWithAWarning)
@@ -153,7 +147,7 @@ TEST_F(CommandInspection, SkipsLongNamesOfOtherProgramsWithAWarning)
     EXPECT_THAT(
         run("skein check --repair").text,
         AllOf(HasSubstr("warning: skipped the queue '000"), HasSubstr("moved 1 jobs of 'mail'")));
-    EXPECT_THAT(run("skein prune --dead 1h --events 1h").text,
+    EXPECT_THAT(run("skein prune --dead-older-than 1h --events-older-than 1h").text,
                 AllOf(HasSubstr("warning: skipped the queue '000"),
                       HasSubstr("warning: skipped the stream '000"), HasSubstr("--yes")));
     EXPECT_THAT(output_of("skein stream consumers orders"),
@@ -165,7 +159,7 @@ TEST_F(CommandInspection, BacksUpWhileWorkGoesOn)
     output_of("seq 1000 | skein enqueue mail --json > /dev/null");
     EXPECT_THAT(output_of("skein backup copy.db; skein --db copy.db stats"),
                 AllOf(StartsWith("copy.db: "), HasSubstr("1,000")));
-    EXPECT_THAT(output_of("skein backup copy.db --json"),
+    EXPECT_THAT(output_of("skein backup copy.db --yes --json"),
                 MatchesRegex(R"(\{"copy":"copy.db","size":[0-9]+\})"
                              "\n"));
     EXPECT_EQ(run("skein backup app.db").code, 2);
@@ -177,25 +171,26 @@ TEST_F(CommandInspection, ListsAndFreesGroups)
     EXPECT_EQ(output_of("skein group ls --name-prefix b"), "GROUP  MESSAGES  STATE  UNTIL  WORKER\n"
                                                            "ben           2  free          \n");
     EXPECT_EQ(output_of("skein group ls --json -n 1"),
-              "{\"name\":\"ann\",\"messages\":1,\"has_more_messages\":false,"
+              "{\"name\":\"ann\",\"messages\":1,\"is_partial\":false,"
               "\"state\":\"free\",\"priority\":0}\n");
     output_of("sqlite3 app.db \"UPDATE harel_transport_messages SET locked_by = '__parked__', "
               "lock_expiry = 9999999999 WHERE group_id = 'ann'\"");
     EXPECT_THAT(output_of("skein group ls --state parked"), HasSubstr("ann"));
     EXPECT_EQ(output_of("skein group unpark ann"), "1 unparked\n");
-    EXPECT_EQ(run("skein group unpark ann ben"), (script_end{1, "0 unparked\n"}));
+    EXPECT_EQ(run("skein group unpark ann ben"), (script_end{0, "0 unparked\n"}));
+    EXPECT_EQ(run("skein group unpark ann nobody").code, 1);
     EXPECT_EQ(output_of("skein group repair --json"), "{\"repaired\":0}\n");
     output_of("sqlite3 app.db \"DELETE FROM harel_transport_groups; "
               "INSERT INTO harel_transport_groups (group_id) VALUES ('ghost')\"");
     EXPECT_EQ(output_of("skein group repair"), "3 repaired\n");
 }
 
-TEST_F(CommandInspection, FindListsAllProcessingJobsDespiteLargePayloads)
+TEST_F(CommandInspection, JobsListsAllProcessingJobsDespiteLargePayloads)
 {
     EXPECT_EQ(output_of(R"sh(
 for job in 1 2 3; do printf '"%01200000d"\n' $job; done | skein enqueue q
 for job in 1 2 3; do skein claim q > /dev/null; done
-skein find q --state processing --json | wc -l)sh"),
+skein jobs q --state processing --json | wc -l)sh"),
               "3\n");
 }
 

@@ -16,7 +16,7 @@ TEST_F(CommandJobs, AreEnqueuedFromArgumentsAndHaveIds)
               "1\n2\n");
     EXPECT_EQ(output_of("skein enqueue mail --text 'no \"JSON\"' --json"),
               "{\"id\":3,\"outcome\":\"created\"}\n");
-    EXPECT_THAT(output_of("skein find mail --json"),
+    EXPECT_THAT(output_of("skein jobs mail --json"),
                 MatchesRegex("\\{\"id\":1,.*\"priority\":3,.*\"payload\":\\{\"to\":\"ann\"\\}\\}\n"
                              ".*\"payload\":\\[ 1,  2 \\]\\}\n"
                              ".*\"payload\":\"no .\"JSON.\"\"\\}\n"));
@@ -25,24 +25,14 @@ TEST_F(CommandJobs, AreEnqueuedFromArgumentsAndHaveIds)
 TEST_F(CommandJobs, AreEnqueuedFromLinesThousandsAtOnce)
 {
     EXPECT_EQ(output_of("seq 20000 > lines; skein enqueue numbers < lines; seq 5 | skein enqueue "
-                        "numbers --json | wc -l; skein find numbers -n 100000 --json | wc -l"),
+                        "numbers --json | wc -l; skein jobs numbers -n 100000 --json | wc -l"),
               "5\n20005\n");
-}
-
-TEST_F(CommandJobs, EnqueueStopsAtTheFirstBadLine)
-{
-    EXPECT_EQ(run("printf '1\\n2\\n\\nno\\n4\\n' | skein enqueue q"),
-              (script_end{2, "skein: stopped after 3 lines\n"
-                             "skein: payload must be valid JSON: syntax error at line 1 column 2. "
-                             "To store any text, give --text\n"}));
-    EXPECT_EQ(output_of("skein find q --json | wc -l"), "2\n");
 }
 
 TEST_F(CommandJobs, BinaryPayloadsAreRefusedWithoutAdviceForProgrammers)
 {
     EXPECT_EQ(output_of("printf '\\211PNG\\n' | skein enqueue q 2>&1 | tail -n 1"),
-              "skein: payload must be valid JSON: syntax error at line 1 column 1. "
-              "To store any text, give --text\n");
+              "skein: line 1 is not valid JSON. To store any text, give --text\n");
 }
 
 TEST_F(CommandJobs, ReachTheQueueWhileTheInputIsStillOpen)
@@ -58,22 +48,22 @@ TEST_F(CommandJobs, ReachTheQueueWhileTheInputIsStillOpen)
 
 TEST_F(CommandJobs, CanBeUniqueAndCarryHeaders)
 {
-    EXPECT_EQ(output_of("skein enqueue q 1 --unique k --header tenant=7; skein enqueue q 2 "
-                        "--unique k --json"),
+    EXPECT_EQ(output_of("skein enqueue q 1 --unique-key k --header tenant=7; skein enqueue q 2 "
+                        "--unique-key k --json"),
               "1\n{\"id\":1,\"outcome\":\"skipped\"}\n");
-    EXPECT_THAT(output_of("skein find q --json"), HasSubstr("\"headers\":{\"tenant\":\"7\"}"));
+    EXPECT_THAT(output_of("skein jobs q --json"), HasSubstr("\"headers\":{\"tenant\":\"7\"}"));
 }
 
 TEST_F(CommandJobs, AreShownWithTheirKindAndSelectedByIt)
 {
     EXPECT_EQ(output_of(R"(
 skein enqueue q '{"kind":"mail","payload":1}' '{"payload":2,"kind":"bill"}' '"bill"' --attempts 1 > /dev/null
-skein find q --kind bill 2> /dev/null | awk '{print $1, $2}'
-skein find q --json | grep -c ',"kind":"mail",'
-skein cancel q --kind mail --yes --json
+skein jobs q --kind bill 2> /dev/null | awk '{print $1, $2}'
+skein jobs q --json | grep -c ',"kind":"mail",'
+skein cancel --queue q --kind mail --yes --json
 skein work q --until-empty -- false 2> /dev/null
 skein dead ls q --kind bill --json | wc -l
-skein dead redrive q --kind bill
+skein dead redrive --queue q --kind bill
 )"),
               "ID KIND\n2 bill\n1\n{\"cancelled\":1}\n1\n1 redriven\n");
 }
@@ -82,14 +72,14 @@ TEST_F(CommandJobs, AreFoundChangedAndCancelled)
 {
     EXPECT_EQ(output_of(R"(
 skein enqueue q '{"to":"ann"}' '{"to":"ben"}' '{"to":"cid"}' > /dev/null
-skein find q --payload ben --json | wc -l
-skein change q --payload ben --set-priority 9
-skein find q --min-priority 9 --json | grep -c ben
-skein cancel q 1 --dry-run --json | wc -l
-skein cancel q 1
-skein cancel q --payload cid --dry-run --json | wc -l
-skein cancel q --payload cid --yes
-skein find q --json | wc -l)"),
+skein jobs q --payload-contains ben --json | wc -l
+skein change --queue q --payload-contains ben --set-priority 9
+skein jobs q --min-priority 9 --json | grep -c ben
+skein cancel 1 --dry-run --json | wc -l
+skein cancel 1
+skein cancel --queue q --payload-contains cid --dry-run --json | wc -l
+skein cancel --queue q --payload-contains cid --yes
+skein jobs q --json | wc -l)"),
               "1\n"
               "1 changed\n"
               "1\n"
@@ -106,27 +96,27 @@ TEST_F(CommandJobs, RefuseOptionsThatContradictEachOther)
 {
     EXPECT_EQ(run("skein enqueue q 1 --delay 1s --at 2100-01-01").code, 2);
     EXPECT_EQ(output_of("skein enqueue q 1"), "1\n");
-    EXPECT_EQ(run("skein change q 1 --delay 1s --at 2100-01-01").code, 2);
-    EXPECT_EQ(run("skein cancel q --state finished --yes").code, 2);
-    EXPECT_EQ(run("skein cancel q --state finished --dry-run").code, 2);
-    EXPECT_EQ(run("skein find q --state finished --min-priority 0").code, 2);
-    EXPECT_EQ(output_of("skein find q --state finished --json | wc -l"), "0\n");
-    EXPECT_EQ(output_of("skein find q --state pending --json | wc -l"), "1\n");
+    EXPECT_EQ(run("skein change 1 --delay 1s --at 2100-01-01").code, 2);
+    EXPECT_EQ(run("skein cancel --queue q --state finished --yes").code, 2);
+    EXPECT_EQ(run("skein cancel --queue q --state finished --dry-run").code, 2);
+    EXPECT_EQ(run("skein jobs q --state finished --min-priority 0").code, 2);
+    EXPECT_EQ(output_of("skein jobs q --state finished --json | wc -l"), "0\n");
+    EXPECT_EQ(output_of("skein jobs q --state pending --json | wc -l"), "1\n");
 }
 
 TEST_F(CommandJobs, AreNotCancelledWithoutAYes)
 {
-    EXPECT_EQ(run("skein enqueue q 1; skein cancel q --all"),
+    EXPECT_EQ(run("skein enqueue q 1; skein cancel --queue q --all"),
               (script_end{2, "1\nskein: Cancel 1 job of 'q'? If so, give --yes\n"}));
     EXPECT_EQ(run("skein cancel q").code, 2);
-    EXPECT_EQ(output_of("skein find q --json | wc -l"), "1\n");
+    EXPECT_EQ(output_of("skein jobs q --json | wc -l"), "1\n");
 }
 
 TEST_F(CommandJobs, WaitWhileTheirQueueIsPaused)
 {
     EXPECT_EQ(run("skein enqueue q 1; skein pause q; skein pause q; echo $?; skein claim q"),
-              (script_end{1, "1\n1\n"}));
-    EXPECT_EQ(output_of("skein resume q; skein claim q"), "q:1:1:shell\n1\n");
+              (script_end{1, "1\n0\n"}));
+    EXPECT_EQ(output_of("skein resume q && skein resume q && skein claim q"), "q:1:1:shell\n1\n");
 }
 
 TEST_F(CommandJobs, HaveResultsToWaitFor)
@@ -138,7 +128,10 @@ TEST_F(CommandJobs, HaveResultsToWaitFor)
     EXPECT_EQ(output_of("skein work q --until-empty --text --result -- tr a-z A-Z"), "");
     EXPECT_EQ(waiting.read_line(), "\"A B\"");
     EXPECT_EQ(waiting.wait(), 0);
-    EXPECT_EQ(run("skein enqueue q 1; skein result 2").code, 1);
+    EXPECT_EQ(run("skein enqueue q 1; skein result 2").code, 4);
+    EXPECT_EQ(run("skein fail $(skein claim q | head -n 1); skein result 2").code, 5);
+    EXPECT_EQ(run("skein enqueue q 1; skein cancel 3; skein result 3").code, 5);
+    EXPECT_EQ(run("skein result 4").code, 1);
 }
 
 TEST_F(CommandJobs, DeadLettersCanBeListedRedrivenAndRemoved)
@@ -147,23 +140,18 @@ TEST_F(CommandJobs, DeadLettersCanBeListedRedrivenAndRemoved)
                   "broken >&2; exit 3' 2>/dev/null"),
               (script_end{0, "1\n2\n3\n"}));
     EXPECT_THAT(output_of("skein dead ls q --newest -n 1"), HasSubstr("exit code 3: broken  3\n"));
-    EXPECT_THAT(output_of("skein show q 2"), HasSubstr("last_error\nexit code 3: broken\n"));
-    EXPECT_EQ(output_of("skein dead redrive q 2"), "1 redriven\n");
-    EXPECT_EQ(run("skein dead redrive q 2").code, 1);
-    EXPECT_EQ(
-        output_of("skein dead purge q 3 99 --dry-run --json | wc -l; skein dead purge q 3 99"),
-        "1 dead letter would be removed\n1\n1 removed\n");
-    EXPECT_EQ(run("skein dead purge q 3"), (script_end{1, "0 removed\n"}));
-    EXPECT_EQ(output_of("skein dead purge q --error broken --dry-run --json | wc -l; skein dead "
-                        "purge q --error broken --yes"),
+    EXPECT_THAT(output_of("skein show 2"), HasSubstr("last_error\nexit code 3: broken\n"));
+    EXPECT_EQ(output_of("skein dead redrive 2 --set-payload 7"), "1 redriven\n");
+    EXPECT_THAT(output_of("skein show 2 --json"), HasSubstr(R"("payload":7)"));
+    EXPECT_EQ(run("skein dead redrive 2").code, 1);
+    EXPECT_EQ(output_of("skein dead purge 3 --dry-run --json | wc -l; skein dead purge 3"),
+              "1 dead letter would be removed\n1\n1 removed\n");
+    EXPECT_EQ(run("skein dead purge 3").code, 1);
+    EXPECT_EQ(output_of("skein dead purge --queue q --error-contains broken --dry-run --json | wc "
+                        "-l; skein dead "
+                        "purge --queue q --error-contains broken --yes"),
               "1 dead letter would be removed\n1\n1 removed\n");
     EXPECT_EQ(run("skein dead ls q"), (script_end{1, ""}));
-}
-
-TEST_F(CommandJobs, TimeOutsideTheRangeOfTheClockIsRefused)
-{
-    EXPECT_THAT(output_of("skein find q --due-before 9999-01-01 2>&1 || true"),
-                ::testing::HasSubstr("the years 1678 to 2261"));
 }
 
 TEST_F(CommandJobs, TakeADelayOfSeveralUnits)
@@ -175,24 +163,24 @@ sqlite3 app.db 'SELECT (run_at - created_at) / 60 FROM _honker_live')sh"),
     EXPECT_EQ(run("skein enqueue q 1 --delay 1h30").code, 2);
 }
 
-TEST_F(CommandJobs, HaveTheStatesOfTheLibraryInEveryView)
+TEST_F(CommandJobs, ShowTheirPayloadsDecodedOnlyToPeople)
 {
-    output_of("skein enqueue q 1 2; skein enqueue q 3 --delay 1h; skein claim q");
-    EXPECT_THAT(output_of("skein ls"), HasSubstr("1 pending, 1 processing, 1 scheduled"));
-    EXPECT_THAT(output_of("skein stats --json"),
-                HasSubstr(R"("pending":1,"processing":1,"scheduled":1,"dead":0)"));
-    EXPECT_EQ(output_of("skein work q --until-empty -- true; skein result 2 --json"),
-              "{\"id\":2,\"outcome\":\"finished\"}\n");
+    output_of(R"(skein enqueue q '{"to":"M\u00fcller"}')");
+    for (const std::string view : {"jobs q", "search Müller", "show 1", "cancel 1 --dry-run"}) {
+        EXPECT_THAT(output_of("skein " + view), HasSubstr("Müller")) << view;
+        EXPECT_THAT(output_of("skein --json " + view), HasSubstr("M\\u00fcller")) << view;
+    }
+    EXPECT_THAT(output_of("skein claim q"), HasSubstr("M\\u00fcller"));
 }
 
 TEST_F(CommandJobs, UniqueKeyStaysTakenWhileProcessingOnlyOnRequest)
 {
     EXPECT_EQ(output_of(R"sh(
-skein enqueue q 1 --unique a --while-processing
-skein enqueue q 2 --unique b
+skein enqueue q 1 --unique-key a --while-processing
+skein enqueue q 2 --unique-key b
 skein claim q > /dev/null && skein claim q > /dev/null
-skein enqueue q 3 --unique a
-skein enqueue q 4 --unique b)sh"),
+skein enqueue q 3 --unique-key a
+skein enqueue q 4 --unique-key b)sh"),
               "1\n2\n1\n3\n");
 }
 

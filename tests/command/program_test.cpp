@@ -30,42 +30,32 @@ TEST_F(CommandLine, ExplainsWhatIsWrong)
     EXPECT_EQ(run("skein enqueue"),
               (script_end{2, "skein: QUEUE is required\nSee: skein enqueue --help\n"}));
     EXPECT_EQ(run("skein claim q --wait 1x").code, 2);
-    EXPECT_EQ(run("unset SKEIN_DB; skein find q"),
+    EXPECT_EQ(run("unset SKEIN_DB; skein jobs q"),
               (script_end{2, "skein: which database? Give --db with a file or a PostgreSQL "
                              "connection, or set SKEIN_DB\n"}));
 }
 
 TEST_F(CommandLine, AcceptsQueuesThatAreCalledLikeCommands)
 {
-    EXPECT_EQ(output_of("skein enqueue work 1; skein find work --json | wc -l; skein lock run find "
+    EXPECT_EQ(output_of("skein enqueue work 1; skein jobs work --json | wc -l; skein lock run jobs "
                         "-- echo dead"),
               "1\n1\ndead\n");
 }
 
-TEST_F(CommandLine, ReadingCreatesNoFile)
-{
-    EXPECT_EQ(run("skein find q; ls"),
-              (script_end{0, "skein: " + database_ +
-                                 ": there is no such file. To create it: skein --db " + database_ +
-                                 " init\n"}));
-    EXPECT_EQ(output_of("skein init; skein find q; ls"), "app.db\n");
-}
-
 TEST_F(CommandLine, NamesWhatIsWrongWithAFile)
 {
-    EXPECT_THAT(run("seq 1000 > app.db; skein find q"),
+    EXPECT_THAT(run("seq 1000 > app.db; skein jobs q"),
                 AllOf(::testing::Field(&script_end::code, 3),
                       ::testing::Field(&script_end::text, HasSubstr("This is not a SQLite file"))));
-    EXPECT_THAT(run("rm app.db; seq 100000 | skein enqueue q; skein find q -n 1 > /dev/null; "
+    EXPECT_THAT(run("rm app.db; seq 100000 | skein enqueue q; skein jobs q -n 1 > /dev/null; "
                     "dd if=/dev/zero of=app.db bs=4096 seek=3 count=200 conv=notrunc 2>/dev/null; "
-                    "skein find q"),
+                    "skein jobs q"),
                 AllOf(::testing::Field(&script_end::code, 3),
                       ::testing::Field(&script_end::text, HasSubstr("The file is damaged"))));
 }
 
 TEST_F(CommandLine, ReportsALockedFileAsRetryable)
 {
-    output_of("skein init");
     child_process other("/bin/sh", arguments_for("sqlite3 app.db"));
     other.write_line("BEGIN IMMEDIATE; SELECT 'locked';");
     EXPECT_EQ(other.read_line(), "locked");
@@ -77,13 +67,12 @@ TEST_F(CommandLine, ReportsALockedFileAsRetryable)
 TEST_F(CommandLine, EndsQuietlyWhenItsOutputIsClosed)
 {
     EXPECT_EQ(output_of("seq 100000 | skein stream publish t; skein stream read t | head -n 1; "
-                        "skein find q --json | head -n 0"),
+                        "skein ls --json | head -n 0"),
               "1\n");
 }
 
 TEST_F(CommandLine, SigtermEndsAWaitWithExitCode143)
 {
-    output_of("skein init");
     child_process waiting("/bin/sh", arguments_for("exec skein claim q --wait forever"));
     // Its descriptor of signals is there once it has opened the database.
     output_of("while [ ! -e app.db-wal ]; do sleep 0.01; done");
@@ -98,7 +87,8 @@ TEST_F(CommandLine, HelpsAndCompletes)
     EXPECT_EQ(output_of("skein complete -- dead r"), "redrive\tTry dead letters again\n");
     EXPECT_EQ(output_of("skein complete -- --db x schedule add --miss | cut -f 1"), "--missed\n");
     EXPECT_EQ(run("skein complete -- --db ''").code, 1);
-    EXPECT_EQ(output_of("skein enqueue mail 1; skein enqueue news 1; skein complete -- find m"),
+    EXPECT_EQ(output_of("skein complete -- --json sched | cut -f 1"), "schedule\n");
+    EXPECT_EQ(output_of("skein enqueue mail 1; skein enqueue news 1; skein complete -- jobs m"),
               "1\n2\nmail\n");
     EXPECT_EQ(output_of("for shell in bash zsh fish; do skein completion $shell | grep -c "
                         "'skein complete --'; done"),
@@ -112,11 +102,11 @@ TEST_F(CommandLine, HelpsAndCompletes)
 TEST_F(CommandLine, AsksOnATerminalBeforeItDestroysSomething)
 {
     output_of("skein enqueue q 1 2");
-    skein::support::terminal no(arguments_for("skein cancel q --all"));
+    skein::support::terminal no(arguments_for("skein cancel --queue q --all"));
     no.read_until("[y/N] ");
     no.type("n\n");
     EXPECT_EQ(no.wait(), 1);
-    skein::support::terminal yes(arguments_for("skein cancel q --all"));
+    skein::support::terminal yes(arguments_for("skein cancel --queue q --all"));
     yes.read_until("Cancel 2 jobs of 'q'? [y/N] ");
     yes.type("y\n");
     yes.read_until("2 cancelled");
@@ -126,8 +116,8 @@ TEST_F(CommandLine, AsksOnATerminalBeforeItDestroysSomething)
 TEST_F(CommandLine, ShowsProgressAndColoursOnATerminalOnly)
 {
     skein::support::terminal shown(
-        arguments_for("export TERM=xterm; unset NO_COLOR; seq 5000 | skein enqueue q; skein find q "
-                      "-n 1; NO_COLOR=1 skein find q -n 1"));
+        arguments_for("export TERM=xterm; unset NO_COLOR; seq 5000 | skein enqueue q; skein jobs q "
+                      "-n 1; NO_COLOR=1 skein jobs q -n 1"));
     shown.read_until("5,000 lines, ");
     shown.read_until("\x1b[1mID\x1b[0m");
     shown.read_until("ID  STATE");
@@ -137,7 +127,6 @@ TEST_F(CommandLine, ShowsProgressAndColoursOnATerminalOnly)
 
 TEST_F(CommandLine, EndsAWaitByControlC)
 {
-    output_of("skein init");
     skein::support::terminal waiting(arguments_for("exec skein claim q --wait forever"));
     output_of("while [ ! -e app.db-wal ]; do sleep 0.01; done");
     waiting.type("\x03");

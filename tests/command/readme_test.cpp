@@ -6,7 +6,7 @@
 
 namespace {
 
-class CommandReadme : public skein::support::shell {
+class CommandReadme : public skein::support::empty_shell {
 protected:
     /// Returns the commands that the document shows.
     static std::string commands()

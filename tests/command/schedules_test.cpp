@@ -52,6 +52,15 @@ TEST_F(CommandSchedules, AreAddedListedAndRemoved)
     EXPECT_EQ(run("skein schedule rm night").code, 1);
 }
 
+TEST_F(CommandSchedules, RepeatingACommandSucceeds)
+{
+    EXPECT_EQ(output_of("set -e; for verb in 'add s q @yearly' 'pause s' 'resume s'; do"
+                        " skein schedule $verb; skein schedule $verb; done > /dev/null"),
+              "");
+    EXPECT_EQ(run("skein schedule pause other").code, 1);
+    EXPECT_THAT(output_of("skein schedule add s q @daily"), HasSubstr("replaces the schedule"));
+}
+
 TEST_F(CommandSchedules, ListingShowsTheOptionsAsJson)
 {
     output_of("skein schedule add tick q '@every 1h' 1 --missed skip --no-overlap --expires 5min;"

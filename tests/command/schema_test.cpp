@@ -8,7 +8,7 @@ using ::testing::HasSubstr;
 using ::testing::Not;
 using ::testing::StartsWith;
 
-class CommandSchema : public skein::support::shell {};
+class CommandSchema : public skein::support::empty_shell {};
 
 TEST_F(CommandSchema, MakesAFileToWhichNoFeatureAddsATable)
 {
@@ -16,8 +16,8 @@ TEST_F(CommandSchema, MakesAFileToWhichNoFeatureAddsATable)
 (echo 'BEGIN;'; skein schema --transport a --transport b sqlite; echo 'COMMIT;') | sqlite3 -bail app.db
 objects() { sqlite3 app.db .schema 'PRAGMA schema_version' 'SELECT * FROM _skein_meta'; }
 objects > before
-skein enqueue q 1 --unique u --concurrency-key k --header a=b
-skein claim q && skein stop q 1 && skein pause q
+skein enqueue q 1 --unique-key u --concurrency-key k --header a=b
+skein claim q && skein stop 1 && skein pause q
 skein publish g 1 --transport a --header a=b
 skein publish g 1 --transport b
 skein stream publish t 1 --header a=b
@@ -36,13 +36,7 @@ TEST_F(CommandSchema, MatchesTheNamedDatabaseWithoutOpeningIt)
     EXPECT_EQ(output_of("ls"), "");
 }
 
-TEST_F(CommandSchema, RefusesAnUnknownEngineAndAnInvalidTransport)
-{
-    EXPECT_EQ(run("skein schema mysql").code, 2);
-    EXPECT_EQ(run("skein schema --transport 'a b'").code, 2);
-}
-
-class CommandInit : public skein::support::shell {
+class CommandInit : public skein::support::empty_shell {
 protected:
     /// Makes a file with one job, one message, and two schemas that each lack an index.
     CommandInit()

@@ -13,7 +13,7 @@ using ::testing::AllOf;
 using ::testing::HasSubstr;
 
 /// The same commands on a schema of the test's own.
-class CommandOnPostgres : public skein::support::shell {
+class CommandOnPostgres : public skein::support::empty_shell {
 protected:
     CommandOnPostgres()
     {
@@ -26,17 +26,18 @@ protected:
 
 TEST_F(CommandOnPostgres, JobAndMessageCommandsWork)
 {
+    output_of("skein init");
     EXPECT_EQ(output_of(R"sh(
 seq 50 | skein enqueue numbers
 skein work numbers --until-empty --concurrency 4 -- true 2>&1 | head -n 3
-skein find numbers || echo "all done"
+skein jobs numbers || echo "all done"
 id=$(skein enqueue words '"a b"' --attempts 1)
 skein work words --until-empty --text --result -- tr a-z A-Z
 skein result $id
 skein enqueue words 1 --attempts 1 > /dev/null
 skein fail $(skein claim words | head -n 1) --error broken
 skein dead ls words --json | grep -o '"last_error":"broken"'
-skein dead purge words --all --yes
+skein dead purge --queue words --all --yes
 skein publish group 1 2
 skein ls | grep -c harel)sh"),
               "all done\n\"A B\"\n\"last_error\":\"broken\"\n1 removed\n1\n");
@@ -44,6 +45,7 @@ skein ls | grep -c harel)sh"),
 
 TEST_F(CommandOnPostgres, UseTheSchemaThatAnOptionNames)
 {
+    output_of("skein init");
     EXPECT_EQ(output_of("skein --schema 'a\"b' schema | sed -n 1p"),
               "SET search_path = \"a\"\"b\";\n");
     EXPECT_EQ(output_of(R"sh(
@@ -67,7 +69,7 @@ sql -c 'SELECT xmin, * FROM skein_parts ORDER BY 2' | diff before -)sh");
 TEST_F(CommandOnPostgres, CreateEveryModuleWithInitAndLeaveNothingInThem)
 {
     EXPECT_EQ(output_of(R"sh(set -e
-skein init
+skein init 2> /dev/null
 psql -qAt "$SKEIN_DB" -c 'SELECT name FROM skein_parts ORDER BY 1' \
     -c 'TABLE skein_locks' -c 'TABLE skein_paced_limits')sh"),
               "common\nlocks\nlogs\nqueues\nrate limits\nschedules\ntransport harel_\n");
@@ -75,12 +77,13 @@ psql -qAt "$SKEIN_DB" -c 'SELECT name FROM skein_parts ORDER BY 1' \
 
 TEST_F(CommandOnPostgres, PublishAndFollowEvents)
 {
+    output_of("skein init");
     EXPECT_EQ(output_of(R"sh(
-seq 3 | skein stream publish numbers --key small
+seq 3 | skein stream publish numbers --event-key small
 skein stream tail numbers --consumer c -n 2
 skein stream tail numbers --consumer c -n 1
-skein stream read numbers --key small --after 2
-skein stream trim numbers --passed --yes
+skein stream read numbers --event-key small --after-offset 2
+skein stream prune numbers --passed --yes
 skein stream forget numbers c)sh"),
               "1\n2\n3\n3\n3 removed\n");
     child_process listener("/bin/sh", arguments_for("exec skein listen news -n 1"));
@@ -93,6 +96,7 @@ skein stream forget numbers c)sh"),
 
 TEST_F(CommandOnPostgres, FireSchedulesAndHoldLocks)
 {
+    output_of("skein init");
     EXPECT_EQ(output_of(R"sh(
 skein schedule add night reports '@every 24h' '{"a":1}' > /dev/null
 skein schedule next -n 2 --json | grep -c night
@@ -104,6 +108,17 @@ skein schedule rm night
 skein lock run nightly -- sh -c 'skein lock run nightly --wait 0 -- echo never; echo $?'
 skein lock run nightly -- echo free)sh"),
               "2\n{\"a\":1}\npaused\nskein: somebody else holds the lock 'nightly'\n75\nfree\n");
+}
+
+TEST_F(CommandOnPostgres, ASchemaWithoutTablesIsNotHealthy)
+{
+    EXPECT_EQ(run("skein enqueue q 1 --after 7").code, 2);
+    for (const std::string command : {"signal s", "pause q", "notify c 1", "work q -- true",
+                                      "lock run l -- true", "check --repair", "check", "metrics"}) {
+        EXPECT_EQ(run("skein " + command).code, 3) << command;
+        EXPECT_EQ(run("skein --schema mistyped " + command).code, 3) << command;
+    }
+    EXPECT_THAT(output_of("skein enqueue q 1"), HasSubstr("creating a new database"));
 }
 
 TEST_F(CommandOnPostgres, DryRunOfPruneNeedsNoFile)
@@ -118,7 +133,7 @@ TEST_F(CommandOnPostgres, MoveEverythingFromAFileAndBack)
 server="${SKEIN_DB}_moved"
 psql -q "$SKEIN_DB" -c "CREATE SCHEMA ${server##*=}"
 export SKEIN_DB=app.db
-skein enqueue q 1 2 > /dev/null
+skein enqueue q 1 2 > /dev/null 2>&1
 claim=$(skein claim q --lease 1h | head -n 1)
 skein move "$server" || echo $?
 skein release "$claim"
@@ -158,7 +173,7 @@ TEST_F(CommandOnPostgres, LongRunningCommandsSurviveAnOutage)
         return line.has_value();
     };
     server.kill();
-    const std::array commands{start("stream tail t --after 1"), start("listen news"),
+    const std::array commands{start("stream tail t --after-offset 1"), start("listen news"),
                               start("stream tail t --consumer c"), start("stats --watch")};
     for (const auto& command : commands) {
         EXPECT_TRUE(read_until(*command, "trying again"));

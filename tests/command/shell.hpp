@@ -23,9 +23,11 @@ struct script_end {
 };
 
 /// Runs shell scripts as a user does: `skein` is in the path, SKEIN_DB names a database of the
-/// test's own, and the working directory is empty at first.
+/// test's own, and the working directory has nothing else at first.
 class shell : public ::testing::Test {
 protected:
+    void SetUp() override { output_of("skein init"); }
+
     /// Runs a script to its end.
     script_end run(std::string_view script) const;
 
@@ -37,6 +39,12 @@ protected:
 
     temporary_directory folder_;
     std::string database_ = folder_ / "app.db";
+};
+
+/// A shell whose database does not exist yet.
+class empty_shell : public shell {
+protected:
+    void SetUp() override {}
 };
 
 } // namespace skein::support

@@ -121,7 +121,7 @@ class UnderSystemd(unittest.TestCase):
         self.application("enqueue other 1 --attempts 1")
         self.application("work other --until-empty -- false")
         self.assertNotEqual(self.application("--json dead ls other"), "")
-        self.sh("echo SKEIN_OPTIONS=--dead 1s > /etc/default/skein-prune")
+        self.sh("echo SKEIN_OPTIONS=--dead-older-than 1s > /etc/default/skein-prune")
         self.override("skein-prune.timer", "[Timer]\nOnActiveSec=3\nAccuracySec=1\n")
         self.sh("systemctl start skein-work@mail")
         eventually(lambda: self.application("--json dead ls other", check=False) == "")

@@ -16,15 +16,25 @@ TEST_F(CommandWork, GivesEachJobToACommand)
 skein enqueue q '{"a":1}' 2 --header tenant=7 > /dev/null
 skein work q --until-empty -- sh -c '
     echo "$SKEIN_QUEUE $SKEIN_JOB_ID $SKEIN_ATTEMPT/$SKEIN_MAX_ATTEMPTS $SKEIN_HEADER_tenant: $(cat)"'
-skein find q || echo done)sh"),
+skein jobs q || echo done)sh"),
               "q 1 1/10 7: {\"a\":1}\nq 2 1/10 7: 2\ndone\n");
+}
+
+TEST_F(CommandWork, UntilEmptyWaitsForPermitsButNotForAPause)
+{
+    EXPECT_EQ(output_of(R"sh(
+{ skein enqueue q 1 2 3; skein configure q --rate 10/s; skein pause q; } > /dev/null
+skein work q --until-empty -- cat
+skein resume q > /dev/null
+skein work q --until-empty -- cat; echo)sh"),
+              "skein: the queue is paused, and has jobs left: 3 held\n123\n");
 }
 
 TEST_F(CommandWork, ExitCode75SnoozesTheJobWithoutUsingAnAttempt)
 {
     EXPECT_EQ(output_of("skein enqueue q 1 --attempts 1; skein work q --until-empty --later 1h -- "
-                        "sh -c 'exit 75'; skein find q --state scheduled --json | wc -l"),
-              "1\n1\n");
+                        "sh -c 'exit 75'; skein jobs q --state scheduled --json | wc -l"),
+              "1\nskein: nothing is due, but jobs are left: 1 scheduled\n1\n");
 }
 
 TEST_F(CommandWork, TriesAFailedJobAgainUntilItsAttemptsAreUsedUp)
@@ -75,14 +85,16 @@ skein publish cid 1 --routing-key other
 skein group work --until-empty --concurrency 4 --routing-key other -- sh -c 'echo "$SKEIN_GROUP"'
 skein group work --until-empty --concurrency 4 -- \
     sh -c 'echo "$SKEIN_GROUP $SKEIN_HEADER_tenant $(cat)"' | sort -s -k 1,1)sh"),
-              "cid\nann 7 first text\nann 7 second\nben  1\nben  2\nben  3\n");
+              "cid\nskein: nothing is due for this worker, but messages are left: "
+              "5 waiting, 0 in flight, 0 parked\n"
+              "ann 7 first text\nann 7 second\nben  1\nben  2\nben  3\n");
 }
 
 TEST_F(CommandWork, MovesPermanentlyFailedMessagesToAQueue)
 {
     EXPECT_EQ(output_of(R"sh(
 skein publish ann bad good
-skein group work --until-empty --backoff 0 --dead lost --attempts 2 -- \
+skein group work --until-empty --backoff 0 --dead-queue lost --attempts 2 -- \
     sh -c 'read -r text; echo "$text"; [ "$text" = good ]' 2> errors
 sed "s|$SKEIN_DB: ||" errors
 skein dead ls lost --json | grep -o '"last_error":"exit code 1"\|"payload":"bad"')sh"),
@@ -111,7 +123,7 @@ TEST_F(CommandWork, FinishesTheRunningJobAfterSigterm)
     output_of("echo end > go");
     EXPECT_EQ(worker.read_line(), "end");
     EXPECT_EQ(worker.wait(), 0);
-    EXPECT_EQ(output_of("skein find q --json | grep -c pending"), "1\n");
+    EXPECT_EQ(output_of("skein jobs q --json | grep -c pending"), "1\n");
 }
 
 TEST_F(CommandWork, GivesBackAJobThatOutlastsTheGracePeriod)
@@ -125,7 +137,7 @@ TEST_F(CommandWork, GivesBackAJobThatOutlastsTheGracePeriod)
     }
     EXPECT_EQ(worker.wait(), 0);
     EXPECT_EQ(run("kill -0 " + command + " 2>/dev/null").code, 1);
-    EXPECT_EQ(output_of("skein find q --json | grep -c pending"), "1\n");
+    EXPECT_EQ(output_of("skein jobs q --json | grep -c pending"), "1\n");
 }
 
 TEST_F(CommandWork, KilledWorkerLosesNothingAndLeavesNoCommandBehind)
@@ -145,13 +157,14 @@ TEST_F(CommandWork, KilledWorkerLosesNothingAndLeavesNoCommandBehind)
     EXPECT_THAT(seen, ::testing::UnorderedElementsAre("1", "2", "3"));
     ::kill(next.id(), SIGTERM);
     EXPECT_EQ(next.wait(), 0);
-    EXPECT_EQ(run("skein find q").code, 1);
+    EXPECT_EQ(run("skein jobs q").code, 1);
 }
 
 TEST_F(CommandWork, TwoProcessesShareTheJobs)
 {
     EXPECT_EQ(output_of("seq 200 | skein enqueue q; for i in 1 2; do skein work q --until-empty "
-                        "--concurrency 4 -- cat >> done & done; wait; grep -o . done | wc -l"),
+                        "--concurrency 4 -- cat >> done 2>> log & done; wait; "
+                        "grep -v 'jobs are left: . processing$' log; grep -o . done | wc -l"),
               "492\n");
 }
 
@@ -163,7 +176,7 @@ echo 'trap "exit 0" TERM; echo begun; sleep 1000 & wait' > polite)sh");
     EXPECT_EQ(stopped.read_line(), "begun");
     ::kill(stopped.id(), SIGTERM);
     EXPECT_EQ(stopped.wait(), 0);
-    EXPECT_EQ(output_of("skein find q --json | grep -c pending"), "1\n");
+    EXPECT_EQ(output_of("skein jobs q --json | grep -c pending"), "1\n");
 
     output_of("skein work q --until-empty --time-limit 200ms -- sh polite");
     EXPECT_THAT(output_of("skein dead ls q --json"), HasSubstr("the time limit has passed"));
@@ -177,7 +190,7 @@ echo 'trap "" TERM; echo begun; sleep 1000' > stubborn)sh");
     EXPECT_EQ(stopped.read_line(), "begun");
     ::kill(stopped.id(), SIGTERM);
     EXPECT_EQ(stopped.wait(), 0);
-    EXPECT_EQ(output_of("skein find q --json | grep -c pending"), "1\n");
+    EXPECT_EQ(output_of("skein jobs q --json | grep -c pending"), "1\n");
 }
 
 TEST_F(CommandWork, SavesNoOffsetForACommandThatItHasInterrupted)
@@ -259,7 +272,7 @@ TEST_F(CommandWork, GivesBackTheJobWhenWorkerAndCommandBothGetSigterm)
     ::kill(worker.id(), SIGTERM);
     ::kill(command, SIGTERM);
     EXPECT_EQ(worker.wait(), 0);
-    EXPECT_EQ(output_of("skein find q --json | grep -c pending"), "1\n");
+    EXPECT_EQ(output_of("skein jobs q --json | grep -c pending"), "1\n");
 }
 
 TEST_F(CommandWork, TrustsTheExitCodeOfACommandThatOthersHaveSignalled)
@@ -273,16 +286,16 @@ echo 'trap "exit $1" TERM; echo $$; sleep 1000 & wait' > polite)sh");
         ::kill(worker.id(), SIGTERM);
         ::kill(command, SIGTERM);
         EXPECT_EQ(worker.wait(), 0);
-        EXPECT_EQ(run("skein find q --json | grep -c pending").text, left);
+        EXPECT_EQ(run("skein jobs q --json | grep -c pending").text, left);
     }
 }
 
 TEST_F(CommandWork, SaysWhyACommandHasFailed)
 {
     const auto error_of = [this](const std::string& command) {
-        return output_of("skein enqueue q 1 --attempts 1; skein work q --until-empty -- " +
-                         command +
-                         " 2> /dev/null; skein dead ls q --json; skein dead purge q --all --yes");
+        return output_of(
+            "skein enqueue q 1 --attempts 1; skein work q --until-empty -- " + command +
+            " 2> /dev/null; skein dead ls q --json; skein dead purge --queue q --all --yes");
     };
     EXPECT_THAT(error_of(R"(sh -c 'printf "TypeError\n  at main\n\nNode.js v20\n" >&2; exit 1')"),
                 HasSubstr(R"("last_error":"exit code 1: TypeError\n  at main\n\nNode.js v20")"));

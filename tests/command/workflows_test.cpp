@@ -63,23 +63,24 @@ TEST_F(CommandWorkflows, EnqueueHoldsAJobUntilItsDependenciesHaveFinished)
     EXPECT_EQ(output_of("skein enqueue a 1; skein enqueue b 2; "
                         "skein enqueue last --after 1 --after 2 3"),
               "1\n2\n3\n");
-    EXPECT_THAT(output_of("skein find last"), HasSubstr("held for other jobs"));
-    EXPECT_THAT(output_of("skein find last --json"), HasSubstr(R"("reason":"other_jobs")"));
+    EXPECT_THAT(output_of("skein jobs last"), HasSubstr("waits for job 2"));
+    EXPECT_THAT(output_of("skein jobs last --json"),
+                HasSubstr(R"("wait":{"kind":"jobs","awaited_job":2)"));
     EXPECT_THAT(output_of("skein why 3"),
                 AllOf(HasSubstr("the end of 2 jobs: 1, 2."), HasSubstr(": skein why 1\n")));
-    EXPECT_THAT(output_of("skein pause last; skein find last; skein resume last"),
-                HasSubstr("held by a pause and for other jobs"));
+    EXPECT_THAT(output_of("skein pause last; skein show 3; skein resume last"),
+                AllOf(HasSubstr("held by a pause"), HasSubstr("waits for job 2")));
     EXPECT_EQ(output_of("for queue in a last b last; do "
                         "skein work $queue --until-empty -- echo $queue; done"),
-              "a\nb\nlast\n");
+              "a\nskein: nothing is due, but jobs are left: 1 suspended\nb\nlast\n");
 }
 
 TEST_F(CommandWorkflows, EnqueueRunsAJobAfterAFailureOnlyIfAskedTo)
 {
     output_of("skein enqueue first 1; skein enqueue next 2 --after 1; "
-              "skein enqueue next 3 --after 1 --even-if-failed; skein cancel first 1");
+              "skein enqueue next 3 --after 1 --even-if-failed; skein cancel 1 --yes");
     EXPECT_EQ(output_of("skein work next --until-empty -- sh -c 'cat; echo'"), "3\n");
-    EXPECT_THAT(output_of("skein show next 2"),
+    EXPECT_THAT(output_of("skein show 2"),
                 AllOf(HasSubstr("dependency failed: "), HasSubstr("  1  dependency  cancelled\n")));
 }
 
@@ -88,18 +89,17 @@ TEST_F(CommandWorkflows, EnqueueRefusesAnUnknownInvalidOrMissingDependency)
     EXPECT_EQ(run("skein enqueue q 1 --after 7").code, 2);
     EXPECT_EQ(run("skein enqueue q 1 --after seven").code, 2);
     EXPECT_EQ(run("skein enqueue q 1 --even-if-failed").code, 2);
-    EXPECT_EQ(run("skein find q").code, 1);
+    EXPECT_EQ(run("skein jobs q").code, 1);
 }
 
 TEST_F(CommandWorkflows, SignalKeepsTheFirstValue)
 {
     EXPECT_EQ(run("skein signal a '[1,2]'"), (script_end{0, ""}));
-    EXPECT_EQ(
-        run("skein signal a 3"),
-        (script_end{1,
-                    "skein: nothing has changed: the signal 'a' was sent before, and is "
-                    "still kept with its earlier value. To correct that value, give --replace\n"}));
-    EXPECT_EQ(run("skein signal a --json"), (script_end{1, "{\"name\":\"a\",\"is_new\":false}\n"}));
+    EXPECT_EQ(run("skein signal a 3"),
+              (script_end{1, "skein: nothing has changed: the signal 'a' was sent before "
+                             "with another value. To correct that value, give --replace\n"}));
+    EXPECT_EQ(run("skein signal a '[1,2]' --json"),
+              (script_end{0, "{\"name\":\"a\",\"is_new\":false}\n"}));
     EXPECT_EQ(output_of("skein signal b --json"), "{\"name\":\"b\",\"is_new\":true}\n");
     EXPECT_THAT(run("skein signal c yes").text, HasSubstr("give --text"));
     output_of("skein signal c yes --text");
@@ -120,13 +120,13 @@ TEST_F(CommandWorkflows, ShowPrintsTheStepsOfAJobAndWhatItWaitsFor)
     add_order();
     drain_orders(await_approval);
     EXPECT_THAT(output_of("skein show 1"),
-                AllOf(ContainsRegex("waits_for +the end of the sleep 'cool off'\n"),
+                AllOf(ContainsRegex("wait +sleeps in 'cool off', ends in 24 h\n"),
                       ContainsRegex("function +charge +20[-0-9T:]+Z +<1 ms +.\"receipt\":7.\n"),
                       ContainsRegex("sleep +cool off [^\n]* waiting, ends in ")));
     time_->advance(24h);
     drain_orders(await_approval);
-    EXPECT_THAT(output_of("skein show orders 1"),
-                AllOf(ContainsRegex("waits_for +the signal 'approval'\n"),
+    EXPECT_THAT(output_of("skein show 1"),
+                AllOf(ContainsRegex("wait +waits for the signal 'approval'\n"),
                       ContainsRegex("sleep +cool off [^\n]* 24 h +\n"),
                       ContainsRegex("signal +reminder [^\n]* timed out\n"),
                       ContainsRegex("signal +approval [^\n]* waiting\n")));
@@ -138,7 +138,7 @@ TEST_F(CommandWorkflows, ShowPrintsTheStepsOfAJobAndWhatItWaitsFor)
     output_of("skein signal approval '{\"by\":\"ann\"}'");
     drain_orders(await_approval);
     const auto job = nlohmann::json::parse(output_of("skein show 1 --json"));
-    EXPECT_EQ(job["waits_for"], "sleep");
+    EXPECT_EQ(job["wait"]["kind"], "sleep");
     ASSERT_EQ(job["steps"].size(), 5U);
     EXPECT_EQ(job["steps"][0]["value"]["receipt"], 7);
     EXPECT_EQ(job["steps"][1]["duration_s"], 86400);
@@ -158,13 +158,13 @@ TEST_F(CommandWorkflows, ShowPrintsParentsChildrenAndDependents)
     output_of("skein enqueue mail 1 --after 2");
     EXPECT_THAT(output_of("skein show 2"), ContainsRegex("parent +1\ndependents +152\n"));
     EXPECT_THAT(output_of("skein show 1"),
-                AllOf(ContainsRegex("waits_for +the end of 150 jobs\n"),
+                AllOf(ContainsRegex("wait +waits for job 151 .150 jobs in all.\n"),
                       HasSubstr("  2  child     awaited\n"),
                       HasSubstr("These are 100 of 150 jobs. Awaited: 150.\n")));
 
-    output_of("skein cancel pages $(seq 3 151)");
+    output_of("skein cancel $(seq 3 151)");
     const auto job = nlohmann::json::parse(output_of("skein show 1 --json"));
-    EXPECT_EQ(job["waits_for"], "jobs");
+    EXPECT_EQ(job["wait"]["kind"], "jobs");
     EXPECT_EQ(job["dependency_count"], 150);
     EXPECT_EQ(job["awaited_count"], 1);
     EXPECT_EQ(job["dependencies"][0].dump(), R"({"id":2,"is_awaited":true,"is_child":true})");
@@ -181,11 +181,10 @@ TEST_F(CommandWorkflows, SignalReplacesAValueThatHasKilledAJob)
     output_of("skein enqueue orders 1 --attempts 1; skein signal 'zip code'");
     time_->advance(1h);
     drain_orders(handler);
-    EXPECT_THAT(
-        output_of("skein why 1"),
-        HasSubstr("skein signal 'zip code' VALUE --replace; skein dead redrive orders 1\n"));
+    EXPECT_THAT(output_of("skein why 1"),
+                HasSubstr("skein signal 'zip code' VALUE --replace; skein dead redrive 1\n"));
     EXPECT_EQ(run("skein signal 'zip code' --replace").code, 2);
-    EXPECT_EQ(output_of("skein signal 'zip code' 2134 --replace; skein dead redrive orders 1"),
+    EXPECT_EQ(output_of("skein signal 'zip code' 2134 --replace; skein dead redrive 1"),
               "replaced; jobs that have received the earlier value keep it\n1 redriven\n");
     drain_orders(handler);
     EXPECT_EQ(output_of("skein result 1"), "02134\n");
@@ -194,12 +193,16 @@ TEST_F(CommandWorkflows, SignalReplacesAValueThatHasKilledAJob)
 TEST_F(CommandWorkflows, EndWaitEndsASleep)
 {
     add_order();
-    EXPECT_EQ(
-        run("skein end-wait 1"),
-        (script_end{1, "skein: nothing has changed: job 1 is not suspended. See: skein why 1\n"}));
+    EXPECT_EQ(run("skein end-wait 1"),
+              (script_end{1, "skein: job 1 is pending, not suspended. See: skein why 1\n"}));
     drain_orders(await_approval);
     EXPECT_THAT(output_of("skein why 1"), HasSubstr("end the sleep: skein end-wait 1\n"));
-    EXPECT_EQ(output_of("skein end-wait 1 --json"), "{\"id\":1,\"was_suspended\":true}\n");
+    for (const std::string selection : {"1", "--queue orders --all"}) {
+        const script_end end = run("skein change --delay 0 " + selection);
+        EXPECT_EQ(end.code, 1);
+        EXPECT_THAT(end.text, HasSubstr("skein end-wait 1\n"));
+    }
+    EXPECT_EQ(output_of("skein end-wait 1 --json"), "{\"woken\":1}\n");
     time_->advance(1h); // past the command's own clock
     drain_orders(await_approval);
     EXPECT_THAT(output_of("skein why 1"), HasSubstr("waits for the signal"));
@@ -209,10 +212,11 @@ TEST_F(CommandWorkflows, AWaitForJobsShowsItsTimeLimitAndCanBeEnded)
 {
     add_order();
     split_orders();
-    EXPECT_THAT(output_of("skein show 1"), AllOf(ContainsRegex("waits_for +the end of 2 jobs\n"),
-                                                 HasSubstr("waiting, times out in 24 h\n")));
+    EXPECT_THAT(output_of("skein show 1"),
+                AllOf(ContainsRegex("wait +waits for job 3, times out in 24 h .2 jobs in all.\n"),
+                      HasSubstr("waiting, times out in 24 h\n")));
     EXPECT_THAT(output_of("skein show 1 --json"),
-                AllOf(HasSubstr(R"("waits_for":"jobs")"), HasSubstr(R"("deadline":)")));
+                AllOf(HasSubstr(R"("wait":{"kind":"jobs")"), HasSubstr(R"("deadline_at":)")));
     EXPECT_THAT(output_of("skein why 1"), AllOf(HasSubstr("2 jobs: 2, 3; it times out in 2"),
                                                 HasSubstr(": skein why 2, or skein end-wait 1\n"),
                                                 Not(HasSubstr("not due"))));
@@ -238,18 +242,22 @@ TEST_F(CommandWorkflows, CancelSparesChildrenAndSaysHowToCancelThem)
 {
     add_order();
     split_orders();
-    EXPECT_EQ(run("skein cancel pages 1 --with-descendants"), (script_end{1, "0 cancelled\n"}));
-    EXPECT_EQ(run("skein cancel orders 1 --with-descendants --dry-run").code, 2);
-    EXPECT_EQ(output_of("skein cancel orders 1"),
+    const std::string losses = "This also cancels 2 descendants, and discards 2 steps.";
+    EXPECT_EQ(run("skein cancel 1 --with-descendants"),
+              (script_end{2, "skein: Cancel 1 job? " + losses + " Continue? If so, give --yes\n"}));
+    EXPECT_THAT(output_of("skein cancel 1 --with-descendants --dry-run"), HasSubstr(losses));
+    EXPECT_THAT(run("skein cancel 1").text, HasSubstr("This also discards 2 steps."));
+    EXPECT_EQ(output_of("skein cancel 1 --yes"),
               "1 cancelled\nskein: the children of a cancelled job continue. To cancel them: skein "
-              "cancel orders 1 --with-descendants\n");
+              "cancel 1 --with-descendants\n");
     EXPECT_THAT(output_of("skein show 2"), ContainsRegex("parent +1 .has ended.\n"));
     EXPECT_THAT(output_of("skein show 2 --json"), HasSubstr(R"("parent_has_ended":true)"));
-    EXPECT_EQ(output_of("skein cancel orders 1 --with-descendants"), "2 cancelled\n");
+    EXPECT_EQ(output_of("skein cancel 1 --with-descendants --yes"), "2 cancelled\n");
 
     add_order();
     split_orders();
-    EXPECT_EQ(output_of("skein cancel orders --all --yes --with-descendants"), "3 cancelled\n");
+    EXPECT_EQ(output_of("skein cancel --queue orders --all --yes --with-descendants"),
+              "3 cancelled\n");
 }
 
 TEST_F(CommandWorkflows, ChangeDiscardsStepsOnlyIfAskedTo)
@@ -257,14 +265,12 @@ TEST_F(CommandWorkflows, ChangeDiscardsStepsOnlyIfAskedTo)
     add_order();
     add_order();
     drain_orders(await_approval);
-    EXPECT_THAT(output_of("skein change orders 1 --set-payload 7; skein show 1"),
-                HasSubstr("charge"));
-    EXPECT_EQ(run("skein change pages 1 --start-over"),
-              (script_end{1, "0 changed, 0 steps discarded\n"}));
-    EXPECT_EQ(output_of("skein change orders 1 --start-over"), "1 changed, 2 steps discarded\n");
+    EXPECT_THAT(output_of("skein change 1 --set-payload 7; skein show 1"), HasSubstr("charge"));
+    EXPECT_THAT(run("skein change 1 --start-over").text, ContainsRegex("discards 2 steps.*--yes"));
+    EXPECT_EQ(output_of("skein change 1 --start-over --yes"), "1 changed, 2 steps discarded\n");
     EXPECT_THAT(output_of("skein show 1"), Not(HasSubstr("charge")));
-    EXPECT_EQ(run("skein change orders --all --start-over").code, 2);
-    EXPECT_EQ(output_of("skein change orders --all --start-over --yes --json"),
+    EXPECT_EQ(run("skein change --queue orders --all --start-over").code, 2);
+    EXPECT_EQ(output_of("skein change --queue orders --all --start-over --yes --json"),
               "{\"changed\":2,\"discarded_steps\":2}\n");
 }
 
@@ -284,15 +290,6 @@ TEST_F(CommandWorkflows, ShowPrintsTheErrorOfAStoredFailure)
     const auto job = nlohmann::json::parse(output_of("skein show 1 --json"));
     EXPECT_EQ(job["steps"][0]["error"], "no truck");
     EXPECT_FALSE(job["steps"][0].contains("value"));
-}
-
-TEST_F(CommandWorkflows, ShowPrefersAQueueWithANumericNameToAJobId)
-{
-    output_of("skein enqueue mail 1; skein enqueue 1 2");
-    EXPECT_THAT(output_of("skein show 1 --json"), HasSubstr(R"("kind":"queue")"));
-    EXPECT_THAT(output_of("skein show 2 --json"), HasSubstr(R"("id":2,"queue":"1")"));
-    EXPECT_EQ(run("skein show 3"),
-              (script_end{1, "skein: no job 3 is stored. To learn why: skein why 3\n"}));
 }
 
 TEST_F(CommandWorkflows, StepsCannotControlATerminalOrBreakJson)

@@ -219,6 +219,7 @@ TEST_F(InsideACallback, OtherQueueAndDatabaseVerbsAreRefused)
     expect_refused("wait", [&] { return results.wait(1); });
     expect_refused("wait_within", [&] { return results.wait_within(1s, 1); });
     expect_refused("wait_many", [&] { return results.wait_many({}); });
+    expect_refused("has_tables", [&] { return database_.has_tables(); });
     expect_refused("ping", [&] { return database_.ping(); });
     expect_refused("results prune", [&] { return results.prune(); });
     const job_fence fence = claimed.detach();

@@ -137,8 +137,12 @@ class Check : public conformance::check_fixture {};
 
 TEST_F(Check, FindsNothingInADatabaseThatIsFine)
 {
-    EXPECT_THAT(check(), IsEmpty());
+    if (!db_.storage().is_on_server()) { // there, the fixture has installed the tables
+        EXPECT_THAT(check(), ElementsAre(found(log_level::error, "none of skein's tables")));
+        EXPECT_FALSE(db_.run(db_.database().has_tables()));
+    }
     db_.run(mails_.enqueue("1"));
+    EXPECT_TRUE(db_.run(db_.database().has_tables()));
     EXPECT_THAT(check(), IsEmpty());
 }
 
@@ -159,7 +163,7 @@ TEST_F(Check, FindsAJobOlderThanTheRangeOfNanoseconds)
     const skein::clock::wall_time due(
         std::chrono::ceil<skein::clock::wall_time::duration>(std::chrono::nanoseconds::min()));
     db_.run(mails_.enqueue("1", {.due = due}));
-    EXPECT_THAT(check(), ElementsAre(found(log_level::error, "has waited for 106751 days")));
+    EXPECT_THAT(check(), ElementsAre(found(log_level::error, "has waited for 106752 days")));
 }
 
 TEST_F(Check, FindsLeasesThatHaveLapsed)

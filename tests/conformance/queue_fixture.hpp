@@ -51,34 +51,20 @@ protected:
         return found ? *std::move(found) : job_info();
     }
 
-    /// "pending", "scheduled", "processing", "finished", "dead: <last error>" or "gone".
+    /// The name of the state, "dead: <last error>" or "gone".
     std::string state_of(std::int64_t id)
     {
         const std::optional<job_info> found = db_.run(db_.database().find_job(id));
-        switch (found ? found->state : job_state::other) {
-        case job_state::pending:
-            return "pending";
-        case job_state::scheduled:
-            return "scheduled";
-        case job_state::processing:
-            return "processing";
-        case job_state::finished:
-            return "finished";
-        case job_state::dead:
+        if (found && found->state == job_state::dead) {
             return "dead: " + found->last_error.value_or("NULL");
-        default:
-            return found ? "other" : "gone";
         }
+        return found ? to_string(found->state) : "gone";
     }
 
     queue_counts counts() { return db_.run(queue_.counts()); }
 
     /// How many jobs of the queue wait or run.
-    std::size_t live_jobs()
-    {
-        const queue_counts jobs = counts();
-        return jobs.pending + jobs.scheduled + jobs.processing;
-    }
+    std::size_t live_jobs() { return counts().live(); }
 
     /// With few attempts, a test soon reaches the last one.
     skein::queue queue_ = db_.database().queue("q", {.max_attempts = 3});

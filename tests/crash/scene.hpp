@@ -136,7 +136,7 @@ private:
     void expect_nothing_left(const auto& db, const ledger& told) const
     {
         const queue_counts jobs = sync_wait(db.queue("jobs").counts());
-        EXPECT_EQ(jobs.pending + jobs.scheduled + jobs.processing + jobs.dead, 0U);
+        EXPECT_EQ(jobs.live() + jobs.dead, 0U);
         EXPECT_TRUE(
             sync_wait(db.queue("jobs").enqueue("1", {.unique = {.key = "100"}})).is_created())
             << "the key of the first job is free";

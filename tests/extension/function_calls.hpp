@@ -98,6 +98,8 @@ inline constexpr const char* reading_calls[] = {
     "skein_transport_bootstrap()", // where the tables are there
     "skein_transport_bootstrap('harel')",
     "* FROM skein_result(1)",
+    "skein_job_state(1)",
+    "* FROM skein_counts('q')",
     "* FROM skein_settings('q')",
     "* FROM skein_settings_of_key('q', 'k')",
     "* FROM skein_read_events('t')",

@@ -189,7 +189,7 @@ void open_with_queues(short_of_memory& program)
 std::size_t count_jobs(short_of_memory& program, const skein::queue& queue)
 {
     const skein::queue_counts counts = program.run([&] { return queue.counts(); }).value();
-    return counts.pending + counts.scheduled + counts.processing;
+    return counts.live();
 }
 
 TEST_P(MemoryShortage, IsSafeWhileOpening)

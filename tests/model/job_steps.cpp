@@ -58,8 +58,7 @@ std::string player::describe_jobs()
     for (const job_info& info : live) {
         text += describe(info);
         if (shows_states) {
-            text +=
-                info.is_held ? " held" : " state=" + std::to_string(static_cast<int>(info.state));
+            text += ' ' + to_string(info.state);
         }
     }
     // `queue::next_due` may be too early behind this many jobs that cannot run again. The step that
@@ -295,7 +294,7 @@ void player::sweep_and_count()
 {
     said_ << "sweep: " << run(jobs().sweep_expired());
     const queue_counts counts = run(jobs().counts());
-    said_ << ", " << counts.pending + counts.scheduled << " wait, " << counts.processing << " run, "
+    said_ << ", " << counts.live() - counts.processing << " wait, " << counts.processing << " run, "
           << counts.lapsed << " have lapsed, " << counts.dead << " are dead, " << counts.finished
           << " are kept";
     for (const job_info& letter :

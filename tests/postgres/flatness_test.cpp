@@ -386,7 +386,8 @@ TEST_F(PostgresFlatness, CostOfEndingAChildDoesNotGrowWithItsSiblings)
         const auto ids = sync_wait(parent->enqueue_children("work", children, work));
         EXPECT_THROW(sync_wait(parent->wait_all(ids)), suspension);
         parent.reset();
-        support::wait_until([&] { return sync_wait(parents.find(parent_id)).value().is_held; });
+        support::wait_until(
+            [&] { return sync_wait(parents.find(parent_id)).value().wait.has_value(); });
         pass(children, count);
         const job child = sync_wait(children.claim({.worker = "w"}));
         EXPECT_FALSE(sync_wait(parents.try_claim()));

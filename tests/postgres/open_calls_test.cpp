@@ -101,6 +101,7 @@ const std::vector<std::string> other_sql_calls{
     "skein_extend(3, 'w', 1)",
     "skein_result(7), skein_result(11) AS live, skein_signal('own')",
     "skein_settings('q'), skein_settings_of_key('q', 'own')",
+    "skein_job_state(1), skein_counts('q')",
     R"(skein_report('own', '{"queue":"q","finished":1}'))",
     "skein_listen('queue', 'q'), skein_next_claim_in(), skein_end_wait()",
     "skein_publish_message('leased', '1'), skein_publish_message('free', '1') AS free",

@@ -134,6 +134,8 @@ void capacities::on_event(const process& host, const job_event& event)
     const bool has_died = what == "failed" || what == "exhausted" || what == "abandoned";
     if (what == "enqueued") {
         enqueued_.insert(event.id);
+    } else if (what == "dropped") {
+        require(dropped_.insert(event.id).second, name_of_job(event.id) + " is dropped twice");
     } else if (what == "acked" || has_died || what == "cancelled") {
         ended_.insert(event.id);
         deaths_ += has_died ? 1 : 0;
@@ -209,7 +211,7 @@ asio::awaitable<void> capacities::enqueue(producer* self)
         const std::vector<enqueued_job> added = co_await target.enqueue_many(jobs);
         self->first_id = added.front().id;
         for (const auto& [id, outcome] : added) {
-            if (outcome == enqueue_outcome::dropped) { // it has no event
+            if (outcome == enqueue_outcome::dropped) { // it has no other event
                 require(enqueued_.insert(id).second,
                         name_of_job(id) + " is both enqueued and dropped");
             }
@@ -271,11 +273,11 @@ asio::awaitable<void> capacities::inspect(database db)
 
 void capacities::check_usage(const queue_usage& usage, const queue_counts& counts)
 {
-    require(std::cmp_equal(usage.jobs, counts.pending + counts.scheduled + counts.processing) &&
-                (usage.jobs == 0) == (usage.bytes == 0),
+    require(std::cmp_equal(usage.jobs, counts.live()) && (usage.jobs == 0) == (usage.bytes == 0),
             "the usage differs from the jobs");
     require(std::ssize(enqueued_) - std::ssize(ended_) == usage.jobs + usage.dropped_jobs,
             "the number of drops is wrong");
+    require(std::ssize(dropped_) == usage.dropped_jobs, "the observers have missed a drop");
     require(may_have_dropped_ || usage.dropped_jobs == usage_.dropped_jobs,
             "a job was dropped against the policy");
     require(std::cmp_equal(counts.dead, deaths_ - usage.dropped_dead_letters),

@@ -112,11 +112,37 @@ bool is_true(const stage& parts, const std::list<worker>& workers, const item_re
     return false;
 }
 
+/// Whether a reason accounts for a state. Since each reason is checked, so is the state.
+bool explains(reason_kind kind, job_state state)
+{
+    using enum reason_kind;
+    switch (state) {
+    case job_state::scheduled:
+        return kind == not_due || kind == expired;
+    case job_state::held:
+        return kind == paused || kind == key_full || kind == rate_limited || kind == expired;
+    case job_state::suspended:
+        return kind == sleeping || kind == awaits_signal || kind == awaits_jobs || kind == expired;
+    default:
+        return true;
+    }
+}
+
 } // namespace
 
 void check_explanation(const stage& parts, const std::list<worker>& workers, std::int64_t id,
                        const job_explanation& explanation)
 {
+    const std::optional<job_info>& job = explanation.job;
+    const auto explains_state = [&](const job_reason& reason) {
+        return explains(reason.kind, job->state);
+    };
+    if (job && !(job->wait && job->wait->is_over) &&
+        std::ranges::none_of(explanation.reasons, explains_state)) {
+        const std::string name = name_of_job(id);
+        parts.surroundings.fail("no reason says why " + name + " is " + to_string(job->state),
+                                {name});
+    }
     for (const job_reason& reason : explanation.reasons) {
         if (!is_true(parts, workers, parts.book.job(id), reason)) {
             const std::string name = name_of_job(id);

@@ -22,6 +22,21 @@ countdown delay_from_now(const world& clocks, duration length)
     return delay;
 }
 
+/// For how long a job was given back without a failure. Absent for other events.
+std::optional<duration> release_delay(const job_event& event)
+{
+    if (const auto* const release = std::get_if<job_event::released>(&event.what)) {
+        return release->delay;
+    }
+    if (const auto* const suspension = std::get_if<job_event::suspended>(&event.what)) {
+        constexpr duration century = std::chrono::days{365 * 100};
+        return suspension->time_left.value_or(suspension->wait == step_kind::jobs ? duration::zero()
+                                                                                  : century);
+    }
+    const bool is_held = std::holds_alternative<job_event::held>(event.what);
+    return is_held ? std::optional(duration::zero()) : std::nullopt;
+}
+
 /// A release and the next claim of its job may use two connections to a server, and be answered in
 /// either order. Only a release lets a claim have the same attempt as the claim before it, or the
 /// first.
@@ -84,7 +99,7 @@ void ledger::on_job(process& host, const job_event& event)
     item_record& subject = items_[name];
     if (has_overtaken_release(subject, host, event)) {
         anticipate_release(host, subject);
-    } else if (what == "released" && subject.awaited_releases != 0) {
+    } else if (release_delay(event) && subject.awaited_releases != 0) {
         world_.note(name, "released before its latest claim, as " + host.name + " is told");
         --subject.awaited_releases;
         return;
@@ -96,9 +111,9 @@ void ledger::on_job(process& host, const job_event& event)
     if (subject.id == 0) {
         on_enqueued(event.id, {.queue = std::string(event.queue)});
     }
-    if (what == "enqueued" || what == "scheduled") {
+    if (what == "enqueued" || what == "fired") {
         world_.note(name, what + ", as " + host.name + " is told");
-        scheduled_jobs += what == "scheduled" ? 1U : 0U;
+        scheduled_jobs += what == "fired" ? 1U : 0U;
         return;
     }
     on_event(host, name, what);
@@ -110,8 +125,8 @@ void ledger::on_job(process& host, const job_event& event)
         on_job_claimed(subject, *claim);
     } else if (const auto* const retry = std::get_if<job_event::retried>(&event.what)) {
         on_job_retried(subject, retry->delay);
-    } else if (const auto* const release = std::get_if<job_event::released>(&event.what)) {
-        on_job_released(subject, release->delay);
+    } else if (const std::optional<duration> delay = release_delay(event)) {
+        on_job_released(subject, *delay);
     } else if (what == "dependency_failed") {
         flows.on_dependency_failed(subject);
     } else if (what == "acked") {
@@ -275,6 +290,9 @@ bool ledger::is_true(const std::string& what, item_record& item, const process& 
     }
     if (what == "dependency_failed") {
         return !item.has_ended();
+    }
+    if (what == "suspended") {
+        return item.claims.back().wait.has_value();
     }
     if (what == "redriven") {
         return item.is_dead;

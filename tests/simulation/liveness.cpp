@@ -194,7 +194,7 @@ asio::awaitable<void> liveness::look_for_work(database db)
     for (const std::string& name : all_queues) {
         const queue source = db.queue(name);
         const queue_counts counts = co_await source.counts();
-        left += counts.pending + counts.scheduled + counts.processing;
+        left += counts.live();
     }
     const transport groups = db.transport();
     const list_page<transport_group> with_messages = co_await groups.groups();

@@ -79,7 +79,7 @@ class Fixture(unittest.TestCase):
     def records(self, *arguments):
         """The command's exit code is 1 if there are none."""
         done = subprocess.run([SKEIN, "--db", self.address[0], "--json", *map(str, arguments)], capture_output=True)
-        self.assertIn(done.returncode, (0, 1, 2) if arguments[0] == "check" else (0, 1), done.stderr)
+        self.assertIn(done.returncode, {"check": (0, 1, 2), "result": (0, 1, 4, 5)}.get(arguments[0], (0, 1)), done.stderr)
         return [json.loads(line) for line in done.stdout.splitlines()]
 
     def start(self, *command, **options):

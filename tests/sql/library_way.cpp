@@ -133,6 +133,15 @@ void add_producers(function_table& table, const skein::database& db)
         const auto job = sync_wait(db.find_job(call[0]));
         return single(job && sync_wait(db.queue(job->queue).cancel(job->id)));
     };
+    table["job_state"] = [&](json& call) {
+        const auto job = sync_wait(db.find_job(call[0]));
+        return single(job ? json(to_string(job->state)) : json());
+    };
+    table["counts"] = [&](json& call) {
+        const skein::queue_counts jobs = sync_wait(db.queue(text(call[0])).counts());
+        return json::array({json{jobs.pending, jobs.scheduled, jobs.held, jobs.suspended,
+                                 jobs.processing, jobs.finished, jobs.dead}});
+    };
     table["signal"] = [&](json& call) {
         const auto value = value_or<std::string>(call[1], "null");
         return single(sync_wait(db.signal(text(call[0]), value, time_to_live(call[2]["ttl_s"]))));

@@ -12,24 +12,24 @@ import unittest
 from pathlib import Path
 
 from fixture import ENGINE, LIBRARY_WAY, ROOT, Fixture
-from intended_breaks import LOST_FACTS, REFUSED_CALLS, REFUSED_RELEASES, REFUSED_SERVER_CALLS
+from intended_breaks import LOST_FACTS, REFUSED_CALLS, REFUSED_RELEASES, REFUSED_SERVER_CALLS, after_renaming
 from newer_release import SCRIPTS, column_of, revision_name
 
 FILE_NAME = f"{ENGINE}_interface.json"
 
 # Each command finds what the earlier ones have left.
 JSON_COMMANDS = [
-    "enqueue q 1 2 --attempts 1 --header a=b --expires 1d", "claim q --lease 1h", "stop q 1", "find q",
+    "enqueue q 1 2 --attempts 1 --header a=b --expires 1d", "claim q --lease 1h", "stop 1", "jobs q",
     "work q --until-empty -- false", "dead ls q", "dead errors q", "result 2", "enqueue q 3 --after 1", "show 3", "why 3",
-    "enqueue q 4", "change q 4 --set-priority 1", "cancel q 3", "signal s",
+    "enqueue q 4", "change 4 --set-priority 1", "cancel 3", "signal s",
     "configure q --concurrency 9 --key-concurrency 9 --rate 9/s --max-jobs 9 --max-bytes 99 --max-dead-letters 9",
-    "publish g 1", "group ls", "group show g", "notify c 1", "stream publish t 1 --key k", "stream read t",
-    "stream tail t --consumer c -n 1", "stream consumers t", "stream trim t --passed --dry-run",
+    "publish g 1", "group ls", "group show g", "notify c 1", "stream publish t 1 --event-key k", "stream read t",
+    "stream tail t --consumer c -n 1", "stream consumers t", "stream prune t --passed --dry-run",
     "schedule add s q @yearly --missed skip --expires 1d --runs 9", "schedule fire s", "schedule ls", "schedule next",
-    "cron @daily", "workers", "ls", "show", "stats", "check --max-dead 0", "prune",
+    "cron @daily", "workers", "ls", "info", "stats", "check --max-dead 0", "prune",
     "schema", "backup <copy>", "group repair",
     "publish h 1 2", "group work --until-empty --backoff 10000d -- false", "group show h", "group skip h 2",
-    "group unpark g", "dead redrive harel --all", "dead purge harel --all --yes",
+    "group unpark g", "dead redrive --queue harel --all", "dead purge --queue harel --all --yes",
     "enqueue r 5", "work r --until-empty --result -- echo 6", "result 7"]
 
 # Some metrics appear only beside an overdue schedule, or a backlog that is too large to count.
@@ -79,6 +79,29 @@ def members_of(value):
     return set()
 
 
+def named_values(value):
+    """The members at any depth, except inside of the user's own data."""
+    if isinstance(value, list):
+        for element in value:
+            yield from named_values(element)
+    elif isinstance(value, dict):
+        for name, member in value.items():
+            is_users = name in ("payload", "headers", "result", "value")
+            yield name, "" if is_users else member
+            if not is_users:
+                yield from named_values(member)
+
+
+def documented_members(line):
+    """The names in the rows that the manual's table of JSON has for a command line."""
+    section = (ROOT / "src/command/README.md").read_text().partition("## JSON")[2].partition("\n## ")[0]
+    names = set()
+    for commands, members in re.findall(r"(?m)^\| (.*) \| (.*) \|$", section):
+        if any(f"{line} ".startswith(f"{command} ") for command in re.findall("`(.*?)`", commands)):
+            names.update(re.findall("`(.*?)`", members), *map(documented_members, re.findall("those of `(.*?)`", members)))
+    return names
+
+
 def queries_of_build():
     embedded = Path(LIBRARY_WAY).parents[1] / "embedded"
     for header in re.findall(r'#include "(.*)"', (embedded / ENGINE / "sql/all_queries.hpp").read_text()):
@@ -99,7 +122,8 @@ class ReleasedInterface(Fixture):
     def prepared(self, query):
         """Prepares a query of the library. On a server, returns the types that it sends and receives."""
         if ENGINE == "sqlite":
-            self.db.execute("CREATE TEMP TABLE IF NOT EXISTS _skein_events (last)")
+            self.db.execute("CREATE TEMP TABLE IF NOT EXISTS _skein_events (last, watches_drops)")
+            self.db.execute("CREATE TEMP TABLE IF NOT EXISTS _skein_drops (id, queue, payload)")
             query = re.sub(r"IN (\?\d+)", r"IN (\1)", query).replace("<table>", "_honker_live")
             count = max(map(int, re.findall(r"\?(\d+)", query)), default=0)
             self.db.execute("EXPLAIN " + query, [None] * count).close()
@@ -134,10 +158,22 @@ class ReleasedInterface(Fixture):
         for line in JSON_COMMANDS:
             yield from self.facts_of_json(line)
 
-    def facts_of_json(self, line):
+    def records_of(self, line):
         records = self.records(*line.replace("<copy>", self.address[0] + ".copy").split())
-        return {f"skein {line}: member {name}" for name in members_of(records)
-                if not name.startswith("additions.")}  # the names of skein's own schemas
+        documented = documented_members(line)
+        for name, value in named_values(records):
+            with self.subTest("the conventions of JSON", command=line, member=name):
+                self.assertIn(name, documented)
+                self.assertIsNotNone(value)
+                self.assertEqual(name.endswith("_at"), bool(re.match(r'\[?"[-\d]{10}T[:\d]{8}Z"', json.dumps(value))))
+                self.assertEqual("estimat" in name, name == "estimated" and isinstance(value, list))
+                if name.startswith("is_"):
+                    self.assertIsInstance(value, bool)
+        return records
+
+    def facts_of_json(self, line):
+        records = self.records_of(line)
+        return {f"skein {line}: member {name}" for name in members_of(records)}
 
     def facts_of_workflow(self):
         """Only a C++ handler can store steps and progress, so this writes their rows."""
@@ -150,7 +186,16 @@ class ReleasedInterface(Fixture):
         yield from self.facts_of_json(f"show {job}")
         yield from self.facts_of_json("configure w --keep-finished 1h")
         self.value("skein_ack(?, 'w', 1)", job)
-        yield from self.facts_of_json("find w --state finished")
+        yield from self.facts_of_json("jobs w --state finished")
+
+    def facts_of_claims(self):
+        self.skein("enqueue", "c", 1)
+        job = self.value("skein_enqueue('c', '2')")
+        self.skein("enqueue", "c", 3, "--after", job)
+        self.skein("claim", "c")
+        self.skein("pause", "c")
+        for line in f"extend c:{job - 1}:1:shell 1h", f"retry c:{job - 1}:1:shell", "jobs c", "search --queue c", "info c":
+            yield from self.facts_of_json(line)
 
     def facts_of_metrics(self):
         self.db.executescript(f"BEGIN; {BACKLOG}; COMMIT")
@@ -161,7 +206,7 @@ class ReleasedInterface(Fixture):
     def facts(self):
         if ENGINE == "sqlite":
             return {*column_of(self.db, FILE_FACTS), *self.facts_of_command(), *self.facts_of_workflow(),
-                    *self.facts_of_metrics()}
+                    *self.facts_of_claims(), *self.facts_of_metrics()}
         documented = re.findall(r"(skein_\w+)\(", (ROOT / "examples/sql/README.md").read_text())
         return set(column_of(self.db, SERVER_FACTS.replace("<documented>", ",".join(documented))))
 
@@ -178,7 +223,8 @@ class ReleasedInterface(Fixture):
             stored, release = json.loads(file.read_text()), file.parent.name
             lost = [fact for fact in stored["facts"] if fact not in facts and not fact.startswith(not_built)]
             if release in REFUSED_RELEASES:
-                lost = [fact for fact in lost if not re.match("|".join(LOST_FACTS), fact)]
+                lost = [fact for fact in lost
+                        if after_renaming(fact) not in facts and not re.match("|".join(LOST_FACTS), fact)]
                 stored |= {"parts": {}, "queries": {}}
             with self.subTest("these no longer hold", release=release):
                 self.assertEqual(lost, [])

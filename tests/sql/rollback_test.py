@@ -21,9 +21,9 @@ IS_PREVIOUS_REFUSED = PREVIOUS_BUILD and not REFUSED_RELEASES.isdisjoint(
 
 USES_OF_EVERY_FEATURE = [
     "init", "enqueue q 1", "claim q", "work q --until-empty -- true", "pause q", "configure q --concurrency 1",
-    "signal s", "dead redrive q --all", "publish g 1", "publish g 1 --transport another", "stream publish t 1",
+    "signal s", "dead redrive --queue q --all", "publish g 1", "publish g 1 --transport another", "stream publish t 1",
     "notify c 1", "schedule add s q @daily", "lock run l -- true", "prune",
-    "ls", "find q", "group ls", "stream read t", "schedule ls"]
+    "ls", "jobs q", "group ls", "stream read t", "schedule ls"]
 if ENGINE == "sqlite":  # on a server, 0.4 reads an empty list of workers without checking the version
     USES_OF_EVERY_FEATURE.append("workers")
 
@@ -32,6 +32,8 @@ class Releases(Fixture):
     """Uses only commands that the previous release has too."""
 
     def call(self, program, line, codes=(0,)):
+        if program == PREVIOUS and IS_PREVIOUS_REFUSED:  # 0.4 has other names for these
+            line = line.replace("jobs ", "find ").replace("--queue ", "").replace("--unique-key", "--unique")
         done = subprocess.run([program, "--db", self.address[0], "--timeout=2min", *line.split()],
                               stdin=subprocess.DEVNULL, capture_output=True, text=True)
         self.assertIn(done.returncode, codes, f"{program} {line}: {done.stderr}")
@@ -39,16 +41,16 @@ class Releases(Fixture):
 
     def leave_work(self, program):
         for line in ["enqueue q 1 --attempts 1 --header a=b", "work q --until-empty -- false",
-                     "enqueue q 2 --unique u --priority 1", "enqueue q 3 --delay 1h --priority=-1", "pause q",
+                     "enqueue q 2 --unique-payload --priority 1", "enqueue q 3 --delay 1h --priority=-1", "pause q",
                      "publish g a b --header a=b", "stream publish t 4", "notify c 5", "schedule add s ticks @yearly 6"]:
             self.call(program, line)
 
     def finish_work(self, program):
-        for line in ["init", "ls", "stats", "metrics", "find q", "dead ls q", "group ls", "schedule ls"]:
+        for line in ["init", "ls", "stats", "metrics", "jobs q", "dead ls q", "group ls", "schedule ls"]:
             self.call(program, line)
-        self.assertIn("skipped", self.call(program, "enqueue q 0 --unique u --json"))
+        self.assertIn("skipped", self.call(program, "enqueue q 2 --unique-payload --json"))
         self.call(program, "claim q", codes=[1])
-        for line in ["resume q", "change q --all --delay 0", "dead redrive q --all", "schedule fire s", "schedule rm s",
+        for line in ["resume q", "change --queue q --all --delay 0", "dead redrive --queue q --all", "schedule fire s", "schedule rm s",
                      "lock run l -- true", "prune"]:
             self.call(program, line)
         self.assertEqual(self.call(program, "work q --until-empty -- cat"), "213")
@@ -100,7 +102,7 @@ class ImitatedNewerRelease(Releases):
         self.db.execute("UPDATE _skein_meta SET version = version + 1" if ENGINE == "sqlite" else
                         "UPDATE skein_parts SET version = version + 1, min_version = version + 1")
         upgraded = schema_of(self.db)
-        for line in ["init", "enqueue q 1", "find q", "publish g 1", "work q -- true"]:
+        for line in ["init", "enqueue q 1", "jobs q", "publish g 1", "work q -- true"]:
             self.assertIn("Install that version of skein", self.call(SKEIN, line, codes=[3]))
         if ENGINE == "sqlite":
             self.assertRaisesRegex(sqlite3.Error, "version", self.pass_job_through_extension, ENGINE_FILE)

@@ -10,7 +10,7 @@ from newer_release import imitate_newer_release, schema_of
 
 HERE = Path(__file__).parent
 RETURN_ROWS = {"claim", "claim_messages", "enqueue_many", "rate_limit_try", "read_events",
-               "read_notifications", "result", "settings", "settings_of_key"}
+               "read_notifications", "result", "settings", "settings_of_key", "counts"}
 
 
 def statement_of(function, arguments):

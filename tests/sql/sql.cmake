@@ -50,6 +50,7 @@ function(skein_sql_test file engine language)
 endfunction()
 
 foreach(engine sqlite postgres)
+    skein_sql_test(monitoring ${engine} python)
     skein_sql_test(page ${engine} python)
     skein_sql_test(released ${engine} python)
     skein_sql_test(repair ${engine} python)

@@ -129,12 +129,12 @@ class Workers(WorkerFixture):
     def test_stop_a_job_on_request_and_when_its_lease_is_lost(self):
         worker = self.start_worker()
         job = self.start_job(worker, FAILS_WHEN_STOPPED)
-        self.skein("stop", "emails", job)
+        self.skein("stop", job)
         self.assertEqual(self.end_of(job), ("dead", None, "the job was asked to stop"))
 
         job = self.start_job(worker, FAILS_WHEN_STOPPED)
-        first_end = self.records("show", job)[0]["leased_until"]
-        wait_until(lambda: self.records("show", job)[0].get("leased_until") != first_end)
+        first_end = self.records("show", job)[0]["lease_ends_at"]
+        wait_until(lambda: self.records("show", job)[0].get("lease_ends_at") != first_end)
         self.assertTrue(self.value("skein_cancel_job(?)", job))
         self.shut_down(worker)
 
@@ -143,8 +143,8 @@ class Workers(WorkerFixture):
         job = self.start_job(worker, RETURNS_AFTER_INPUT)
         waiting_job = self.enqueue(FAILS_WHEN_STOPPED, max_attempts=1)
         worker.terminate()
-        first_end = self.records("show", job)[0]["leased_until"]
-        wait_until(lambda: self.records("show", job)[0].get("leased_until") != first_end)
+        first_end = self.records("show", job)[0]["lease_ends_at"]
+        wait_until(lambda: self.records("show", job)[0].get("lease_ends_at") != first_end)
         self.assertEqual((worker.communicate("go\n")[0], worker.returncode), ("", 0))
         self.assertEqual(self.end_of(job), ("finished", "false", None))
 

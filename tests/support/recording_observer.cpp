@@ -1,5 +1,7 @@
 #include "support/recording_observer.hpp"
 
+#include <skein/inspection/workflow_info.hpp>
+
 #include <chrono>
 #include <iomanip>
 #include <optional>
@@ -60,7 +62,7 @@ struct job_line {
     {
         return line("enqueued ", job, " by program", with(event.headers));
     }
-    std::string operator()(const job_event::scheduled& event) const
+    std::string operator()(const job_event::fired& event) const
     {
         return line("enqueued ", job, " by schedule", with(event.headers));
     }
@@ -81,6 +83,15 @@ struct job_line {
     std::string operator()(const job_event::released& event) const
     {
         return line("released ", end_of(event), " for ", in_seconds(event.delay));
+    }
+    std::string operator()(const job_event::suspended& event) const
+    {
+        return line("suspended ", end_of(event), " in ", to_string(event.wait), ' ', event.name,
+                    event.time_left ? " for " + in_seconds(*event.time_left) : "");
+    }
+    std::string operator()(const job_event::held& event) const
+    {
+        return line("held ", end_of(event), " by ", event.rate_limit);
     }
     std::string operator()(const job_event::failed& event) const
     {
@@ -105,6 +116,7 @@ struct job_line {
         return line("lost ", end_of(event), " at ", event.verb);
     }
     std::string operator()(job_event::cancelled) const { return "cancelled " + job; }
+    std::string operator()(job_event::dropped) const { return "dropped " + job; }
 };
 
 /// Describes what happened to a message of one group, such as "harel/g".

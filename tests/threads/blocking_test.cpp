@@ -310,7 +310,7 @@ TEST_F(BlockingThreads, RunInParallelAndMayAwaitOperations)
     };
     sync_wait(skein::run(queue_, blocking(pool_, function), {}, stopper.get_token()));
     const queue_counts jobs = sync_wait(queue_.counts());
-    EXPECT_EQ(jobs.pending + jobs.scheduled + jobs.processing, 0U);
+    EXPECT_EQ(jobs.live(), 0U);
 }
 
 TEST_F(BlockingThreads, RunStepsOnTheirThreadAndCanBeSuspended)
@@ -325,7 +325,7 @@ TEST_F(BlockingThreads, RunStepsOnTheirThreadAndCanBeSuspended)
         }));
         EXPECT_EQ(sync_wait(held.wait_for<int>("approval", 1h)), 7);
     };
-    EXPECT_EQ(sync_wait(skein::testing::drain(queue_, blocking(pool_, function))).snoozed, 1U);
+    EXPECT_EQ(sync_wait(skein::testing::drain(queue_, blocking(pool_, function))).suspended, 1U);
     sync_wait(db_.signal("approval", 7));
     EXPECT_EQ(sync_wait(skein::testing::drain(queue_, blocking(pool_, function))).finished, 1U);
     EXPECT_EQ(charges, 1);
@@ -393,7 +393,7 @@ TEST_F(BlockingThreads, LoseNoJobAtWhateverMomentTheWorkersContextEnds)
         }
     }
     const queue_counts jobs = sync_wait(queue_.counts());
-    EXPECT_EQ(jobs.pending + jobs.scheduled + jobs.processing, rounds);
+    EXPECT_EQ(jobs.live(), rounds);
 }
 
 } // namespace

@@ -47,7 +47,7 @@ protected:
     [[nodiscard]] std::size_t left() const
     {
         const queue_counts jobs = counts();
-        return jobs.pending + jobs.scheduled + jobs.processing;
+        return jobs.live();
     }
 
     const support::test_storage storage_;

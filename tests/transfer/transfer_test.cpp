@@ -645,7 +645,7 @@ TEST_F(PostgresTransfer, TakesAlongTheTransportsOfOtherPrograms)
                " lock_expiry DOUBLE PRECISION, priority INT NOT NULL DEFAULT 0);"
                "INSERT INTO bus_transport_messages (group_id, event) VALUES ('g', 'theirs');"
                "INSERT INTO bus_transport_groups (group_id) VALUES ('g')");
-    EXPECT_EQ(sync_wait(with("app.db").to_file())["bus_messages"], 1U);
+    EXPECT_EQ(sync_wait(with("app.db").to_file())["messages"], 1U);
     const database moved(folder_ / "app.db");
     EXPECT_EQ(sync_wait(moved.transport({.prefix = "bus"}).try_claim()).value().payload(),
               "theirs");

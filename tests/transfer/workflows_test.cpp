@@ -158,8 +158,7 @@ TEST_P(TransferOfWorkflows, LetsAParentWaitForItsLastChild)
     sync_wait(sync_wait(before.queue("children").claim()).fail("broken"));
 
     const database db = move_everything();
-    EXPECT_THAT(sync_wait(db.find_job(1)).value().holds,
-                ElementsAre(job_hold{hold_reason::other_jobs}));
+    EXPECT_EQ(sync_wait(db.find_job(1)).value().wait.value().kind, step_kind::jobs);
     EXPECT_EQ(sync_wait(db.find_workflow(4)).parent, 1);
     EXPECT_EQ(sync_wait(db.inspect()).waits.at(0).awaited_job, 4);
     EXPECT_THAT(finish_due_jobs(db), IsEmpty());
@@ -273,7 +272,7 @@ TEST_P(TransferOfWorkflows, LetsDeadLettersGoOnWhereTheyFailed)
     is_broken = false;
     EXPECT_TRUE(sync_wait(db.queue("q").dead_letters().redrive(1)));
     EXPECT_TRUE(sync_wait(db.queue("q").dead_letters().redrive(2)));
-    EXPECT_TRUE(sync_wait(db.find_job(2)).value().is_held);
+    EXPECT_EQ(sync_wait(db.find_job(2)).value().state, job_state::suspended);
     drain_all(db, handler);
     EXPECT_EQ(runs, 2) << "once for each job";
     EXPECT_FALSE(sync_wait(db.find_job(2)));

@@ -4,6 +4,11 @@ set(program $<TARGET_FILE:skein_command>)
 skein_test(
     web.http EXTENDED NEEDS python BUILDS skein_command COMMAND ${folder}/http_test.py ${program}
 )
+skein_test_program(
+    web_workflow workflow_main.cpp skein::skein $<TARGET_NAME_IF_EXISTS:skein::postgres>
+)
+set(operating ${folder}/operating_test.py ${program} $<TARGET_FILE:web_workflow>)
+skein_test(web.operating.sqlite EXTENDED NEEDS python BUILDS web_workflow COMMAND ${operating} sqlite)
 skein_test(web.findings EXTENDED NEEDS python COMMAND ${folder}/findings_test.py ${program})
 skein_test(web.resilience EXTENDED NEEDS python COMMAND ${folder}/resilience_test.py ${program})
 skein_test(
@@ -33,7 +38,7 @@ if(TARGET skein::postgres)
         COMMAND ${folder}/backlog_test.py ${program} ${PROJECT_BINARY_DIR}/tests/postgres_server
     )
     skein_test(
-        web.postgres EXTENDED NEEDS python postgres
-        COMMAND ${folder}/postgres_test.py ${program} ${PROJECT_BINARY_DIR}/tests/postgres_server
+        web.operating.postgres EXTENDED NEEDS python postgres
+        COMMAND ${operating} ${PROJECT_BINARY_DIR}/tests/postgres_server
     )
 endif()

@@ -71,7 +71,7 @@ class Backlog(Dashboard):
         self.sql(FILL)
         for command, buffers in self.costs_of(*looks).items():
             self.assertLess(buffers, 1.15 * before[command] + 20, command)
-        lists = ("find q -n 5", "find q -n 5 --state pending", "dead ls q -n 5", "find --payload 0 -n 5")
+        lists = ("jobs q -n 5", "jobs q -n 5 --state pending", "dead ls q -n 5", "search --payload-contains 0 -n 5")
         for command, buffers in self.costs_of(*lists).items():
             self.assertLess(buffers, 400, command)  # with planning; the table has more than 3,000
 
@@ -96,7 +96,7 @@ class Backlog(Dashboard):
         self.wait_for_count(HANGING_LISTS, 0)
 
         for ending in (signal.SIGINT, signal.SIGKILL):
-            with subprocess.Popen([self.program, "find", "q", *self.options], env=self.environment) as command:
+            with subprocess.Popen([self.program, "jobs", "q", *self.options], env=self.environment) as command:
                 self.wait_for_count(HANGING_LISTS, 1)
                 command.send_signal(ending)
             self.wait_for_count(HANGING_LISTS, 0)

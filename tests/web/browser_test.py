@@ -33,6 +33,15 @@ class ItsUser(InABrowser):
         self.assertEqual(len(self.jobs("emails")), 1)
         self.assertEqual(self.browser.problems, [])
 
+    def test_a_form_saves_only_its_edits_after_an_update(self):
+        self.skein("configure", "q", "--max-jobs=100", "--when-full=drop-oldest")
+        self.open("settings?name=q")
+        self.browser.run("document.querySelector('[name=concurrency]').value = 8")
+        self.skein("configure", "q", "--max-jobs=10000")
+        self.browser.wait_for_text("10,000 jobs", "#stored")
+        self.browser.click("button[value=configure]")
+        self.assertRegex(self.text(), r"(?s)are saved.*Concurrency\s+8.*10,000 jobs")
+
     def test_selected_schedules_are_paused(self):
         for name in ("daily", "nightly"):
             self.skein("schedule", "add", name, "reports", "@every 24h", "{}")
@@ -111,7 +120,7 @@ class OnEveryScreen(InABrowser):
              "job": "job?queue=emails&id=1", "groups": "groups", "stream": "stream?topic=orders",
              "schedules": "schedules", "locks": "locks", "errors": "errors?name=emails", "history": "history?name=emails",
              "workers": "workers", "group": "group?name=customer-7", "streams": "streams",
-             "workflow": "job?id=95"}
+             "workflow": "job?id=95", "suspended": "queue?name=orders&state=suspended"}
 
     def test_pages_fit_the_width_of_the_screen(self):
         self.work()
@@ -141,14 +150,15 @@ class OnEveryScreen(InABrowser):
         for _ in range(3):
             self.skein("claim", "emails", "--lease=10min")
         self.skein("pause", "reports")
+        self.skein("configure", "emails", "--max-jobs=100")
         self.skein("schedule", "add", "monthly report", "reports", "0 3 1 * *", "{}")
         self.skein("schedule", "add", "clean up", "upkeep", "@every 10m", "{}")
         self.skein("schedule", "pause", "clean up")
         for customer in ("customer-7", "customer-12", "customer-31"):
             self.skein("publish", customer, '{"step":"paid"}', '{"step":"sent"}')
-        self.skein("stream", "publish", "orders", '{"order":1001,"total":"12.50"}', "--key=1001")
+        self.skein("stream", "publish", "orders", '{"order":1001,"total":"12.50"}', "--event-key=1001")
         self.skein("stream", "tail", "orders", "--consumer=billing", "-n1")
-        self.skein("stream", "publish", "orders", '{"order":1002,"total":"7.90"}', "--key=1002")
+        self.skein("stream", "publish", "orders", '{"order":1002,"total":"7.90"}', "--event-key=1002")
         self.skein("notify", "prices", "1")
 
 

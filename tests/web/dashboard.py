@@ -36,6 +36,8 @@ class Page(html.parser.HTMLParser):
         super().__init__()
         self.open, self.ids, self.words, self.links, self.buttons = [], set(), [], [], []
         self.hidden = {}
+        self.forms = {}  # what a browser sends if nothing is edited, by the value of the button
+        self.fields, self.field = {}, None
         self.feed(text.replace(ADD_SLASH, "", 1))
         assert not self.open, f"not closed: {self.open}"
         self.text = "".join(self.words)
@@ -51,8 +53,18 @@ class Page(html.parser.HTMLParser):
         self.buttons += [(values["name"], values["value"])] if "value" in values and tag == "button" else []
         if values.get("type") == "hidden":
             self.hidden[values["name"]] = values["value"]
+        self.read_field(tag, values)
         if tag not in VOID:
             self.open.append(tag)
+
+    def read_field(self, tag, values):
+        if tag == "form":
+            self.fields = {}
+        elif tag == "button" and values.get("name") == "do":
+            self.forms[values["value"]] = self.fields | {"do": values["value"]}
+        elif tag in ("input", "select", "textarea") and values.get("type") != "checkbox":
+            self.field = values["name"]
+            self.fields[self.field] = values.get("value", "")
 
     def handle_startendtag(self, tag, attributes):
         pass
@@ -62,6 +74,8 @@ class Page(html.parser.HTMLParser):
 
     def handle_data(self, text):
         self.words.append(text)
+        if self.open[-1:] == ["textarea"] or (self.open[-1:] == ["option"] and "selected" in self.get_starttag_text()):
+            self.fields[self.field] = text.removeprefix("\n").replace("\n", "\r\n")
 
 
 class Answer:
@@ -108,8 +122,8 @@ class Dashboard(unittest.TestCase):
         return lines
 
     def jobs(self, queue, *conditions):
-        """Returns the live jobs of a queue, as `skein find` prints them."""
-        end = subprocess.run([self.program, "--json", "find", "-n", "100000", queue, *conditions],
+        """Returns the live jobs of a queue, as `skein jobs` prints them."""
+        end = subprocess.run([self.program, "--json", "jobs", "-n", "100000", queue, *conditions],
                              env=self.environment, stdout=subprocess.PIPE, text=True)
         return [json.loads(line) for line in end.stdout.splitlines()]
 

@@ -53,17 +53,17 @@ class Reports(Dashboard):
         self.assertIn(f"partly done: {count - self.dead_letters()} items had already been", text)
 
     def test_a_purge_that_fails_says_what_was_done(self):
-        self.assert_reports_partial_work(700, "dead", "purge", "q", "--all", "--yes")
+        self.assert_reports_partial_work(700, "dead", "purge", "--queue=q", "--all", "--yes")
 
     def test_a_purge_by_ids_that_fails_says_what_was_done(self):
-        self.assert_reports_partial_work(3, "dead", "purge", "q", "2", "3", "4")
+        self.assert_reports_partial_work(3, "dead", "purge", "2", "3", "4")
 
     def test_maintenance_that_fails_says_what_was_done(self):
-        self.assert_reports_partial_work(700, "prune", "--dead", "1h", "--yes")
+        self.assert_reports_partial_work(700, "prune", "--dead-older-than", "1h", "--yes")
 
     def test_a_removal_of_selected_jobs_that_fails_says_what_was_done(self):
         self.store_dead_letters(3)
-        answer = self.post("queue?name=q&state=dead", {"do": "purge", "id": [2, 3, 4], "sure": "yes"})
+        answer = self.post("queue?name=q&state=dead", {"do": "purge", "id": [2, 3, 4], "sure": 1})
         self.assertIn("partly done: 2 items", answer.page.text)
 
 

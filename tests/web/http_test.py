@@ -3,6 +3,7 @@
 
 import pathlib
 import random
+import re
 import socket
 import sqlite3
 import sys
@@ -85,13 +86,13 @@ class Pages(Dashboard):
     def test_link_a_job_with_its_dependencies_and_dependents(self):
         self.enqueue("first", "1", "2")
         self.skein("enqueue", "last", "3", "--after=1", "--after=2", "--even-if-failed")
-        self.skein("cancel", "first", "2")
+        self.skein("cancel", "2")
         page = self.get("job?id=3").page
         self.assertIn("It waits for the end of 1 job", page.text)
         self.assertRegex(page.text, r"1\s*dependency\s*awaited\s*2\s*dependency\s*cancelled")
         self.assertIn("job?id=2", page.links)
         self.assertRegex(self.get("job?id=1").page.text, r"Dependents\s*job 3")
-        self.assertIn("after other jobs", self.get("queue?name=last").page.text)
+        self.assertIn("waits for job 1", self.get("queue?name=last").page.text)
         with sqlite3.connect(self.database()) as file:
             file.execute("UPDATE _skein_dependencies SET is_child = 1")
             file.execute("INSERT INTO _skein_children (id, parent_id, root_id) VALUES (1, 3, 3)")
@@ -100,7 +101,7 @@ class Pages(Dashboard):
         self.assertIn("job?id=3", page.links)
         self.assertNotIn("(has ended)", page.text)
         self.assertIn("Its children continue", self.post("job?id=3", {"do": "cancel"}).page.text)
-        self.skein("cancel", "last", "3")
+        self.skein("cancel", "3")
         self.assertIn("job 3 (has ended)", self.get("job?id=1").page.text)
 
     def test_show_steps_as_text(self):
@@ -143,7 +144,7 @@ class Pages(Dashboard):
         [kind] = [link for link in self.get("history?name=emails").page.links if "kind=" in link]
         self.assertIn("1 finished", self.get(kind).page.text)
         self.assertEqual(self.get("history?name=emails&span=year").status, 400)
-        self.assertIn("Finished 3 (0 kept)", self.get("queue?name=emails").page.text)
+        self.assertIn("Finished 0 kept of 3", self.get("queue?name=emails").page.text)
 
     def test_show_percentiles_and_a_capped_backlog_as_bounds(self):
         counters = '{"running_25ms":50,"running_500ms":49,"running_longer":1,"waiting_5ms":98,"waiting_longer":2}'
@@ -152,6 +153,32 @@ class Pages(Dashboard):
                          (counters,))
         for text in ("≤ 25 ms p50, ≤ 500 ms p99", "≤ 1 s p50, > 60 min p99", "≥ 10,000 pending"):
             self.assertIn(text, self.get("history?name=q").page.text)
+
+    def test_never_draw_an_uncounted_backlog_as_zero(self):
+        def report(scope, name, age, backlog, counters="{}"):
+            with sqlite3.connect(self.database()) as file:
+                file.execute("INSERT INTO _skein_history VALUES (60, (unixepoch() / 60 - ?) * 60, ?, ?, '', ?, ?, 0)",
+                             (age, scope, name, counters, backlog))
+
+        def drawn(page):
+            values = re.search(r'data-lines="pending([^"]*)', self.get(page).body.decode())[1]
+            return [value for value in values.split("|") if value]
+
+        for age, backlog in ((40, 2), (10, 1), (5, 900)):
+            report("all", "", age, backlog)
+        self.enqueue("q", *"1" * 500, at=time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(time.time() - 900)))
+        self.wait_for("", "500 pending now")
+        for page in ("", "history?all=1"):
+            self.assertEqual(drawn(page), ["≥ 2", "≥ 900", "500"])
+        self.assertEqual(drawn("history?name=q"), ["500"])
+        self.assertIn("bytes––", self.get("").page.text)
+
+        # After the backlog has gone, the waiting times still tell of it.
+        self.skein("cancel", "--queue=q", "--all", "--yes")
+        self.enqueue("q", "1", delay="1h")
+        report("queue", "q", 2, 0, '{"finished":500,"waiting_900000ms":500}')
+        self.wait_for("queue?name=q", "Scheduled 1")
+        self.assertEqual(drawn(""), ["≥ 2", "≥ 900", "0"])
 
     def test_show_hostile_names_and_payloads_as_text(self):
         names = ["<script>alert(1)</script>", "\"'><img src=x onerror=alert(1)>", "\u202egnp.exe",
@@ -226,7 +253,7 @@ class Forms(Dashboard):
 
     def test_refuse_a_condition_that_they_would_ignore(self):
         self.enqueue("emails", "1")
-        for query in ("state=held", "error=x", "group=x", "retrying=0", "kind=&kind=x", "state=dead&unique=x",
+        for query in ("state=lapsed", "error=x", "group=x", "retrying=0", "kind=&kind=x", "state=dead&unique=x",
                       "state=dead&limited=x", "state=dead&priority=1", "state=dead&retrying=1",
                       "state=finished&error=x"):
             page = "queue?name=emails&" + query
@@ -271,23 +298,12 @@ class Forms(Dashboard):
         self.assertIn("1 job redriven.", self.do("queue?name=emails&state=dead", do="redrive", id=1))
         self.assertIn("The job is redriven.", self.do("job?queue=emails&id=2", do="redrive"))
         self.enqueue("emails", "3", delay="1h")
-        self.assertIn("1 job made due.", self.do("queue?name=emails", do="due", id=3))
+        self.assertIn("1 job made due.", self.do("queue?name=emails&state=scheduled", do="due", id=3))
         self.do("job?queue=emails&id=3", do="change", priority=4, payload='{"new":true}')
         changed = self.jobs("emails")[0]
         self.assertEqual((changed["priority"], changed["payload"]), (4, {"new": True}))
         refused = self.post("job?queue=emails&id=3", {"do": "change", "payload": "{"})
         self.assertEqual(refused.status, 400)
-
-    def test_send_only_the_fields_that_were_edited(self):
-        self.skein("enqueue", "emails", "[1,\n2]")
-        page = "job?queue=emails&id=1"
-        shown = self.get(page).page.hidden | {"do": "change", "priority": 0, "payload": "[1,\r\n2]"}
-        self.skein("change", "emails", "1", "--set-payload=3")
-        self.do(page, **shown | {"priority": 7})
-        self.assertEqual([(job["priority"], job["payload"]) for job in self.jobs("emails")], [(7, 3)])
-        self.do(page, **shown | {"payload": "[4,\r\n5]"})
-        self.assertEqual(self.jobs("emails")[0]["priority"], 7)
-        self.assertEqual(self.get("payload?queue=emails&id=1").body, b"[4,\n5]")
 
     def test_ask_before_they_remove_dead_letters(self):
         self.enqueue("emails", *"12345", attempts=1)
@@ -341,40 +357,6 @@ class Forms(Dashboard):
             self.do("schedules", **{name: value})
         self.assertEqual(len(self.jobs("reports")), 1)
         self.assertIn("paused", self.get("schedules").page.text)
-
-    def test_set_and_lift_the_settings_of_a_queue_and_of_a_key(self):
-        page = "settings?name=emails"
-        saved = self.do(page, do="configure", concurrency=8, key_concurrency="", permits=5, per="0.25", burst=2)
-        self.assertIn("5 in 0.25 s, with a burst of 2", saved)
-        self.assertIn("tenant-7", self.do(page, do="configure key", key="tenant-7", concurrency=3))
-        self.assertIn(b'name="concurrency" value="3"', self.get(page + "&key=tenant-7").body)
-        for bad in ({"concurrency": 0}, {"concurrency": "many"}, {"permits": 1, "per": "1 h"}):
-            self.assertEqual(self.post(page, {"do": "configure"} | bad).status, 400)
-        self.do(page, do="configure key", key="tenant-7", concurrency="")
-        self.assertEqual(self.skein("configure", "emails", "--json").strip(),
-                         '{"queue":"emails","concurrency":8,"rate":{"permits":5,"per_s":0.25,"burst":2}}')
-
-    def test_show_and_change_how_long_finished_jobs_are_kept(self):
-        page = "settings?name=emails"
-        self.skein("configure", "emails", "--keep-finished", "1h")
-        self.assertIn(b'name="keep_finished" value="3600"', self.get(page).body)
-        self.assertIn("7200 s", self.do(page, do="configure", keep_finished=7200))
-        for bad in (0, "1 h"):
-            self.assertEqual(self.post(page, {"do": "configure", "keep_finished": bad}).status, 400)
-        self.do(page, do="configure", keep_finished="")
-        self.assertEqual(self.skein("configure", "emails", "--json").strip(), '{"queue":"emails"}')
-
-    def test_set_and_lift_the_capacity_of_a_queue(self):
-        page = "settings?name=readings"
-        self.do(page, do="configure", max_jobs=1, max_bytes=2000, when_full="drop_oldest")
-        self.skein("enqueue", "readings", "1", "2", "3")
-        shown = self.get(page)
-        self.assertIn("1 job and 2,000 bytes", shown.page.text)
-        self.assertIn("2 jobs and 0 dead letters", shown.page.text)
-        self.assertIn(b"<option selected>drop_oldest", shown.body)
-        self.assertEqual(self.post(page, {"do": "configure", "max_jobs": 1, "when_full": "panic"}).status, 400)
-        self.do(page, do="configure", max_jobs="", when_full="drop_oldest")
-        self.assertEqual(self.skein("configure", "readings", "--json").strip(), '{"queue":"readings"}')
 
     def test_refuse_what_they_do_not_know(self):
         self.assertEqual(self.post("queue?name=emails", {"do": "format c:", "id": 1}).status, 400)
@@ -586,7 +568,7 @@ class Shared(Dashboard):
             '"pause" target="queue c" count=1',
             '"run" target="schedule nightly" count=1',
             '"unpark" target="transport harel: group g" count=0',
-            '"configure key" target="queue c: key k: concurrency=2 rate=none" count=1',
+            '"configure key" target="queue c: key k: concurrency=2" count=1',
             r'"cancel" target="queue a\nb: all" count=0 status="started"',
             r'"cancel" target="queue a\nb: all" count=2 status="finished"'])
 

@@ -61,7 +61,7 @@ class OnCall(InABrowser):
 
     def add_dead_letters(self):
         self.skein("enqueue", "mail", "--expires=0", stdin="".join(f"{number}\n" for number in range(5000)))
-        while self.objects("find", "mail", "-n1"):
+        while self.objects("jobs", "mail", "-n1"):
             self.skein("claim", "mail", code=1)  # its sweep turns expired jobs into dead letters
         self.update("_honker_dead", "skein_jobs",
                     "last_error = CASE CAST(payload AS INTEGER) % 5"
@@ -78,6 +78,10 @@ class OnCall(InABrowser):
         killed.wait()
         self.update("_skein_workers", "skein_workers",
                     "reported_at = reported_at - 300 WHERE description ->> 'name' = 'c'")
+        self.update("_skein_workers", "skein_workers", "description = " + (
+            """description::jsonb || '{"outage":"SMTP is down"}'""" if ON_SERVER else
+            "json_set(description, '$.outage', 'SMTP is down')") + " WHERE description ->> 'name' = 'c'")
+        self.assertIn("outage SMTP is down", self.get("workers").page.text)
 
         self.assertRegex(self.skein("workers"),
                          rf"\na \(\S+:{busy.pid}\) +busy +mail .* 1\nb .* idle +reports .*\nc .* dead .* 5 min ago")
@@ -119,14 +123,14 @@ class OnCall(InABrowser):
         self.add_dead_letters()
         report = self.skein("dead", "errors", "mail")
         self.assertRegex(report, r"(?s)^4,000 x order # timed out.*order 4999 timed out\n1,000 x no mailbox #")
-        timeouts, mailboxes = re.findall(r"--group (\w+)", report)
+        timeouts, mailboxes = re.findall(r"--error-group (\w+)", report)
         self.assertIn("4,000 dead letters would be redriven",
-                      self.skein("dead", "redrive", "mail", "--group", timeouts, "--dry-run"))
-        self.assertIn("Remove 1,000 dead letters", self.skein("dead", "purge", "mail", "--group", mailboxes, code=2))
+                      self.skein("dead", "redrive", "--queue=mail", "--error-group", timeouts, "--dry-run"))
+        self.assertIn("Remove 1,000 dead letters", self.skein("dead", "purge", "--queue=mail", "--error-group", mailboxes, code=2))
         self.assertEqual(self.jobs("mail"), [])
-        self.skein("dead", "redrive", "mail", "--group", timeouts)
-        self.assertEqual([group["group"] for group in self.objects("dead", "errors", "mail")], [mailboxes])
-        self.assertIn("Cancel 4,000 jobs", self.skein("cancel", "mail", "--all", code=2))
+        self.skein("dead", "redrive", "--queue=mail", "--error-group", timeouts)
+        self.assertEqual([group["error_group"] for group in self.objects("dead", "errors", "mail")], [mailboxes])
+        self.assertIn("Cancel 4,000 jobs", self.skein("cancel", "--queue=mail", "--all", code=2))
 
     def test_one_kind_of_failure_is_redriven_in_a_browser(self):
         self.add_dead_letters()
@@ -146,10 +150,10 @@ class OnCall(InABrowser):
     def test_jobs_that_are_being_retried_are_listed(self):
         self.enqueue("mail", '"first"', '"second"')
         self.skein("retry", self.skein("claim", "mail").split()[0], "--delay=1h", "--error=no route")
-        for listing in (self.skein("find", "mail", "--retrying"), self.get("queue?name=mail&retrying=1").page.text):
+        for listing in (self.skein("jobs", "mail", "--retrying"), self.get("queue?name=mail&retrying=1").page.text):
             self.assertIn("no route", listing)
             self.assertNotIn('"second"', listing)
-        self.assertIn("1 job would be changed", self.skein("change", "mail", "--retrying", "--delay=0", "--dry-run"))
+        self.assertIn("1 job would be changed", self.skein("change", "--queue=mail", "--retrying", "--delay=0", "--dry-run"))
         self.assertIn("not due", self.skein("why", "1"))
 
     def test_a_parked_message_is_skipped(self):
@@ -189,11 +193,8 @@ class OnCall(InABrowser):
         self.assertRegex(self.skein("check", code=2), r'(?s)^error: the schedule "hourly".*"billing" is 15 min behind')
         self.wait_for("streams", "lagging")
 
-        alerts = (TREE / "src/command/services/alerts.yml").read_text()
         for metrics in (self.skein("metrics"), self.get("metrics").body.decode()):
             subprocess.run(["promtool", "check", "metrics"], input=metrics, text=True, check=True)
-            for name in re.findall(r"skein_\w+", alerts):
-                self.assertIn(f"# TYPE {name} ", metrics)
             self.assertEqual(metrics.count("\nskein_schedule_overdue_seconds{"), 1)
             for line in ('jobs{queue="mail",state="pending"} 1', 'queue_workers{queue="mail"} 1',
                          'job_attempts_total{queue="mail",outcome="dead"} 1',

@@ -19,22 +19,23 @@ class Searching(Dashboard):
     def test_command_and_page_cover_all_queues_and_states(self):
         self.enqueue("emails", '"user17@example.org"', attempts=1, header="tenant=acme")
         self.fail_all("emails", "mailbox full")
-        self.enqueue("bills", '{"kind":"remind","payload":"user17@"}', unique="bill-9")
+        self.enqueue("bills", '{"kind":"remind","payload":"user17@"}', **{"unique-key": "bill-9"})
         for field, text, ids in (("", "user17@", [2, 1]), ("", "1", [1, 2]), ("kind", "remind", [2]),
                                  ("key", "ll-9", [2]), ("header", "tenant=acme", [1]), ("error", "mailbox", [1]),
                                  ("payload", "mailbox", [])):
             with self.subTest(field, text=text):
-                lines = self.skein("--json", "find", "--" + (field or "text"), text, code=0 if ids else 1)
+                option = {"": "--", "kind": "--kind"}.get(field, f"--{field}-contains")
+                lines = self.skein("--json", "search", option, text, code=0 if ids else 1)
                 self.assertEqual([json.loads(line)["id"] for line in lines.splitlines()], ids)
                 self.assertEqual(self.found(f"search?in={field}&q={text}"), ids)
-        self.assertRegex(self.skein("find", "emails", "--payload", "user17@"), r"PAYLOAD\n +1 +dead.*\nSearched 2 jobs")
-        self.assertIn("need a QUEUE", self.skein("find", "--retrying", code=2))
+        self.assertRegex(self.skein("search", "--queue=emails", "--payload-contains", "user17@"), r"PAYLOAD\n +1 +dead.*\nSearched 2 jobs")
+        self.assertIn("QUEUE", self.skein("jobs", "--retrying", code=2))
         self.assertEqual(self.get("search?in=colour&q=red").status, 400)
 
     def test_a_search_says_how_far_it_has_looked_and_goes_on(self):
         self.enqueue("emails", *['"ann"'] * 60)
-        self.assertIn("Searched 58 jobs. To search older ones, add --after 2", self.skein("find", "--text=ann", "-n58"))
-        self.assertRegex(self.skein("find", "--text=ann", "--after=2"), r"2 +emails.*\n +1 +emails.*\nSearched 2 jobs. None")
+        self.assertIn("Searched 58 jobs. To search older ones, add --cursor 2", self.skein("search", "ann", "-n58"))
+        self.assertRegex(self.skein("search", "ann", "--cursor=2"), r"2 +emails.*\n +1 +emails.*\nSearched 2 jobs. None")
         first = self.get("search?q=ann").page
         self.assertIn("Searched 50 jobs. Job 10 and older ones are left.", first.text)
         self.assertEqual(self.found(first.links[-1]), list(range(10, 0, -1)))
@@ -65,7 +66,7 @@ class Searching(Dashboard):
         self.skein("work", "hooks", "--until-empty", "--", "sh", "-c", "echo HTTP $(cat) in process $$ >&2; exit 1")
         groups = [json.loads(line) for line in self.skein("--json", "dead", "errors", "hooks").splitlines()]
         self.assertEqual([group["count"] for group in groups], [2, 1])
-        self.skein("dead", "purge", "hooks", "--group", groups[1]["group"], "--yes")
+        self.skein("dead", "purge", "--queue=hooks", "--error-group", groups[1]["error_group"], "--yes")
         self.assertEqual(self.found("search?q=HTTP"), [2, 1])
 
     def test_lists_show_the_exception_of_a_long_traceback(self):
@@ -98,7 +99,7 @@ class Watching(InABrowser):
             $('.scroll').scrollLeft = $('.tabs').scrollLeft = 40;
             scrollTo(0, 20)""")
         self.wait_for_rows("3,2,1")
-        self.skein("cancel", "emails", "1")
+        self.skein("cancel", "1")
         self.enqueue("emails", '"dan"')
         self.wait_for_rows("4,3,2")
         self.assertEqual(self.browser.run("""[$('[name=to]').value, $('.left :checked').value,

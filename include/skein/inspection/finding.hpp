@@ -9,6 +9,8 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,7 +34,7 @@ enum class finding_subject {
 enum class finding_kind {
     no_worker,        ///< jobs or messages wait, and nobody works on them
     backlog,          ///< jobs or messages wait for too long
-    limited_backlog,  ///< jobs wait for too long behind their queue's own limit or rate
+    limited_backlog,  ///< jobs wait for too long behind a limit or a rate
     long_running,     ///< a job or a message has been in its handler for unusually long
     crashing_job,     ///< a job keeps losing its worker, or has become a dead letter that way
     crashing_workers, ///< the workers of a queue or a transport die one after the other
@@ -41,6 +43,7 @@ enum class finding_kind {
     paused,           ///< a paused queue has jobs
     queue_full,       ///< a queue has reached its capacity
     dropped_jobs,     ///< a bounded queue has dropped jobs or dead letters
+    expired_jobs,     ///< a job has recently expired before it could finish
     waiting_jobs,     ///< jobs wait for signals or for other jobs
     dead_letters,     ///< a queue has dead letters
     parked_groups,    ///< groups wait for the delay of their first message
@@ -61,8 +64,10 @@ enum class finding_kind {
     sqlite_bug,       ///< the loaded SQLite has a bug that can affect other programs
     altered_index,    ///< an index is not defined as skein needs it
     older_program,    ///< a program that is too old shares the file
+    unknown_state,    ///< another program has given a job a state that no claim takes
     open_transaction, ///< a transaction on the server stays open
     ambiguous_schema, ///< the search path may lead to the wrong installation
+    no_tables,        ///< the database is the wrong one, or nothing was ever written to it
     missing_jobs,     ///< a queue still counts or waits for jobs that were deleted by hand
     unsafe_wrapper,   ///< a role can take over a SECURITY DEFINER function that calls skein
 };
@@ -78,6 +83,8 @@ struct finding {
     std::string advice;                ///< what to do about it, without a full stop
     finding_subject subject = finding_subject::database;
     std::string name = {}; ///< the subject's name; for dead letters, the name of their queue
+    /// A job that shows the problem; `database::explain_job` says more about it.
+    std::optional<std::int64_t> job = {};
 };
 
 /// The thresholds of `database::check`. A value above its threshold is a warning, and one above ten
@@ -85,8 +92,11 @@ struct finding {
 /// off.
 struct check_options {
     /// How long a job may wait once it is due, and a message once it is published. If nobody works
-    /// on its queue or transport, a tenth of this is already a warning. If the queue's own limit or
-    /// rate keeps the job waiting, the finding is one level lower.
+    /// on its queue or transport, a tenth of this is already a warning. Behind a limit or a rate,
+    /// the finding never becomes an error. Behind a pause, it is a warning after ten times as long.
+    ///
+    /// A dead letter, and a wait that nothing is bound to end, get a warning after a day, or after
+    /// this threshold if that is longer.
     ///
     /// A handler gets a warning once it has run for longer than all of these: this threshold, 15
     /// minutes, and ten times the average running time of its queue or transport.
@@ -98,7 +108,7 @@ struct check_options {
     /// How long a schedule may be overdue.
     duration max_schedule_delay = std::chrono::minutes{1};
 
-    /// How many dead letters a queue may have. Fewer are reported as `log_level::info`.
+    /// How many dead letters a queue may have. Fewer are only a note until they are old.
     std::size_t max_dead_letters = 100;
 };
 

@@ -42,6 +42,25 @@ struct job_vitals {
     /// The id of the last dead letter whose last attempt ended with a lost lease. Only the newest
     /// 16 dead letters of the last hour are considered.
     std::optional<std::int64_t> crashed_job;
+    /// The id of the last job that has expired, among the same dead letters.
+    std::optional<std::int64_t> expired_job;
+    /// When the oldest dead letter died.
+    std::optional<clock::wall_time> dead_since;
+    /// When the queue's capacity last dropped a job or a dead letter.
+    std::optional<clock::wall_time> dropped_at;
+
+    /// When the oldest job fell due that a concurrency key or a rate limit holds.
+    std::optional<clock::wall_time> held_since;
+    std::int64_t held_job = 0; ///< the id of that job
+    job_hold hold = {};        ///< what holds that job
+
+    /// For a paused queue: when the oldest of its next jobs fell due. Absent if none is due.
+    std::optional<clock::wall_time> paused_due_since;
+    /// When the oldest lapsed lease ended.
+    std::optional<clock::wall_time> lapsed_since;
+    /// When a job that only needs a claim got its signal, or began to wait for other jobs; see
+    /// `job_wait::is_over`.
+    std::optional<clock::wall_time> resumable_since;
 };
 
 /// What an `inventory` knows about a transport beyond its counts. Each member comes from a bounded

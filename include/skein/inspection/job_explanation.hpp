@@ -46,8 +46,14 @@ struct job_reason {
     std::string what;        ///< the description, without a full stop
     std::string advice = {}; ///< what would change it; empty if there is nothing to do
     /// For `reason_kind::key_full`: the first ten jobs that hold the key. For
-    /// `reason_kind::awaits_jobs`: the first ten jobs that have not ended.
+    /// `reason_kind::awaits_jobs`: the first ten jobs that have not ended. For `reason_kind::dead`:
+    /// up to 100 dead letters that the job depends on, in the order in which to redrive them.
     std::vector<std::int64_t> blocking_jobs = {};
+    /// The concurrency key, if its limit or its rate is the reason.
+    std::optional<std::string> concurrency_key = {};
+    /// For `reason_kind::dead`: whether a job that it requires is gone, so that a redrive would
+    /// only make it die again.
+    bool is_permanent = false;
 };
 
 /// The result of `database::explain_job`.

@@ -30,6 +30,9 @@ struct job_search {
     /// Matches exactly this queue. The search still reads the jobs of the other queues.
     std::optional<text_ref> queue = {};
 
+    /// Matches jobs in this state. The search still reads the jobs in the other states.
+    std::optional<job_state> state = {};
+
     /// Matches exactly this kind; see `job_info::kind`.
     std::optional<text_ref> kind = {};
 
@@ -42,7 +45,7 @@ struct job_search {
     /// Matches a substring of `job_info::last_error`, or of one of `job_info::errors`.
     std::optional<text_ref> error_contains = {};
 
-    /// Matches a substring of the payload as stored.
+    /// Matches a substring of the payload; see `job_filter::payload_contains`.
     std::optional<text_ref> payload_contains = {};
 };
 

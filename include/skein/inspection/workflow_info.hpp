@@ -75,13 +75,31 @@ struct workflow_info {
     std::vector<std::int64_t> dependents;
 };
 
+/// Which removal `database::preview_removal` examines.
+enum class removal_scope {
+    jobs,             ///< `queue::cancel` or `dead_letters::purge` of each job
+    with_descendants, ///< `database::cancel_with_descendants`, which spares dead letters
+};
+
+/// What a removal of jobs destroys besides those jobs.
+struct removal_effects {
+    /// The other jobs that are cancelled, ordered by id. Empty for `removal_scope::jobs`.
+    std::vector<std::int64_t> descendants;
+    /// The stored steps of all removed jobs, including waits that have not ended.
+    std::size_t steps = 0;
+    /// The remaining jobs and dead letters that can then never run, because they need a removed job
+    /// to finish, directly or through others; see `enqueue_options::after`.
+    std::size_t dependents = 0;
+};
+
 /// The jobs of one queue that wait for signals, or those that wait for other jobs.
 struct queue_waits {
     std::string queue;
     step_kind kind = step_kind::jobs; ///< `signal` or `jobs`, which includes `after`
     std::size_t count = 0;            ///< at least 1
 
-    std::int64_t oldest_job = 0;  ///< the job that has waited longest
+    /// The job that has waited longest, among those without a time limit if there are any.
+    std::int64_t oldest_job = 0;
     clock::wall_time since;       ///< when its wait began
     std::string signal;           ///< the signal that it waits for; otherwise empty
     std::int64_t awaited_job = 0; ///< the first job that it waits for; otherwise 0
@@ -90,6 +108,11 @@ struct queue_waits {
     /// other members describe the oldest wait that was read. If more than 5,000 jobs wait for
     /// signals, the waits of some queues may not be read at all.
     bool is_partial = false;
+
+    bool has_deadline = false; ///< whether the wait of `oldest_job` has a time limit
+    /// Whether `oldest_job` waits for a cycle of jobs that wait for each other without a time
+    /// limit. This is examined once it has waited for a day, along a chain of at most 20 jobs.
+    bool is_deadlocked = false;
 };
 
 } // namespace skein::inline v1_0

@@ -37,7 +37,7 @@ struct transfer_options {
     std::function<void(SQLite::Database&, connection_role)> on_open = {};
 };
 
-/// How many items of each kind were moved, under names such as "jobs", "events", "harel_messages".
+/// How many items of each kind were moved, under names such as "jobs", "events" and "messages".
 using transfer_counts = std::map<std::string, std::size_t>;
 
 /// Moves everything from a SQLite file to a PostgreSQL server, or back:

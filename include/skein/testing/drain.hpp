@@ -19,12 +19,14 @@ namespace skein::testing::inline v1_0 {
 
 /// Outcomes of the jobs that `drain` has run. A job that was tried twice counts twice.
 struct drain_counts {
-    std::size_t finished = 0; ///< the handler returned
-    std::size_t retried = 0;  ///< to be tried again
-    std::size_t dead = 0;     ///< became dead letters; messages moved or parked as failed
-    std::size_t snoozed = 0;  ///< postponed, suspended, `unavailable`, or of an unknown kind
-    std::size_t settled = 0;  ///< finished by the handler itself, or moved away
-    std::size_t lost = 0;     ///< the lease was lost before the handler ended
+    std::size_t finished = 0;  ///< the handler returned
+    std::size_t retried = 0;   ///< to be tried again
+    std::size_t dead = 0;      ///< became dead letters; messages moved or parked as failed
+    std::size_t snoozed = 0;   ///< postponed, `unavailable`, or of an unknown kind
+    std::size_t held = 0;      ///< `throttled` had no permit
+    std::size_t suspended = 0; ///< the handler began a wait that is not over
+    std::size_t settled = 0;   ///< finished by the handler itself, or moved away
+    std::size_t lost = 0;      ///< the lease was lost before the handler ended
 
     friend bool operator==(const drain_counts&, const drain_counts&) = default;
 };
@@ -54,7 +56,8 @@ struct drain_report : drain_counts {
 namespace skein::detail {
 
 /// A drain for a test also fires schedules and keeps errors. A drain for real work does neither: it
-/// may run for long, and beside a scheduler.
+/// may run for long, and beside a scheduler. It also waits for due work that a rate or another
+/// worker keeps back.
 enum class drain_purpose { test, work };
 
 // What `drain` calls.
@@ -85,7 +88,7 @@ namespace skein::testing::inline v1_0 {
 /// again. A handler that always snoozes its job without a delay is called forever. Once a handler
 /// has thrown `unavailable`, the drain claims nothing more.
 ///
-/// A `throttled` job without a permit is held, and counts as `snoozed`. `rate_limit::take` advances
+/// A `throttled` job without a permit does not run, and is `held`. `rate_limit::take` advances
 /// a `manual_clock` to the time of its permit, so jobs that fall due meanwhile run, too. Nothing
 /// else moves that clock: a time limit does not pass, and a handler that waits for time, as in
 /// `results::wait_many_within(2s, ids)`, keeps the drain from ending. The waits of `job` do not

@@ -1,6 +1,7 @@
 #include "api/arguments/batches.hpp"
 
 #include "api/arguments/common.hpp"
+#include "runtime/errors.hpp"
 
 #include <skein/error.hpp>
 
@@ -21,8 +22,8 @@ batch_limits checked_batch_limits(const batch_options& options)
     // The wait must end, since a limit or a capacity may keep a batch from ever filling.
     const double seconds = options.max_wait.count();
     if (std::isnan(seconds) || seconds < 0 || options.max_wait > std::chrono::hours{24}) {
-        throw error(errc::invalid_argument, "max_wait: " + std::to_string(seconds) +
-                                                " s is not accepted; expected zero to 24 hours");
+        throw error(errc::invalid_argument, "max_wait: " + runtime::seconds_text(options.max_wait) +
+                                                " is not accepted; expected zero to 24 hours");
     }
     if (options.max_bytes == 0) {
         throw error(errc::invalid_argument, "max_bytes: 0 is not accepted; expected 1 or more");

@@ -1,14 +1,13 @@
 #include "api/arguments/common.hpp"
 
+#include "runtime/errors.hpp"
 #include "runtime/time.hpp"
 #include "text/advice.hpp"
 
 #include <skein/error.hpp>
 
 #include <algorithm>
-#include <array>
 #include <cmath>
-#include <cstdio>
 #include <limits>
 #include <string>
 
@@ -68,11 +67,9 @@ error to_public_error(const core::invalid_payload& refused)
 duration checked_length(std::string_view argument, duration length, accepted_length accepted)
 {
     if (!is_accepted(length, accepted)) {
-        std::array<char, 32> printed{};
-        std::snprintf(printed.data(), printed.size(), "%g", length.count());
-        throw error(errc::invalid_argument, std::string(argument) + ": " + printed.data() +
-                                                " s is not accepted; expected " +
-                                                std::string(name_of(accepted)));
+        throw error(errc::invalid_argument,
+                    std::string(argument) + ": " + runtime::seconds_text(length) +
+                        " is not accepted; expected " + std::string(name_of(accepted)));
     }
     return length;
 }

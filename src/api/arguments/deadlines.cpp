@@ -1,6 +1,7 @@
 #include "api/arguments/deadlines.hpp"
 
 #include "api/arguments/common.hpp"
+#include "runtime/errors.hpp"
 
 #include <skein/error.hpp>
 
@@ -31,8 +32,8 @@ deadlines checked_deadlines(std::optional<duration> time_limit, duration soft_de
                             .hard = checked_deadline("hard_deadline", hard_deadline, zero_or_more)};
     if (checked.hard < checked.soft) {
         throw error(errc::invalid_argument,
-                    "hard_deadline: " + std::to_string(hard_deadline.count()) +
-                        " s is not accepted; expected soft_deadline or more");
+                    "hard_deadline: " + runtime::seconds_text(hard_deadline) +
+                        " is not accepted; expected soft_deadline or more");
     }
     return checked;
 }

@@ -60,10 +60,13 @@ live_state checked_state(live_state state)
     switch (state) {
     case live_state::pending:
     case live_state::scheduled:
+    case live_state::held:
+    case live_state::suspended:
     case live_state::processing:
         return state;
     }
-    throw error(errc::invalid_argument, "state: must be pending, scheduled or processing");
+    throw error(errc::invalid_argument,
+                "state: must be pending, scheduled, held, suspended or processing");
 }
 
 /// Filters compare the stored whole seconds, so comparing them with a time that is rounded up is

@@ -23,38 +23,11 @@ namespace skein::api {
 
 namespace {
 
-/// A value this many times its threshold is an error.
-constexpr double error_factor = 10;
-
 // The clocks of two processes may differ by this much without being reported.
 constexpr std::chrono::seconds max_clock_lag{5};
 
 constexpr std::uint64_t megabyte = std::uint64_t{1024} * 1024;
 constexpr std::uint64_t large_wal_bytes = 128 * megabyte;
-
-/// Returns `log_level::info` for a value within its threshold.
-template <class Value>
-log_level severity_of(Value value, Value threshold)
-{
-    if (value / error_factor > threshold) {
-        return log_level::error;
-    }
-    return value > threshold ? log_level::warning : log_level::info;
-}
-
-/// Names the setting because of which more workers would not shorten a backlog.
-std::optional<std::string> find_binding_setting(const queue_settings& settings,
-                                                const queue_counts& counts,
-                                                const text::worker_capacity& capacity)
-{
-    if (settings.concurrency && std::cmp_greater_equal(counts.processing, *settings.concurrency)) {
-        return "its limit of " + std::to_string(*settings.concurrency);
-    }
-    if (settings.rate && capacity.busy_slots < capacity.slots) {
-        return "its rate of " + text::rate_in_words(*settings.rate);
-    }
-    return std::nullopt;
-}
 
 class diagnosis {
 public:
@@ -73,13 +46,12 @@ public:
                             finding_subject::transport, prefix);
             }
         }
+        diagnose_queues(inventory_, options_, findings_);
         for (const auto& [name, counts] : inventory_.queues) {
-            check_queue(name, counts);
-            if (counts.pending + counts.scheduled + counts.processing != 0) {
+            if (counts.live() != 0) {
                 check_kinds(known_kinds::of_queue(inventory_.workers, name), finding_subject::queue,
                             name);
             }
-            check_dead_letters(name, counts.dead, counts.estimated.dead);
         }
         for (const auto& [name, usage] : inventory_.bounded_queues) {
             check_capacity(name, usage);
@@ -169,74 +141,6 @@ private:
         }
     }
 
-    /// Workers need not register, so a lease that holds also shows that somebody works.
-    void check_queue(const std::string& name, const queue_counts& counts)
-    {
-        const auto add = [&](finding_kind kind, log_level level, std::string what,
-                             const char* advice) {
-            findings_.push_back(
-                {kind, level, std::move(what), advice, finding_subject::queue, name});
-        };
-        const std::string queue = "the queue " + in_quotes(name);
-        if (inventory_.paused_queues.contains(name)) {
-            if (const std::size_t waiting = counts.pending + counts.scheduled; waiting != 0) {
-                add(finding_kind::paused, log_level::info,
-                    queue + " is paused, with " + text::about(counts.estimated.live()) +
-                        counted(waiting, "job") + " in it",
-                    "resume it when its jobs may run again");
-            }
-            return;
-        }
-        const text::worker_capacity capacity = text::queue_capacity(inventory_.workers, name);
-        const duration age = age_of(counts.oldest_ready.value_or(inventory_.at));
-        const log_level level = severity_of(age, options_.max_job_age);
-        const std::string wait = ": a job has waited for " + format_duration(age);
-        if (capacity.workers == 0 && counts.lapsed != 0) {
-            add(finding_kind::lapsed_leases, log_level::warning,
-                "in " + queue + ", the lease of " + text::about(counts.estimated.processing) +
-                    counted(counts.lapsed, "job") + " has lapsed, and no worker takes over",
-                "start a worker for the queue");
-        }
-        if (capacity.workers == 0 && counts.processing == counts.lapsed &&
-            age > options_.max_job_age / error_factor) {
-            add(finding_kind::no_worker, std::max(level, log_level::warning),
-                "nobody works on " + queue + wait, "start a worker for the queue");
-        } else if (const auto outage =
-                       find_outage(inventory_.workers, finding_subject::queue, name);
-                   outage && counts.pending != 0) {
-            add(finding_kind::backlog, level, queue + " has a backlog" + wait + "; " + *outage,
-                outage_advice);
-        } else if (level != log_level::info) {
-            check_backlog(name, counts, level, wait);
-        }
-    }
-
-    /// A backlog behind a setting is intended, so it counts one level less.
-    void check_backlog(const std::string& name, const queue_counts& counts, log_level level,
-                       const std::string& wait)
-    {
-        const text::worker_capacity capacity = text::queue_capacity(inventory_.workers, name);
-        const std::optional<std::string> setting = find_binding_setting(
-            text::find_named(inventory_.configured_queues, name).value_or(queue_settings()), counts,
-            capacity);
-        const std::string backlog = "the queue " + in_quotes(name) + " has a backlog of " +
-                                    text::about(counts.estimated.pending) +
-                                    counted(counts.pending, "job");
-        if (setting) {
-            findings_.push_back({finding_kind::limited_backlog,
-                                 level == log_level::error ? log_level::warning : log_level::info,
-                                 backlog + " behind " + *setting + wait,
-                                 "raise that setting if the jobs must not wait so long",
-                                 finding_subject::queue, name});
-            return;
-        }
-        const std::string workers =
-            capacity.workers == 0 ? "" : " (" + format_capacity(capacity) + ')';
-        findings_.push_back({finding_kind::backlog, level, backlog + wait + workers,
-                             "add workers or slots, or find out why its jobs are slow",
-                             finding_subject::queue, name});
-    }
-
     /// A queue counts as full if it has no room for one more job of its average size.
     void check_capacity(const std::string& name, const queue_usage& usage)
     {
@@ -258,32 +162,30 @@ private:
                                      : "add workers or raise its capacity",
                                  finding_subject::queue, name});
         }
-        if (usage.dropped_jobs != 0 || usage.dropped_dead_letters != 0) {
-            findings_.push_back({finding_kind::dropped_jobs, log_level::info,
-                                 queue + " has dropped " + text::drops_in_words(usage),
-                                 "raise its capacity if it must keep more", finding_subject::queue,
-                                 name});
-        }
     }
 
-    /// Only a note, since a wait of any length may be intended.
+    /// A wait with a time limit ends by itself, and an awaited job that is stuck has its own
+    /// finding.
     void check_waits(const queue_waits& waits)
     {
         const bool is_for_signal = waits.kind == step_kind::signal;
+        const bool is_endless = is_for_signal ? !waits.has_deadline : waits.is_deadlocked;
+        const duration age = std::max(age_of(waits.since), duration::zero());
         const std::string subject = is_for_signal ? "the signal " + in_quotes(waits.signal)
                                                   : "job " + std::to_string(waits.awaited_job);
         findings_.push_back(
-            {finding_kind::waiting_jobs, log_level::info,
+            {finding_kind::waiting_jobs,
+             is_endless && is_neglected(age, options_) ? log_level::warning : log_level::info,
              "in the queue " + in_quotes(waits.queue) + ", " + text::at_least(waits.is_partial) +
                  counted(waits.count, "job") + (waits.count == 1 ? " waits for " : " wait for ") +
                  (is_for_signal ? "a signal" : "other jobs") + ": job " +
                  std::to_string(waits.oldest_job) + " has waited for " + subject + " for " +
-                 format_duration(std::max(age_of(waits.since), duration::zero())),
+                 format_duration(age) + (waits.is_deadlocked ? ", in a deadlock" : ""),
              is_for_signal ? "if that is too long, send the signal with its value, end the wait, "
                              "or cancel the job"
                            : "if that is too long, ask why the awaited job has not ended, or end "
                              "the wait of a suspended job",
-             finding_subject::queue, waits.queue});
+             finding_subject::queue, waits.queue, waits.oldest_job});
     }
 
     void check_kinds(const known_kinds& known, finding_subject subject, const std::string& name)
@@ -295,19 +197,6 @@ private:
                 {finding_kind::unknown_kind, log_level::warning,
                  "no live worker of " + source + " knows the kind " + in_quotes(kind),
                  unknown_kind_advice, subject, name});
-        }
-    }
-
-    void check_dead_letters(const std::string& queue, std::size_t count, bool is_estimated)
-    {
-        if (count != 0) {
-            findings_.push_back({finding_kind::dead_letters,
-                                 severity_of(static_cast<double>(count),
-                                             static_cast<double>(options_.max_dead_letters)),
-                                 text::about(is_estimated) + counted(count, "dead letter") +
-                                     " in the queue " + in_quotes(queue),
-                                 "read their errors, then redrive or remove them",
-                                 finding_subject::dead_letters, queue});
         }
     }
 

@@ -2,6 +2,7 @@
 
 #include "api/inspection/known_kinds.hpp"
 #include "api/inspection/outages.hpp"
+#include "api/inspection/redrive_advice.hpp"
 #include "api/inspection/wording.hpp"
 #include "backend/driver.hpp"
 #include "backend/events.hpp"
@@ -202,11 +203,14 @@ job_reason reason_for_dependencies(const workflow_info& workflow, clock::wall_ti
 
 job_reason reason_for_delay(const job_info& job, const job_surroundings& facts)
 {
+    if (job.wait && job.wait->kind == step_kind::signal && job.wait->is_over) {
+        return {reason_kind::awaits_signal, "the signal " + in_quotes(job.wait->name) + " has come",
+                "the next claim on its queue resumes it"};
+    }
     const step_info* const step = text::find_current_wait(facts.workflow);
     if (step != nullptr && step->kind != step_kind::jobs) {
         return reason_for_timed_wait(*step, facts.now);
     }
-    // A job that waits for others with a time limit is scheduled for that limit, and not held.
     if (step != nullptr && step->deadline > facts.now) {
         return reason_for_dependencies(facts.workflow, facts.now);
     }
@@ -253,13 +257,17 @@ job_reason reason_for_key(const std::string& key, const job_surroundings& facts)
         return {reason_kind::rate_limited,
                 "its concurrency key " + in_quotes(key) + " has a rate of " +
                     text::rate_in_words(*facts.key_rate),
-                "wait, or configure a higher rate for the key"};
+                "wait, or configure a higher rate for the key",
+                {},
+                key};
     }
     job_reason reason{
         reason_kind::key_full,
         "its concurrency key " + in_quotes(key) + " is full, with a limit of " +
             std::to_string(facts.standing.key_slots),
-        "wait for the jobs that hold the key, stop them, or configure a higher limit for the key"};
+        "wait for the jobs that hold the key, stop them, or configure a higher limit for the key",
+        {},
+        key};
     for (const job_info& holder : facts.key_holders) {
         reason.what += reason.blocking_jobs.empty() ? ": it is held by " : ", ";
         reason.what += describe_key_holder(holder, facts);
@@ -334,6 +342,12 @@ bool will_key_hold(const job_info& job, const core::job_standing& standing)
            standing.claimed_of_key >= standing.key_slots;
 }
 
+/// Every other wait is stored as a delay.
+bool awaits_jobs_indefinitely(const job_info& job)
+{
+    return job.wait && job.wait->kind == step_kind::jobs && !job.wait->deadline;
+}
+
 std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surroundings& facts)
 {
     const std::string queue = "its queue " + in_quotes(job.queue);
@@ -363,9 +377,10 @@ std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surround
             reasons.push_back({reason_kind::rate_limited,
                                "it waits for a permit of the rate limit " + in_quotes(hold.name),
                                "wait, or start workers with a higher rate"});
-        } else if (hold.reason == hold_reason::other_jobs) {
-            reasons.push_back(reason_for_dependencies(facts.workflow, facts.now));
         }
+    }
+    if (awaits_jobs_indefinitely(job)) {
+        reasons.push_back(reason_for_dependencies(facts.workflow, facts.now));
     }
     if (will_be_held) {
         reasons.push_back(reason_for_key(*facts.standing.concurrency_key, facts));
@@ -388,7 +403,8 @@ std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surround
     if (outage) {
         reasons.push_back({reason_kind::unavailable, *outage, outage_advice});
     }
-    if (is_due && !facts.is_paused && !job.is_held && !will_be_held) {
+    if (is_due && !facts.is_paused && job.holds.empty() && !awaits_jobs_indefinitely(job) &&
+        !will_be_held) {
         add_queue_settings(job, facts, reasons);
         reasons.push_back(reason_for_position(facts));
         if (outage) {
@@ -423,7 +439,8 @@ asio::awaitable<job_surroundings> read_surroundings(std::shared_ptr<const backen
     job_surroundings facts;
     facts.is_paused = co_await runtime::await_request(driver->engine(), is_paused);
     facts.standing = co_await runtime::await_request(driver->engine(), standing);
-    if ((job->is_held && facts.standing.concurrency_key) || will_key_hold(*job, facts.standing)) {
+    if ((!job->holds.empty() && facts.standing.concurrency_key) ||
+        will_key_hold(*job, facts.standing)) {
         facts.key_holders = co_await read_key_holders(queue, facts.standing);
         const auto find_own = queue->find_key_settings(*facts.standing.concurrency_key);
         const key_settings own = co_await runtime::await_request(driver->engine(), find_own);
@@ -433,23 +450,6 @@ asio::awaitable<job_surroundings> read_surroundings(std::shared_ptr<const backen
     facts.settings = co_await runtime::await_request(driver->engine(), find_settings);
     facts.running_jobs = static_cast<std::size_t>(facts.standing.claimed_of_queue);
     co_return facts;
-}
-
-/// A dead letter may die again if it is redriven before its signal is corrected, or before a dead
-/// job that it depends on.
-void advise_on_redrive(const workflow_info& workflow, job_reason& reason)
-{
-    if (const step_info* const wait = text::find_unreceived_signal(workflow)) {
-        reason.advice = "replace the signal " + in_quotes(wait->name) +
-                        " if its value is the cause, then redrive the job";
-        return;
-    }
-    const auto dead = std::ranges::find(workflow.dependencies, std::optional(job_outcome::dead),
-                                        &job_dependency::outcome);
-    if (dead != workflow.dependencies.end()) {
-        reason.advice = "it depends on job " + std::to_string(dead->id) +
-                        ", which has died; redrive that job first, and then this one";
-    }
 }
 
 asio::awaitable<job_explanation> explain(std::shared_ptr<const backend::driver> driver,
@@ -477,7 +477,7 @@ asio::awaitable<job_explanation> explain(std::shared_ptr<const backend::driver> 
     }
     if (std::optional<job_reason> reason = reason_for_state(job, workflow, workers, now)) {
         if (reason->kind == reason_kind::dead) {
-            advise_on_redrive(workflow, *reason);
+            co_await advise_on_redrive(driver, &job, &workflow, &*reason);
         }
         explanation.reasons.push_back(*std::move(reason));
         co_return explanation;

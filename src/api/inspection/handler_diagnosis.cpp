@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <map>
 #include <numeric>
 #include <optional>
@@ -64,13 +65,13 @@ public:
 
 private:
     void warn(finding_kind kind, const work_source& source, const std::string& what,
-              const char* advice)
+              const char* advice, std::optional<std::int64_t> job = std::nullopt)
     {
         const auto& [subject, name] = source;
         const std::string place =
             subject == finding_subject::transport ? "in the transport " : "in the queue ";
         findings_.push_back({kind, log_level::warning, place + in_quotes(name) + ", " + what,
-                             advice, subject, name});
+                             advice, subject, name, job});
     }
 
     /// Work that always takes hours must not be reported, so the limit follows its average.
@@ -105,13 +106,15 @@ private:
             warn(finding_kind::crashing_job, {finding_subject::queue, name},
                  "job " + std::to_string(vitals.lapsing_job) + " has lost its worker " +
                      std::to_string(vitals.most_lapses) + " times",
-                 "read the logs of the workers, and cancel the job if it crashes them");
+                 "read the logs of the workers, and cancel the job if it crashes them",
+                 vitals.lapsing_job);
         }
         if (vitals.crashed_job) {
             warn(finding_kind::crashing_job, {finding_subject::dead_letters, name},
                  "job " + std::to_string(*vitals.crashed_job) +
                      " is a dead letter because its worker died or lost its lease",
-                 "find out whether it crashes its workers, then redrive or remove it");
+                 "find out whether it crashes its workers, then redrive or remove it",
+                 vitals.crashed_job);
         }
     }
 

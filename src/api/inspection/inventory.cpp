@@ -70,6 +70,24 @@ read_overdue_schedules(shared_driver driver, clock::wall_time now)
     co_return overdue;
 }
 
+/// Follows one awaited job of each job, for as long as their waits have no time limit.
+asio::awaitable<bool> leads_to_cycle(shared_driver driver, std::int64_t id)
+{
+    constexpr std::size_t max_chain_length = 20;
+    std::set<std::int64_t> chain;
+    while (chain.insert(id).second) {
+        const auto find = driver->find_job(id);
+        const std::optional<job_info> link =
+            co_await runtime::await_request(driver->engine(), find);
+        if (!link || !link->wait || link->wait->deadline || !link->wait->awaited_job ||
+            chain.size() > max_chain_length) {
+            co_return false;
+        }
+        id = *link->wait->awaited_job;
+    }
+    co_return true;
+}
+
 /// Adds what an engine leaves out. `contents` must outlive the coroutine.
 asio::awaitable<void> complete(shared_driver driver, inventory* contents)
 {
@@ -79,6 +97,11 @@ asio::awaitable<void> complete(shared_driver driver, inventory* contents)
     if (const auto workflows = driver->make_workflows()) {
         const auto count_waits = workflows->waits();
         contents->waits = co_await runtime::await_request(driver->engine(), count_waits);
+    }
+    for (queue_waits& waits : contents->waits) {
+        if (waits.kind == step_kind::jobs && age_in(*contents, waits.since) > max_unattended_time) {
+            waits.is_deadlocked = co_await leads_to_cycle(driver, waits.oldest_job);
+        }
     }
     for (auto& stream : contents->streams) {
         if (stream.second.consumers != 0) {
@@ -120,6 +143,13 @@ asio::awaitable<std::vector<finding>> run_checks(shared_driver driver, check_opt
             if (!is_explained) {
                 throw;
             }
+        }
+        const bool has_tables = co_await driver->has_any_tables();
+        if (!has_tables) {
+            check.findings.push_back({finding_kind::no_tables, log_level::error,
+                                      "the database has none of skein's tables",
+                                      "correct the name of the database or of its schema; if it is "
+                                      "new, run `skein init`"});
         }
         diagnose_storage(*check.contents, check.findings);
         for (finding& problem : diagnose(*check.contents, options)) {
@@ -175,6 +205,12 @@ asio::awaitable<std::vector<worker_info>> list_workers(shared_driver driver)
 } // namespace skein::api
 
 namespace skein::inline v1_0 {
+
+asio::awaitable<bool> database::has_tables() const
+{
+    return runtime::await_verb(owner_->driver()->engine(),
+                               [&] { return owner_->driver()->has_any_tables(); });
+}
 
 asio::awaitable<inventory> database::inspect() const
 {

@@ -53,6 +53,8 @@ std::optional<std::size_t> count_by_state(const core::job_filter& filter,
     };
     return if_selected(live_state::pending, counts.pending) +
            if_selected(live_state::scheduled, counts.scheduled) +
+           if_selected(live_state::held, counts.held) +
+           if_selected(live_state::suspended, counts.suspended) +
            if_selected(live_state::processing, counts.processing);
 }
 std::optional<std::size_t> count_by_state(const core::dead_letter_filter& filter,

@@ -4,6 +4,7 @@
 #include "backend/driver.hpp"
 #include "backend/headers.hpp"
 #include "core/envelope.hpp"
+#include "core/json_escapes.hpp"
 #include "runtime/await.hpp"
 
 #include <skein/database.hpp>
@@ -54,7 +55,7 @@ bool is_in_headers(const backend::job_texts& stored, std::string_view part)
     const std::string_view after_equals = part.substr(part.rfind('=') + 1); // all, if it has none
     return json_may_have_part(stored.headers, after_equals) &&
            std::ranges::any_of(backend::read_headers(*stored.headers), [part](const auto& header) {
-               return has_part(header.first + '=' + header.second, part);
+               return core::json_contains(header.first + '=' + header.second, part);
            });
 }
 
@@ -83,7 +84,8 @@ public:
           header_(owned("header_contains", search.header_contains)),
           error_(owned("error_contains", search.error_contains)),
           payload_(owned("payload_contains", search.payload_contains)), queue_(search.queue),
-          id_(parse_job_id(text_.value_or(""))), ignores_contents_(search.ignores_contents)
+          state_(search.state), id_(parse_job_id(text_.value_or(""))),
+          ignores_contents_(search.ignores_contents)
     {
         if (ignores_contents_ && (header_ || payload_)) {
             throw error(
@@ -94,11 +96,13 @@ public:
 
     /// The id that `job_search::text` names, if it is a number.
     [[nodiscard]] std::optional<std::int64_t> id() const noexcept { return id_; }
+    [[nodiscard]] std::optional<job_state> state() const noexcept { return state_; }
 
     [[nodiscard]] bool accepts(const backend::job_texts& stored) const
     {
-        return (!queue_ || stored.queue == *queue_) && (!key_ || is_in_keys(stored, *key_)) &&
-               (!payload_ || has_part(stored.payload, *payload_)) &&
+        return stored.is_in_state && (!queue_ || stored.queue == *queue_) &&
+               (!key_ || is_in_keys(stored, *key_)) &&
+               (!payload_ || core::json_contains(stored.payload, *payload_)) &&
                (!header_ || is_in_headers(stored, *header_)) &&
                (!error_ || is_in_errors(stored, *error_)) &&
                (!kind_ || core::kind_of(stored.payload) == *kind_) &&
@@ -122,9 +126,8 @@ private:
         if (ignores_contents_) {
             return has_part(core::kind_of(stored.payload), part);
         }
-        // The kind is a part of the payload, unless it is written with escapes.
-        return has_part(stored.payload, part) || is_in_headers(stored, part) ||
-               (has_part(stored.payload, "\\") && has_part(core::kind_of(stored.payload), part));
+        // The kind is a part of the payload.
+        return core::json_contains(stored.payload, part) || is_in_headers(stored, part);
     }
 
     std::optional<std::string> text_;
@@ -134,6 +137,7 @@ private:
     std::optional<std::string> error_;
     std::optional<std::string> payload_;
     std::optional<std::string> queue_;
+    std::optional<job_state> state_;
     std::optional<std::int64_t> id_;
     bool ignores_contents_;
 };
@@ -158,14 +162,15 @@ asio::awaitable<search_page> run_search_step(std::shared_ptr<const backend::driv
 {
     std::vector<std::int64_t> ids;
     if (!start && wanted.id()) {
-        const auto lookup = source->read_job_texts(*wanted.id(), 1);
+        const auto lookup = source->read_job_texts(*wanted.id(), 1, wanted.state());
         const auto named = co_await runtime::await_request(source->engine(), lookup);
         if (!named.empty() && named.front().id == wanted.id() && wanted.accepts(named.front())) {
             ids.push_back(named.front().id);
         }
     }
-    const auto reading = source->read_job_texts(
-        start.value_or(std::numeric_limits<std::int64_t>::max()), jobs_per_search_step);
+    const auto reading =
+        source->read_job_texts(start.value_or(std::numeric_limits<std::int64_t>::max()),
+                               jobs_per_search_step, wanted.state());
     const auto texts = co_await runtime::await_request(source->engine(), reading);
     search_page page;
     for (; page.searched < texts.size() && ids.size() < limit; ++page.searched) {
@@ -184,7 +189,8 @@ asio::awaitable<search_page> run_search_step(std::shared_ptr<const backend::driv
     for (const std::int64_t id : ids) {
         const auto lookup = source->find_job(id);
         std::optional<job_info> found = co_await runtime::await_request(source->engine(), lookup);
-        if (found) { // it may have ended since
+        // It may have ended, or changed its state, since.
+        if (found && (!wanted.state() || found->state == wanted.state())) {
             page.push_back(std::move(*found));
         }
     }

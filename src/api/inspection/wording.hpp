@@ -4,6 +4,7 @@
 #include "text/format.hpp"
 #include "text/inventories.hpp"
 #include "text/rates.hpp"
+#include "text/workflows.hpp"
 
 #include <skein/clock.hpp>
 
@@ -29,14 +30,7 @@ inline constexpr const char* hung_handler_advice =
 [[nodiscard]] inline std::string format_duration(duration length)
 {
     const std::int64_t seconds = std::chrono::floor<std::chrono::seconds>(length).count();
-    if (seconds < 120) {
-        return std::to_string(seconds) + " s";
-    }
-    if (seconds < std::int64_t{2} * 3600) {
-        return std::to_string(seconds / 60) + " min";
-    }
-    return seconds < std::int64_t{2} * 86400 ? std::to_string(seconds / 3600) + " h"
-                                             : std::to_string(seconds / 86400) + " days";
+    return seconds < 120 ? std::to_string(seconds) + " s" : text::rough_length(length);
 }
 
 /// Returns "2 workers, 7 of 8 slots in use".

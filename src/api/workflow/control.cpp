@@ -8,9 +8,11 @@
 #include <skein/database.hpp>
 #include <skein/error.hpp>
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -94,6 +96,94 @@ private:
     std::size_t count_ = 0;
 };
 
+/// Visits each job of a graph once, in slices.
+class job_traversal {
+public:
+    explicit job_traversal(const std::vector<std::int64_t>& roots)
+    {
+        for (const std::int64_t id : roots) {
+            add(id);
+        }
+    }
+
+    void add(std::int64_t id)
+    {
+        if (known_ids_.insert(id).second) {
+            open_ids_.insert(id);
+        }
+    }
+
+    [[nodiscard]] bool is_done() const noexcept { return open_ids_.empty(); }
+    [[nodiscard]] std::vector<std::int64_t> ids() const
+    {
+        return {known_ids_.begin(), known_ids_.end()};
+    }
+
+    [[nodiscard]] std::vector<std::int64_t> next_slice()
+    {
+        std::vector<std::int64_t> slice;
+        while (!is_done() && std::ssize(slice) < backend::slice_size) {
+            slice.push_back(open_ids_.extract(open_ids_.begin()).value());
+        }
+        return slice;
+    }
+
+private:
+    std::set<std::int64_t> known_ids_;
+    std::set<std::int64_t> open_ids_;
+};
+
+/// Returns these jobs with their live and dead descendants, ordered by id.
+asio::awaitable<std::vector<std::int64_t>> list_trees(database db, std::vector<std::int64_t> roots)
+{
+    const driver& impl = driver::of(db);
+    job_traversal trees(roots);
+    while (!trees.is_done()) {
+        const auto read = impl.make_workflows()->descendants_of(trees.next_slice());
+        const auto children = co_await runtime::await_request(impl.engine(), read);
+        for (const backend::descendant& child : children) {
+            trees.add(child.id);
+        }
+    }
+    co_return trees.ids();
+}
+
+asio::awaitable<removal_effects> find_effects(database db, std::vector<std::int64_t> roots,
+                                              removal_scope scope)
+{
+    const driver& impl = driver::of(db);
+    std::ranges::sort(roots);
+    std::vector<std::int64_t> targets = roots;
+    if (scope == removal_scope::with_descendants) {
+        targets = co_await list_trees(db, roots);
+    }
+    removal_effects effects;
+    job_traversal jobs(targets);
+    while (!jobs.is_done()) {
+        const auto read = impl.make_workflows()->stakes_of(jobs.next_slice());
+        const auto stakes = co_await runtime::await_request(impl.engine(), read);
+        std::optional<std::int64_t> previous_id;
+        for (const backend::job_stake& job : stakes) {
+            const bool is_target = std::ranges::binary_search(targets, job.id);
+            if (is_target && !job.is_live && scope == removal_scope::with_descendants) {
+                continue;
+            }
+            if (job.dependent) {
+                jobs.add(*job.dependent);
+            }
+            if (std::exchange(previous_id, job.id) == job.id) {
+                continue;
+            }
+            effects.dependents += is_target ? 0U : 1U;
+            effects.steps += is_target ? static_cast<std::size_t>(job.steps) : 0U;
+            if (is_target && !std::ranges::binary_search(roots, job.id)) {
+                effects.descendants.push_back(job.id);
+            }
+        }
+    }
+    co_return effects;
+}
+
 } // namespace
 
 asio::awaitable<workflow_info> database::find_workflow(std::int64_t id) const
@@ -129,6 +219,13 @@ asio::awaitable<void> database::replace_signal(std::string_view name, const awai
     });
 }
 
+asio::awaitable<std::optional<std::string>> database::find_signal(std::string_view name) const
+{
+    const driver& impl = driver::of(*this);
+    return runtime::await_verb(
+        impl.engine(), [&] { return impl.make_workflows()->find_signal(std::string(name)); });
+}
+
 asio::awaitable<bool> database::end_wait(std::int64_t id) const
 {
     const driver& impl = driver::of(*this);
@@ -139,6 +236,14 @@ asio::awaitable<std::size_t> database::cancel_with_descendants(std::int64_t id) 
 {
     return runtime::await_verb(driver::of(*this).engine(),
                                [&] { return tree_cancellation::run(*this, id); });
+}
+
+asio::awaitable<removal_effects> database::preview_removal(std::span<const std::int64_t> ids,
+                                                           removal_scope scope) const
+{
+    return runtime::await_verb(driver::of(*this).engine(), [&] {
+        return find_effects(*this, {ids.begin(), ids.end()}, scope);
+    });
 }
 
 } // namespace skein::inline v1_0

@@ -273,7 +273,7 @@ void step_call::suspend(std::optional<std::int64_t> time_left) const
 {
     backend::job_action action{.what = backend::job_action::kind::snooze};
     action.wait = std::make_shared<const core::suspended_wait>(
-        core::suspended_wait{key().number, key().kind});
+        core::suspended_wait{key().number, key().kind, key().name, time_left.has_value()});
     if (time_left) {
         action.delay = std::chrono::microseconds{*time_left};
     } else if (key().kind != step_kind::jobs) {

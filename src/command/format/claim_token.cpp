@@ -25,14 +25,14 @@ claim_token parse_claim(std::string_view claim)
         part = rest.substr(0, rest.find(':'));
         rest.remove_prefix(std::min(rest.size(), part.size() + 1));
     }
-    const std::optional<std::int64_t> id = text::parse_number(parts[1]);
-    const std::optional<std::int64_t> number = text::parse_number(parts[2]);
-    if (!id || !number || !rest.empty()) {
+    claim_token token{text::percent_decoded(parts[0]), text::parse_number(parts[1]).value_or(0),
+                      text::parse_number(parts[2]).value_or(0), text::percent_decoded(parts[3])};
+    if (text_of(token) != claim || token.worker.empty()) {
         throw failure(exit_code::misuse, "'" + std::string(claim) +
                                              "' is not a claim. `skein claim` prints one in its "
                                              "first line, such as emails:17:1:shell");
     }
-    return {text::percent_decoded(parts[0]), *id, *number, text::percent_decoded(parts[3])};
+    return token;
 }
 
 } // namespace skein::command

@@ -2,12 +2,17 @@
 
 #include "command/format/values.hpp"
 #include "command/terminal/plain_text.hpp"
+#include "text/capacity.hpp"
+#include "text/estimates.hpp"
 #include "text/excerpt.hpp"
 #include "text/format.hpp"
+#include "text/inventories.hpp"
+#include "text/states.hpp"
+#include "text/workflows.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <iostream>
-#include <iterator>
 #include <string>
 #include <utility>
 #include <vector>
@@ -21,7 +26,7 @@ nlohmann::ordered_json errors_of(const job_info& job)
     nlohmann::ordered_json errors = nlohmann::ordered_json::array();
     for (const attempt_error& error : job.errors) {
         errors.push_back(
-            {{"attempt", error.attempt}, {"at", text::utc(error.at)}, {"text", error.text}});
+            {{"attempt", error.attempt}, {"failed_at", text::utc(error.at)}, {"text", error.text}});
     }
     return errors;
 }
@@ -33,6 +38,19 @@ nlohmann::ordered_json holds_of(const job_info& job)
         holds.push_back({{"reason", to_string(hold.reason)}, {"name", hold.name}});
     }
     return holds;
+}
+
+json_object wait_object(const job_wait& wait)
+{
+    json_object object;
+    object.add("kind", to_string(wait.kind));
+    if (!wait.name.empty()) {
+        object.add("name", wait.name);
+    }
+    return object.add("deadline_at", json_time(wait.deadline))
+        .add("awaited_job", wait.awaited_job)
+        .add("is_step", wait.is_step)
+        .add("is_over", wait.is_over);
 }
 
 /// Returns the DETAIL column: the most useful fact about a job in its state.
@@ -47,7 +65,12 @@ std::string detail_of(const job_info& job)
                without_controls(
                    text::error_excerpt(job.last_error.value_or("no reason given"), widest_error));
     }
-    if (job.is_held) {
+    if (job.wait) {
+        job_wait wait = *job.wait;
+        wait.name = shortened(without_controls(wait.name), widest_error);
+        return text::describe_wait(wait, std::chrono::system_clock::now());
+    }
+    if (job.state == job_state::held) {
         return shortened(without_controls(text::describe_holds(job)), widest_error);
     }
     if (!job.finished_at && !job.errors.empty()) {
@@ -64,7 +87,7 @@ json_object object_of(const job_info& job)
     json_object object;
     object.add("id", job.id)
         .add("queue", job.queue)
-        .add("state", text::name_of(job.state))
+        .add("state", to_string(job.state))
         .add("priority", job.priority)
         .add("attempts", job.attempts)
         .add("max_attempts", job.max_attempts)
@@ -74,7 +97,7 @@ json_object object_of(const job_info& job)
         .add("expires_at", json_time(job.expires_at))
         .add("worker", job.worker)
         .add("claimed_at", json_time(job.claimed_at))
-        .add("leased_until", json_time(job.leased_until))
+        .add("lease_ends_at", json_time(job.leased_until))
         .add("finished_at", json_time(job.finished_at))
         .add("died_at", json_time(job.died_at))
         .add("last_error", job.last_error);
@@ -84,8 +107,11 @@ json_object object_of(const job_info& job)
     if (job.origin) {
         object.add("transport", job.origin->transport).add("group", job.origin->group);
     }
-    if (job.is_held) {
-        object.add("is_held", true).add("holds", holds_of(job));
+    if (!job.holds.empty()) {
+        object.add("holds", holds_of(job));
+    }
+    if (job.wait) {
+        object.add_json("wait", wait_object(*job.wait).text());
     }
     if (job.progress) {
         object.add("progress",
@@ -99,6 +125,29 @@ json_object object_of(const job_info& job)
     }
     object.add_json("payload", job.payload);
     return object;
+}
+
+void add_counts(json_object& object, const queue_counts& counts)
+{
+    for (const text::counted_state& entry : text::counted_states) {
+        object.add(to_string(entry.state), counts.*entry.count);
+    }
+    object.add("estimated", text::estimated_names(counts.estimated));
+}
+
+json_object describe_queue(const inventory& snapshot, const std::string& name)
+{
+    const queue_counts& counts = snapshot.queues.at(name);
+    json_object object;
+    object.add("kind", "queue")
+        .add("name", name)
+        .add("is_paused", snapshot.paused_queues.contains(name));
+    add_counts(object, counts);
+    return object.add("lapsed", counts.lapsed)
+        .add("oldest_due_at", json_time(text::oldest_due(snapshot, name)))
+        .add("next_due_at", json_time(counts.next_due))
+        .add("bytes", text::queue_vitals(snapshot, name).payload_bytes)
+        .add("fill_ratio", text::fill_ratio(snapshot, name));
 }
 
 void print_jobs(const output& out, const std::vector<job_info>& jobs, queue_column queues)
@@ -126,7 +175,7 @@ void print_jobs(const output& out, const std::vector<job_info>& jobs, queue_colu
     for (const job_info& job : jobs) {
         const std::string attempts =
             std::to_string(job.attempts) + '/' + std::to_string(job.max_attempts);
-        std::vector<cell> cells{job.id, text::name_of(job.state), attempts, detail_of(job),
+        std::vector<cell> cells{job.id, to_string(job.state), attempts, detail_of(job),
                                 job.payload};
         if (shows_kinds) {
             cells.emplace(cells.begin() + 1, shortened(without_controls(job.kind), widest_name));
@@ -149,6 +198,7 @@ void print_or_collect(const output& out, std::vector<job_info>&& page, std::vect
         return;
     }
     for (job_info& job : page) {
+        job.payload = text::readable_json(job.payload);
         if (job.payload.size() > longest_in_table) {
             job.payload = shortened(without_controls(job.payload.substr(0, longest_in_table)),
                                     longest_in_table / 4);
@@ -181,42 +231,9 @@ asio::awaitable<exit_code> print_pages(output out, std::optional<std::size_t> li
     co_return count == 0 ? exit_code::nothing : exit_code::done;
 }
 
-asio::awaitable<std::vector<std::int64_t>> list_ids(page_reader read)
-{
-    list_options options{.limit = 20'000}; // a server sorts the queue for each page
-    std::vector<std::int64_t> ids;
-    std::optional<std::string> next;
-    do {
-        options.after = next;
-        const list_page<job_info> page = co_await read(options);
-        std::ranges::transform(page, std::back_inserter(ids), &job_info::id);
-        next = page.next;
-    } while (next);
-    // A job that changes its state meanwhile may be listed twice.
-    std::ranges::sort(ids);
-    ids.erase(std::ranges::unique(ids).begin(), ids.end());
-    co_return ids;
-}
-
-asio::awaitable<std::vector<std::int64_t>> confirm_jobs(page_reader read, std::string before,
-                                                        std::string noun, std::string after)
-{
-    std::vector<std::int64_t> ids = co_await list_ids(read);
-    const std::string question = before + counted(ids.size(), noun) + after;
-    co_await confirm(question);
-    co_return ids;
-}
-
-exit_code end_dry_run(std::size_t count, std::string_view noun, std::string_view outcome)
-{
-    std::cerr << counted(count, noun) << " would be " << outcome << '\n';
-    return count == 0 ? exit_code::nothing : exit_code::done;
-}
-
 void add_count(CLI::App& command, std::optional<std::size_t>& limit)
 {
-    command.add_option("-n", limit, "List at most this many (default: 100)")
-        ->check(CLI::PositiveNumber);
+    command.add_option("-n", limit, "List at most this many (default: 100)")->type_name("COUNT");
 }
 
 } // namespace skein::command

@@ -1,102 +1,166 @@
 #include "command/format/values.hpp"
 
 #include "command/failure.hpp"
+#include "text/durations.hpp"
 #include "text/percent_codes.hpp"
 #include <CLI/Error.hpp>
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <chrono>
 #include <cstdlib>
 #include <ctime>
+#include <set>
 #include <string_view>
 
 namespace skein::command {
 
 namespace {
 
-struct unit {
-    std::string_view name;
-    double seconds;
+/// Reads the fields of a time from left to right.
+struct time_reader {
+    /// Skips the next character if it is one of these.
+    bool skip(std::string_view characters)
+    {
+        const bool is_next = rest.find_first_of(characters) == 0;
+        rest.remove_prefix(is_next ? 1 : 0);
+        return is_next;
+    }
+
+    int field(std::string_view separator, std::size_t width, unsigned maximum)
+    {
+        const bool is_separated = separator.empty() || skip(separator);
+        const std::string_view digits = rest.substr(0, width);
+        const unsigned number = text::parse_number<unsigned>(digits).value_or(maximum + 1);
+        is_valid = is_valid && is_separated && digits.size() == width && number <= maximum;
+        rest.remove_prefix(digits.size());
+        return static_cast<int>(number);
+    }
+
+    std::chrono::microseconds seconds()
+    {
+        time_reader whole_part{rest};
+        whole_part.field("", 2, 59);
+        const double count = std::min(text::take_decimal(rest).value_or(60), 60.0);
+        is_valid = is_valid && whole_part.is_valid && !whole_part.skip("0123456789") && count < 60;
+        return std::chrono::round<std::chrono::microseconds>(std::chrono::duration<double>(count));
+    }
+
+    /// Reads "+01:00", "-0500" or "+01".
+    std::chrono::minutes offset()
+    {
+        const int sign = rest.starts_with('-') ? -1 : 1;
+        const int hours = field("+-", 2, 23);
+        const int minutes = skip(":") || !rest.empty() ? field("", 2, 59) : 0;
+        return std::chrono::minutes(sign * (60 * hours + minutes));
+    }
+
+    std::string_view rest;
+    bool is_valid = true;
 };
 
-constexpr std::array units{
-    unit{"", 1},     unit{"s", 1},    unit{"ms", 0.001}, unit{"m", 60},
-    unit{"min", 60}, unit{"h", 3600}, unit{"d", 86400},
-};
+/// Returns the moments at which a clock shows this minute: none for February 31 or for an hour that
+/// daylight saving time skips, and two for an hour that it repeats.
+///
+/// `convert`: `mktime` or `timegm`. Both normalize the fields of a time that does not exist.
+std::set<std::time_t> moments_of(const std::tm& parts, std::time_t (*convert)(std::tm*))
+{
+    std::set<std::time_t> moments;
+    for (const int is_summer : {0, 1}) {
+        std::tm normal = parts;
+        normal.tm_isdst = is_summer;
+        const std::time_t moment = convert(&normal);
+        if (normal.tm_mon == parts.tm_mon && normal.tm_mday == parts.tm_mday &&
+            normal.tm_hour == parts.tm_hour && normal.tm_min == parts.tm_min) {
+            moments.insert(moment);
+        }
+    }
+    return moments;
+}
 
 } // namespace
 
+std::int64_t parse_integer(const std::string& text, std::int64_t minimum)
+{
+    const std::optional<std::int64_t> number = text::parse_number(text);
+    if (!number || *number < minimum || std::to_string(*number) != text) {
+        const std::string range = minimum < 0 ? "" : " of at least " + std::to_string(minimum);
+        throw CLI::ValidationError("'" + text + "' is not accepted; expected a 64-bit integer" +
+                                   range + ", in decimal digits without leading zeros");
+    }
+    return *number;
+}
+
 duration parse_duration(const std::string& text)
 {
-    if (text == "forever") {
-        return duration::max();
+    const std::optional<duration> length = text::parse_duration(text);
+    if (!length) {
+        throw CLI::ValidationError("'" + text +
+                                   "' is not a duration with a unit, of up to 1,000 years; "
+                                   "examples: 30s, 5min, 1h30m, 7d");
     }
-    duration total{0};
-    std::string_view rest = text;
-    do { // "1h30m"
-        double number = 0;
-        const auto [end, status] = std::from_chars(rest.data(), rest.data() + rest.size(), number);
-        const bool is_first = rest.size() == text.size();
-        rest.remove_prefix(static_cast<std::size_t>(end - rest.data()));
-        const std::string_view suffix = rest.substr(0, rest.find_first_of("0123456789"));
-        const auto* const match = std::ranges::find(units, suffix, &unit::name);
-        if (status != std::errc{} || match == units.end() || !(number >= 0) ||
-            (suffix.empty() && !is_first)) {
-            throw CLI::ValidationError("'" + text +
-                                       "' is not a duration; examples: 30s, 5min, 1h30m, 7d");
-        }
-        total += duration(number * match->seconds);
-        rest.remove_prefix(suffix.size());
-    } while (!rest.empty());
-    return total;
+    return *length;
 }
 
 clock::wall_time parse_time(const std::string& text)
 {
-    const bool is_utc = text.ends_with('Z');
-    const std::string local = text.substr(0, text.size() - (is_utc ? 1 : 0));
-    for (const char* const format : {"%Y-%m-%dT%H:%M:%S", "%Y-%m-%dT%H:%M", "%Y-%m-%d %H:%M:%S",
-                                     "%Y-%m-%d %H:%M", "%Y-%m-%d"}) {
-        std::tm parts = {};
-        parts.tm_isdst = -1; // let mktime determine daylight saving time
-        const char* const end = ::strptime(local.c_str(), format, &parts);
-        if (end != nullptr && *end == '\0') {
-            const std::chrono::seconds since(is_utc ? ::timegm(&parts) : std::mktime(&parts));
-            if (std::chrono::abs(since) >=
-                std::chrono::floor<std::chrono::seconds>(clock::wall_time::duration::max())) {
-                throw CLI::ValidationError(
-                    "'" + text + "' is too far away; the years 1678 to 2261 are accepted");
-            }
-            return clock::wall_time(since);
+    const auto require = [&text](bool holds, const std::string& complaint) {
+        if (!holds) {
+            throw CLI::ValidationError("'" + text + "' " + complaint);
         }
+    };
+    time_reader reader{text};
+    std::tm parts = {};
+    const int year = reader.field("", 4, 9999);
+    parts.tm_year = year - 1900;
+    parts.tm_mon = reader.field("-", 2, 12) - 1;
+    parts.tm_mday = reader.field("-", 2, 31);
+    std::chrono::microseconds addend{0};
+    bool has_offset = false;
+    if (reader.skip("T ")) {
+        parts.tm_hour = reader.field("", 2, 23);
+        parts.tm_min = reader.field(":", 2, 59);
+        addend = reader.skip(":") ? reader.seconds() : addend;
+        has_offset = reader.rest.find_first_of("+-") == 0;
+        addend -= has_offset ? reader.offset() : std::chrono::minutes(0);
     }
-    throw CLI::ValidationError("'" + text + "' is not a time; example: 2026-12-24 18:00");
+    const bool is_local = !has_offset && !reader.skip("Z");
+    require(reader.is_valid && reader.rest.empty(),
+            "is not a time; examples: 2026-12-24 18:00, 2026-12-24T18:00:00+01:00");
+    require(year >= 1678 && year <= 2261, "is too far away; the years 1678 to 2261 are accepted");
+    require(!moments_of(parts, ::timegm).empty(), "names a day that does not exist");
+    const std::set<std::time_t> moments = moments_of(parts, is_local ? ::mktime : ::timegm);
+    require(moments.size() == 1,
+            "is skipped or repeated when the clocks change; add an offset, such as +01:00");
+    return clock::wall_time(std::chrono::seconds(*moments.begin()) + addend);
+}
+
+CLI::Option& add_parsed(CLI::App& command, const std::string& name, const std::string& type,
+                        const std::function<void(const std::string&)>& read,
+                        const std::string& description)
+{
+    return *command.add_option(name, description)->each(read)->type_name(type);
 }
 
 CLI::Option& add_duration(CLI::App& command, const std::string& name, duration& value,
                           const std::string& description)
 {
     const auto read = [&value](const std::string& text) { value = parse_duration(text); };
-    return *command.add_option_function<std::string>(name, read, description)
-                ->type_name("DURATION");
+    return add_parsed(command, name, "DURATION", read, description);
 }
 
 CLI::Option& add_duration(CLI::App& command, const std::string& name,
                           std::optional<duration>& value, const std::string& description)
 {
     const auto read = [&value](const std::string& text) { value = parse_duration(text); };
-    return *command.add_option_function<std::string>(name, read, description)
-                ->type_name("DURATION");
+    return add_parsed(command, name, "DURATION", read, description);
 }
 
 CLI::Option& add_time(CLI::App& command, const std::string& name,
                       std::optional<clock::wall_time>& value, const std::string& description)
 {
     const auto read = [&value](const std::string& text) { value = parse_time(text); };
-    return *command.add_option_function<std::string>(name, read, description)
-                ->type_name("DATETIME");
+    return add_parsed(command, name, "DATETIME", read, description);
 }
 
 std::optional<std::string> json_time(const std::optional<clock::wall_time>& time)

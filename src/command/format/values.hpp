@@ -7,17 +7,29 @@
 
 #include <CLI/App.hpp>
 
+#include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 
 namespace skein::command {
 
-/// Reads "90", "90s", "1.5h", "500ms", "2min", "7d", or "forever". Throws `CLI::ValidationError`.
+// The functions that read a value throw `CLI::ValidationError`.
+
+/// Reads a decimal integer without a plus sign or leading zeros.
+[[nodiscard]] std::int64_t parse_integer(const std::string& text, std::int64_t minimum);
+
+/// Reads "90s", "1.5h", "500ms", "2min", "1h30m", "7d", "0" or "forever".
 [[nodiscard]] duration parse_duration(const std::string& text);
 
-/// Reads "2026-12-24", "2026-12-24 18:00" or "2026-12-24T18:00:30", in the local zone or, with a Z
-/// at its end, in UTC. Throws `CLI::ValidationError`.
+/// Reads "2026-12-24", "2026-12-24 18:00" or "2026-12-24T18:00:30.5". The time is local unless "Z"
+/// or an offset such as "+01:00" follows. A local time must occur exactly once.
 [[nodiscard]] clock::wall_time parse_time(const std::string& text);
+
+/// Adds an option whose value `read` parses and stores. Its errors get the name of the option.
+CLI::Option& add_parsed(CLI::App& command, const std::string& name, const std::string& type,
+                        const std::function<void(const std::string&)>& read,
+                        const std::string& description);
 
 /// Add an option that takes a duration or a timestamp.
 CLI::Option& add_duration(CLI::App& command, const std::string& name, duration& value,

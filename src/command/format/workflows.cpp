@@ -6,7 +6,6 @@
 #include "text/excerpt.hpp"
 #include "text/workflows.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <string>
 #include <vector>
@@ -14,11 +13,6 @@
 namespace skein::command {
 
 namespace {
-
-bool is_held_for_jobs(const job_info& job)
-{
-    return std::ranges::count(job.holds, hold_reason::other_jobs, &job_hold::reason) != 0;
-}
 
 json_object step_object(const step_info& step, clock::wall_time now)
 {
@@ -28,7 +22,7 @@ json_object step_object(const step_info& step, clock::wall_time now)
         .add("name", step.name)
         .add("began_at", json_time(step.began_at))
         .add("ended_at", json_time(step.ended_at))
-        .add("deadline", json_time(step.deadline));
+        .add("deadline_at", json_time(step.deadline));
     if (const std::optional<duration> length = text::length_of(step, now)) {
         object.add("duration_s",
                    std::chrono::round<std::chrono::microseconds>(*length) / duration(1));
@@ -51,11 +45,6 @@ json_object workflow_object(const job_info& job, const workflow_info& workflow,
                             const std::optional<job_info>& parent, clock::wall_time now)
 {
     json_object object = object_of(job);
-    if (const step_info* const wait = text::find_current_wait(workflow)) {
-        object.add("waits_for", to_string(wait->kind));
-    } else if (is_held_for_jobs(job)) {
-        object.add("waits_for", to_string(step_kind::jobs));
-    }
     std::vector<json_object> steps;
     steps.reserve(workflow.steps.size());
     for (const step_info& step : workflow.steps) {
@@ -83,24 +72,25 @@ json_object workflow_object(const job_info& job, const workflow_info& workflow,
 
 /// Returns the facts of a job, with its wait and its relatives in words.
 table fact_table(const job_info& job, const workflow_info& workflow,
-                 const std::optional<job_info>& parent)
+                 const std::optional<job_info>& parent, clock::wall_time now)
 {
     table facts({{"JOB"}, {std::to_string(job.id)}});
     const nlohmann::ordered_json members = nlohmann::ordered_json::parse(object_of(job).text());
     for (const auto& [name, value] : members.items()) {
-        if (name != "id" && name != "last_error") {
+        if (name == "payload") {
+            facts.add({cell(name), text::readable_json(job.payload)});
+        } else if (name == "holds") {
+            facts.add({cell(name), text::describe_holds(job)});
+        } else if (name == "wait") {
+            const bool awaits_several = job.wait->awaited_job && workflow.awaited_count > 1;
+            facts.add(
+                {cell(name),
+                 text::describe_wait(*job.wait, now) +
+                     (awaits_several ? " (" + counted(workflow.awaited_count, "job") + " in all)"
+                                     : "")});
+        } else if (name != "id" && name != "last_error") {
             facts.add({cell(name), value.is_string() ? value.get<std::string>() : value.dump()});
         }
-    }
-    const step_info* const wait = text::find_current_wait(workflow);
-    if (wait != nullptr && wait->kind != step_kind::jobs) {
-        const char* const what =
-            wait->kind == step_kind::sleep ? "the end of the sleep '" : "the signal '";
-        facts.add({"waits_for", what + wait->name + '\''});
-    } else if (wait != nullptr || is_held_for_jobs(job)) {
-        facts.add({"waits_for", workflow.awaited_count == 0
-                                    ? "the next claim: the awaited jobs have ended"
-                                    : "the end of " + counted(workflow.awaited_count, "job")});
     }
     if (workflow.parent) {
         facts.add({"parent", std::to_string(*workflow.parent) +
@@ -127,8 +117,8 @@ table step_table(const workflow_info& workflow, clock::wall_time now)
     for (const step_info& step : workflow.steps) {
         const std::optional<duration> length = text::length_of(step, now);
         const std::string status = text::status_of(step, now);
-        cell detail =
-            status.empty() ? cell(excerpt(text::value_of(step))) : cell(status, colour::yellow);
+        cell detail = status.empty() ? cell(excerpt(text::readable_json(text::value_of(step))))
+                                     : cell(status, colour::yellow);
         if (step.error) {
             detail =
                 cell("failed: " + without_controls(text::error_excerpt(*step.error, widest_text)),
@@ -165,7 +155,7 @@ asio::awaitable<void> print_job(output out, skein::database db, job_info job)
         out.print(workflow_object(job, workflow, parent, now));
         co_return;
     }
-    out.print(fact_table(job, workflow, parent));
+    out.print(fact_table(job, workflow, parent, now));
     if (job.last_error) { // it may have many lines
         out.write("last_error\n" + without_controls(*job.last_error, "\n\t") + '\n');
     }

@@ -4,6 +4,7 @@
 
 #include <poll.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -55,6 +56,22 @@ std::size_t read_input(std::span<char> buffer)
         throw std::system_error(errno, std::generic_category(), "standard input");
     }
     return static_cast<std::size_t>(count);
+}
+
+std::optional<std::int64_t> input_position() noexcept
+{
+    struct ::stat status = {};
+    if (::fstat(standard_input, &status) != 0 || !S_ISREG(status.st_mode)) {
+        return std::nullopt;
+    }
+    return ::lseek(standard_input, 0, SEEK_CUR);
+}
+
+void seek_input(std::int64_t position)
+{
+    if (::lseek(standard_input, static_cast<::off_t>(position), SEEK_SET) < 0) {
+        throw std::system_error(errno, std::generic_category(), "standard input");
+    }
 }
 
 void write_output(std::string_view text, int signals)

@@ -3,7 +3,9 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <span>
 #include <string_view>
 
@@ -27,6 +29,12 @@ struct window_size {
 /// Reads from standard input, and returns the number of bytes: 0 at its end. Throws
 /// `std::system_error`.
 [[nodiscard]] std::size_t read_input(std::span<char> buffer);
+
+/// Returns the position in standard input if that is a regular file, which can be read again.
+[[nodiscard]] std::optional<std::int64_t> input_position() noexcept;
+
+/// Returns to such a position. Throws `std::system_error`.
+void seek_input(std::int64_t position);
 
 /// Writes all of the text to standard output. Throws `failure`, also if the write would block while
 /// the descriptor `signals` is readable.

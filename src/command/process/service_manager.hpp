@@ -1,5 +1,7 @@
 #pragma once
 
+#include "command/session.hpp"
+
 #include <skein/database.hpp>
 
 #include <asio/awaitable.hpp>
@@ -21,6 +23,12 @@ public:
     /// Takes the protocol's variables out of the environment, so that the user's commands do not
     /// inherit them. So construct it before any thread starts. Throws a `failure` for a bad value.
     service_manager();
+
+    /// A manager must learn that a start has failed, and then tries again itself.
+    [[nodiscard]] on_outage start_policy() const noexcept
+    {
+        return state_ ? on_outage::fail : on_outage::wait;
+    }
 
     /// Reports readiness once the database has answered. From then on, and as long as this object
     /// lives, it sends the watchdog a keep-alive after each probe.

@@ -19,7 +19,7 @@ groups:
           summary: "Nobody works on the {{ $labels.subject }} {{ $labels.name }}. See `skein workers`."
 
       - alert: SkeinWarning
-        expr: sum without (severity) (skein_findings{severity!="note", kind!="no_worker"})
+        expr: sum without (severity) (skein_findings{severity!="note", kind!~"no_worker|dropped_jobs"})
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -33,6 +33,24 @@ groups:
           summary: "{{ $labels.kind }}: {{ $labels.subject }} {{ $labels.name }}. `skein check` says what to do."
 
       # The remaining rules watch a period, whereas a check sees one moment.
+      # The finding covers a counter that appears with its first drops already counted. The counters
+      # cover the drops of a queue whose capacity has been lifted since.
+      - alert: SkeinJobsDropped
+        expr: >
+          increase(skein_jobs_dropped_total[1h]) > 0
+          or increase(skein_dead_letters_dropped_total[1h]) > 0
+          or sum without (kind, severity, subject, name) (label_replace(
+            skein_findings{kind="dropped_jobs", severity!="note"}, "queue", "$1", "name", "(.*)"))
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.queue }} has dropped jobs or dead letters within the last hour."
+
+      - alert: SkeinQueueOftenFull
+        expr: sum without (severity) (count_over_time(skein_findings{kind="queue_full"}[15m])) >= 3
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.name }} was full in three or more scrapes of the last 15 minutes."
+
       - alert: SkeinGroupsParked
         expr: skein_findings{kind="parked_groups"}
         for: 30m

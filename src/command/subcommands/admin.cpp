@@ -52,9 +52,8 @@ struct init_arguments {
 
 /// Creates the tables of each feature with a write that leaves nothing behind. In a file, the
 /// first write creates the whole main schema.
-asio::awaitable<exit_code> init(session ctx, init_arguments args)
+asio::awaitable<void> create_tables(skein::database db, init_arguments args)
 {
-    const skein::database db = ctx.open(intent::add);
     std::vector<skein::transport> transports; // an invalid prefix fails before any change
     transports.reserve(args.transports.size());
     for (const std::string& prefix : args.transports) {
@@ -64,7 +63,7 @@ asio::awaitable<exit_code> init(session ctx, init_arguments args)
     for (const skein::transport& transport : transports) {
         co_await transport.repair();
     }
-    if (is_server(ctx.database())) {
+    if (db.engine() == engine_kind::postgres) {
         const skein::stream events = db.stream("");
         co_await events.prune({.keep = std::numeric_limits<std::int64_t>::max()});
         co_await create_by_trial(db);
@@ -74,6 +73,13 @@ asio::awaitable<exit_code> init(session ctx, init_arguments args)
             co_await held->release();
         }
     }
+}
+
+asio::awaitable<exit_code> init(session ctx, init_arguments args)
+{
+    const first_write create = [&](const skein::database& db) { return create_tables(db, args); };
+    const skein::database db = co_await ctx.open_or_create(create);
+    co_await create(db);
     co_return exit_code::done;
 }
 
@@ -85,6 +91,7 @@ struct prune_arguments {
 
 struct backup_arguments {
     std::string target;
+    bool is_confirmed = false;
 };
 
 /// The dead letters and events that maintenance would remove now.
@@ -136,8 +143,9 @@ asio::awaitable<maintenance_report> prune_after_question(skein::database db,
                                                          maintenance_options options)
 {
     const old_data old = co_await find_old_data(db, options);
-    co_await confirm("Remove " + counted(old.counts.dead_letters, "dead letter") + " and " +
-                     counted(old.counts.events, "event") + " for good?");
+    const std::string results = options.results.older_than ? "the old results, " : "";
+    co_await confirm("Remove " + results + counted(old.counts.dead_letters, "dead letter") +
+                     " and " + counted(old.counts.events, "event") + " for good?");
     maintenance_report confirmed;
     for (const std::string& queue : old.queues) {
         const skein::dead_letters letters = db.queue(queue).dead_letters();
@@ -163,7 +171,8 @@ asio::awaitable<maintenance_report> prune_after_question(skein::database db,
 
 asio::awaitable<maintenance_report> prune_database(session ctx, prune_arguments args)
 {
-    const skein::database db = ctx.open(args.is_dry_run ? intent::read : intent::change);
+    const intent access = args.is_dry_run ? intent::read : intent::change;
+    const skein::database db = co_await ctx.open(access);
     if (args.is_dry_run && db.engine() == engine_kind::postgres) {
         print_error("on a server, --dry-run counts only dead letters and events");
         const old_data old = co_await find_old_data(db, args.options);
@@ -174,7 +183,8 @@ asio::awaitable<maintenance_report> prune_database(session ctx, prune_arguments 
         const maintenance_report report = co_await copy->maintain_once(args.options);
         co_return report;
     }
-    const bool removes_data = args.options.dead_letters.older_than ||
+    const bool removes_data = args.options.results.older_than ||
+                              args.options.dead_letters.older_than ||
                               args.options.events.older_than || args.options.events.passed_by_all;
     if (removes_data && !args.is_confirmed) {
         const maintenance_report report = co_await prune_after_question(db, args.options);
@@ -218,9 +228,14 @@ asio::awaitable<exit_code> prune(session ctx, prune_arguments args)
 
 asio::awaitable<exit_code> back_up(session ctx, backup_arguments args)
 {
-    const skein::database db = ctx.open(intent::read);
+    const skein::database db = co_await ctx.open(intent::read);
     const std::filesystem::path copy = args.target;
     require_file(db, "backup");
+    std::error_code ignored;
+    if (!args.is_confirmed && std::filesystem::is_regular_file(copy, ignored) &&
+        !std::filesystem::is_empty(copy, ignored)) {
+        co_await confirm("Replace the file " + args.target + ", and lose what it holds?");
+    }
     co_await db.backup(copy);
     const std::uintmax_t size = std::filesystem::file_size(copy);
     if (ctx.out.is_json()) {
@@ -239,11 +254,8 @@ void add_init(const command_group& program)
     CLI::App& command =
         program.add("init", "Create the database and its tables, or upgrade them", args, init);
     command.group("Database");
-    command
-        .add_option("--transport", args->transports,
-                    "The transport to create or upgrade; can be repeated (default: harel)")
-        ->type_name("PREFIX")
-        ->allow_extra_args(false);
+    command.add_option("--transport", args->transports,
+                       "The transport to create or upgrade; can be repeated (default: harel)");
     command.footer(
         R"text(Programs do the same at their first write, unless create_schema is off. Other
 writers wait during an upgrade.)text");
@@ -256,13 +268,13 @@ void add_prune(const command_group& program)
     CLI::App& command =
         program.add("prune", "Remove expired results and other old data", args, prune);
     command.group("Database");
-    add_duration(command, "--notifications", options.notifications.older_than,
+    add_duration(command, "--notifications-older-than", options.notifications.older_than,
                  "Remove notifications older than this (default: 7d)");
-    add_duration(command, "--results", options.results.older_than,
+    add_duration(command, "--results-older-than", options.results.older_than,
                  "Also remove results older than this");
-    add_duration(command, "--dead", options.dead_letters.older_than,
+    add_duration(command, "--dead-older-than", options.dead_letters.older_than,
                  "Also remove dead letters older than this");
-    add_duration(command, "--events", options.events.older_than,
+    add_duration(command, "--events-older-than", options.events.older_than,
                  "Also remove events older than this");
     command.add_flag("--passed-events", options.events.passed_by_all,
                      "Also remove events that all consumers have read");
@@ -281,6 +293,7 @@ void add_backup(const command_group& program)
         .add_option("FILE", args->target,
                     "The path of the copy; an existing file is replaced once the copy is complete")
         ->required();
+    command.add_flag("--yes", args->is_confirmed, "Do not ask before replacing a file");
 }
 
 } // namespace skein::command

@@ -40,7 +40,7 @@ void print(const output& out, const skein::job& job, const std::string& claim)
         .add("queue", std::string(job.queue()))
         .add("attempt", job.attempt())
         .add("max_attempts", job.max_attempts())
-        .add("leased_until", json_time(job.leased_until()));
+        .add("lease_ends_at", json_time(job.leased_until()));
     if (!job.headers().empty()) {
         object.add("headers", job.headers());
     }
@@ -49,7 +49,7 @@ void print(const output& out, const skein::job& job, const std::string& claim)
 
 asio::awaitable<exit_code> claim(session ctx, claim_arguments args)
 {
-    const skein::database db = ctx.open(intent::change);
+    const skein::database db = co_await ctx.open(intent::change);
     const claim_options options{.worker = args.worker, .visibility = args.lease};
     const skein::queue source = db.queue(args.queue);
     // Unlike a wait, this fails after --timeout if the database cannot be used.
@@ -71,6 +71,12 @@ asio::awaitable<exit_code> claim(session ctx, claim_arguments args)
     co_return exit_code::done;
 }
 
+failure stale_claim()
+{
+    return {exit_code::nothing, "the claim is no longer valid: the job has ended, or another "
+                                "worker has it. Nothing was changed"};
+}
+
 /// Attaches to the job that a script has claimed.
 asio::awaitable<skein::job> claimed_job(skein::database db, std::string text)
 {
@@ -78,20 +84,22 @@ asio::awaitable<skein::job> claimed_job(skein::database db, std::string text)
     const job_fence fence(claim.id, claim.worker, claim.number);
     std::optional<skein::job> job = co_await db.queue(claim.queue).attach(fence);
     if (!job) {
-        throw failure(exit_code::nothing, "the claim is no longer valid: the job has ended, or "
-                                          "another worker has it. Nothing was changed");
+        throw stale_claim();
     }
     co_return std::move(*job);
 }
 
 exit_code code_of(bool is_ours)
 {
-    return is_ours ? exit_code::done : exit_code::nothing;
+    if (!is_ours) {
+        throw stale_claim();
+    }
+    return exit_code::done;
 }
 
 asio::awaitable<exit_code> ack(session ctx, settle_arguments args)
 {
-    const skein::database db = ctx.open(intent::change);
+    const skein::database db = co_await ctx.open(intent::change);
     skein::job job = co_await claimed_job(db, args.claim);
     const bool is_ours = co_await in_one_attempt(db, job.ack());
     co_return code_of(is_ours);
@@ -99,11 +107,13 @@ asio::awaitable<exit_code> ack(session ctx, settle_arguments args)
 
 asio::awaitable<exit_code> retry(session ctx, settle_arguments args)
 {
-    const skein::database db = ctx.open(intent::change);
+    const skein::database db = co_await ctx.open(intent::change);
     skein::job job = co_await claimed_job(db, args.claim);
     const retry_outcome outcome =
         co_await in_one_attempt(db, job.retry(args.retry_delay, args.error));
-    if (outcome == retry_outcome::dead) {
+    if (ctx.out.is_json() && outcome != retry_outcome::stale) {
+        ctx.out.print(json_object().add("is_dead", outcome == retry_outcome::dead));
+    } else if (outcome == retry_outcome::dead) {
         ctx.out.print("that was the last attempt: the job is a dead letter");
     }
     co_return code_of(outcome != retry_outcome::stale);
@@ -111,7 +121,7 @@ asio::awaitable<exit_code> retry(session ctx, settle_arguments args)
 
 asio::awaitable<exit_code> fail(session ctx, settle_arguments args)
 {
-    const skein::database db = ctx.open(intent::change);
+    const skein::database db = co_await ctx.open(intent::change);
     skein::job job = co_await claimed_job(db, args.claim);
     const bool is_ours = co_await in_one_attempt(db, job.fail(args.error));
     co_return code_of(is_ours);
@@ -119,7 +129,7 @@ asio::awaitable<exit_code> fail(session ctx, settle_arguments args)
 
 asio::awaitable<exit_code> release(session ctx, settle_arguments args)
 {
-    const skein::database db = ctx.open(intent::change);
+    const skein::database db = co_await ctx.open(intent::change);
     skein::job job = co_await claimed_job(db, args.claim);
     if (args.time <= duration::zero()) {
         const bool is_ours =
@@ -133,12 +143,14 @@ asio::awaitable<exit_code> release(session ctx, settle_arguments args)
 /// Detaches the job afterwards, because dropping the handle would give it back.
 asio::awaitable<exit_code> extend(session ctx, settle_arguments args)
 {
-    const skein::database db = ctx.open(intent::change);
+    const skein::database db = co_await ctx.open(intent::change);
     skein::job job = co_await claimed_job(db, args.claim);
     const bool is_ours = co_await job.extend(args.time);
     const bool should_stop = job.stop_requested();
     static_cast<void>(job.detach());
-    if (should_stop) {
+    if (ctx.out.is_json() && is_ours) {
+        ctx.out.print(json_object().add("is_asked_to_stop", should_stop));
+    } else if (should_stop) {
         ctx.out.print("a stop of this job was requested");
     }
     co_return code_of(is_ours);

@@ -4,15 +4,20 @@
 #include "command/format/values.hpp"
 #include "command/subcommands.hpp"
 #include "text/capacity.hpp"
+#include "text/durations.hpp"
 #include "text/rates.hpp"
 
 #include <skein/queue_settings.hpp>
 
+#include <algorithm>
+#include <array>
 #include <cmath>
 #include <cstdint>
+#include <limits>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -46,6 +51,7 @@ struct configure_arguments {
     setting_argument<overflow_policy> when_full;
     setting_argument<std::int64_t> max_dead_letters;
     setting_argument<duration> keep_finished;
+    bool is_confirmed = false;
 
     [[nodiscard]] bool has_changes() const
     {
@@ -57,38 +63,46 @@ struct configure_arguments {
 
 std::int64_t parse_limit(const std::string& limit)
 {
-    const std::optional<std::int64_t> number = text::parse_number(limit);
-    if (!number) {
-        throw CLI::ValidationError("'" + limit + "' is not a limit; give a whole number, or none");
-    }
-    return *number;
+    return parse_integer(limit, 1);
 }
 
 /// Reads "4096", "500kB" or "64MiB".
 std::int64_t parse_size(const std::string& size)
 {
-    std::string bytes = size;
-    try {
-        CLI::AsSizeValue(/*kb_is_1000=*/true)(bytes);
-    } catch (const CLI::ValidationError&) {
-        bytes.clear(); // its text lists two dozen units
+    constexpr auto factors =
+        std::to_array<std::pair<std::string_view, std::int64_t>>({{"", 1},
+                                                                  {"B", 1},
+                                                                  {"kB", 1000},
+                                                                  {"MB", 1'000'000},
+                                                                  {"GB", 1'000'000'000},
+                                                                  {"KiB", 1024},
+                                                                  {"MiB", 1'048'576},
+                                                                  {"GiB", 1'073'741'824}});
+    const std::string digits = size.substr(0, size.find_first_not_of("0123456789"));
+    for (const auto& [suffix, factor] : factors) {
+        if (!digits.empty() && size.substr(digits.size()) == suffix &&
+            parse_limit(digits) <= std::numeric_limits<std::int64_t>::max() / factor) {
+            return parse_limit(digits) * factor;
+        }
     }
-    const std::optional<std::int64_t> number = text::parse_number(bytes);
-    if (!number) {
-        throw CLI::ValidationError("'" + size +
-                                   "' is not a size; examples: 4096, 500kB, 64MiB, none");
-    }
-    return *number;
+    throw CLI::ValidationError("'" + size + "' is not a size; examples: 4096, 500kB, 64MiB, none");
+}
+
+std::string spelling_of(overflow_policy policy)
+{
+    std::string name(text::name_of(policy));
+    std::ranges::replace(name, '_', '-');
+    return name;
 }
 
 overflow_policy parse_policy(const std::string& name)
 {
-    const std::optional<overflow_policy> policy = text::parse_overflow_policy(name);
-    if (!policy) {
-        throw CLI::ValidationError("'" + name +
-                                   "' is not a policy; give wait, refuse or drop_oldest");
+    for (const overflow_policy policy : text::overflow_policies) {
+        if (name == spelling_of(policy)) {
+            return policy;
+        }
     }
-    return *policy;
+    throw CLI::ValidationError("'" + name + "' is not a policy; give wait, refuse or drop-oldest");
 }
 
 /// Rounds up as the database does, so that the command prints what is stored.
@@ -97,21 +111,17 @@ duration parse_retention(const std::string& length)
     return duration(std::ceil(parse_duration(length).count()));
 }
 
-/// Reads "100/s", "5/min" or "1/250ms".
 paced parse_rate(const std::string& rate)
 {
-    const std::size_t slash = rate.find('/');
-    const std::optional<std::int64_t> permits = text::parse_number(rate.substr(0, slash));
-    const std::string period = slash == std::string::npos ? "" : rate.substr(slash + 1);
-    if (!permits || period.empty()) {
+    const std::optional<paced> pace = text::parse_rate(rate);
+    if (!pace) {
         throw CLI::ValidationError("'" + rate + "' is not a rate; examples: 100/s, 5/2min, none");
     }
-    const bool has_number = period.find_first_of("0123456789") != std::string::npos;
-    return {*permits, parse_duration(has_number ? period : '1' + period)};
+    return *pace;
 }
 
 template <class Value>
-CLI::Option& add_setting(CLI::App& command, const std::string& name,
+CLI::Option& add_setting(CLI::App& command, const std::string& name, const std::string& type,
                          setting_argument<Value>& argument, Value (*parse)(const std::string&),
                          const std::string& description)
 {
@@ -121,7 +131,7 @@ CLI::Option& add_setting(CLI::App& command, const std::string& name,
             argument.value = parse(value);
         }
     };
-    return *command.add_option_function<std::string>(name, read, description);
+    return add_parsed(command, name, type + "|none", read, description);
 }
 
 /// Applies the options that queues and keys have in common. The burst is a setting of its own
@@ -147,6 +157,11 @@ void apply_capacity(const configure_arguments& args, queue_settings& settings)
     args.max_dead_letters.apply_to(settings.max_dead_letters);
     if (args.when_full.is_given || (!settings.max_jobs && !settings.max_bytes)) {
         settings.when_full = args.when_full.value.value_or(overflow_policy::wait);
+    }
+    if (settings.when_full != overflow_policy::wait && !settings.max_jobs && !settings.max_bytes) {
+        throw failure(
+            exit_code::misuse,
+            "--when-full: the queue has no capacity; give --max-jobs or --max-bytes, too");
     }
 }
 
@@ -211,7 +226,7 @@ void print_settings(const output& out, const std::string& queue, const queue_set
     }
     if (settings.max_jobs || settings.max_bytes) {
         out.print("capacity:        " + text::load_in_words(settings.max_jobs, settings.max_bytes));
-        out.print("when full:       " + std::string(text::name_of(settings.when_full)));
+        out.print("when full:       " + spelling_of(settings.when_full));
     }
     if (settings.max_dead_letters) {
         out.print("dead letters:    at most " + setting_text(settings.max_dead_letters));
@@ -230,7 +245,7 @@ void print_keys(const output& out, const std::string& queue,
         if (out.is_json()) {
             out.print(json_object()
                           .add("queue", queue)
-                          .add("key", key)
+                          .add("concurrency_key", key)
                           .add("concurrency", settings.concurrency)
                           .add("rate", rate_object(settings.rate)));
         } else {
@@ -266,17 +281,45 @@ asio::awaitable<void> configure_key(output out, skein::queue queue, configure_ar
     print_keys(out, args.queue, {configured_key{key, settings}});
 }
 
-asio::awaitable<void> configure_queue(output out, skein::queue queue, configure_arguments args)
+/// Reads the settings again after each answer, so that it undoes no change that was made meanwhile.
+/// It asks again if the loss has grown.
+asio::awaitable<queue_settings> change_settings(skein::queue queue, configure_arguments args)
 {
-    queue_settings settings = co_await queue.settings();
-    std::vector<configured_key> keys;
-    if (args.has_changes()) {
+    queue_excess accepted{};
+    while (true) {
+        queue_settings settings = co_await queue.settings();
         apply_limit_and_rate(args, settings);
         args.key_concurrency.apply_to(settings.key_concurrency);
         apply_capacity(args, settings);
         args.keep_finished.apply_to(settings.keep_finished);
-        co_await queue.replace_settings(settings);
+        const queue_excess excess = co_await queue.count_excess(settings);
+        const std::string loss = counted(excess.jobs, "job") + " and " +
+                                 counted(excess.dead_letters, "dead letter") + " of '" +
+                                 args.queue + "'";
+        if (args.is_confirmed ||
+            (excess.jobs <= accepted.jobs && excess.dead_letters <= accepted.dead_letters)) {
+            co_await queue.replace_settings(settings);
+            if (excess.jobs + excess.dead_letters != 0) {
+                print_error(loss + " will be dropped as new ones arrive");
+            }
+            co_return settings;
+        }
+        if (accepted.jobs + accepted.dead_letters != 0) {
+            print_error("there are more now. With --yes, any number is dropped");
+        }
+        co_await confirm("Drop " + loss + " as new ones arrive?");
+        accepted = excess;
+    }
+}
+
+asio::awaitable<void> configure_queue(output out, skein::queue queue, configure_arguments args)
+{
+    queue_settings settings;
+    std::vector<configured_key> keys;
+    if (args.has_changes()) {
+        settings = co_await change_settings(queue, args);
     } else {
+        settings = co_await queue.settings();
         keys = co_await read_configured_keys(queue);
     }
     const queue_usage usage = co_await queue.usage();
@@ -286,8 +329,10 @@ asio::awaitable<void> configure_queue(output out, skein::queue queue, configure_
 
 asio::awaitable<exit_code> configure(session ctx, configure_arguments args)
 {
-    const skein::database db = ctx.open(args.has_changes() ? intent::change : intent::read);
+    const intent access = args.has_changes() ? intent::change : intent::read;
+    const skein::database db = co_await ctx.open(access);
     const skein::queue queue = db.queue(args.queue);
+    co_await warn_if_unknown(db, args.queue);
     const auto run = args.key ? configure_key : configure_queue;
     co_await run(ctx.out, queue, args);
     co_return exit_code::done;
@@ -295,22 +340,18 @@ asio::awaitable<exit_code> configure(session ctx, configure_arguments args)
 
 void add_capacity_options(CLI::App& command, configure_arguments& args, CLI::Option* key)
 {
-    add_setting(command, "--max-jobs", args.max_jobs, parse_limit,
+    add_setting(command, "--max-jobs", "COUNT", args.max_jobs, parse_limit,
                 "How many unfinished jobs the queue holds")
-        .type_name("NUMBER")
-        ->excludes(key);
-    add_setting(command, "--max-bytes", args.max_bytes, parse_size,
+        .excludes(key);
+    add_setting(command, "--max-bytes", "SIZE", args.max_bytes, parse_size,
                 "The largest total size of the unfinished jobs' payloads: 500kB, 64MiB")
-        .type_name("SIZE")
-        ->excludes(key);
-    add_setting(command, "--when-full", args.when_full, parse_policy,
-                "What a full queue does: wait (the default), refuse or drop_oldest")
-        .type_name("POLICY")
-        ->excludes(key);
-    add_setting(command, "--max-dead-letters", args.max_dead_letters, parse_limit,
+        .excludes(key);
+    add_setting(command, "--when-full", "POLICY", args.when_full, parse_policy,
+                "What a full queue does: wait (the default), refuse or drop-oldest")
+        .excludes(key);
+    add_setting(command, "--max-dead-letters", "COUNT", args.max_dead_letters, parse_limit,
                 "How many dead letters the queue keeps; it drops the oldest")
-        .type_name("NUMBER")
-        ->excludes(key);
+        .excludes(key);
 }
 
 } // namespace
@@ -322,26 +363,25 @@ void add_configure(const command_group& program)
         "configure", "Show or change the settings of a queue or of a key", args, configure);
     command.group("Jobs");
     command.add_option("QUEUE", args->queue, "The queue")->required();
-    CLI::Option* const key = command.add_option_function<std::string>(
-        "--key", [args](const std::string& name) { args->key = name; },
-        "Configure this concurrency key instead of the queue");
-    add_setting(command, "--concurrency", args->concurrency, parse_limit,
-                "How many jobs run at once, across all workers")
-        .type_name("NUMBER");
-    add_setting(command, "--key-concurrency", args->key_concurrency, parse_limit,
+    CLI::Option* const key = command.add_option(
+        "--concurrency-key", args->key, "Configure this concurrency key instead of the queue");
+    add_setting(command, "--concurrency", "COUNT", args->concurrency, parse_limit,
+                "How many jobs run at once, across all workers");
+    add_setting(command, "--key-concurrency", "COUNT", args->key_concurrency, parse_limit,
                 "How many jobs run at once for each key that has no limit of its own")
-        .type_name("NUMBER")
-        ->excludes(key);
-    add_setting(command, "--rate", args->rate, parse_rate,
-                "How many jobs are claimed in a period: 100/s, 5/2min")
-        .type_name("RATE");
-    command.add_option("--burst", args->burst,
-                       "How many permits of the rate can be saved up (default: 1)");
+        .excludes(key);
+    add_setting(command, "--rate", "RATE", args->rate, parse_rate,
+                "How many jobs are claimed in a period: 100/s, 5/2min");
+    command
+        .add_option("--burst", args->burst,
+                    "How many permits of the rate can be saved up (default: 1)")
+        ->type_name("COUNT");
     add_capacity_options(command, *args, key);
-    add_setting(command, "--keep-finished", args->keep_finished, parse_retention,
+    add_setting(command, "--keep-finished", "DURATION", args->keep_finished, parse_retention,
                 "How long finished jobs stay listed: 1h, 7d")
-        .type_name("DURATION")
-        ->excludes(key);
+        .excludes(key);
+    command.add_flag("--yes", args->is_confirmed,
+                     "Do not ask before dropping jobs or dead letters");
     command.footer(
         R"text(The value `none` removes a setting, and settings that are not given stay. A
 change applies to the next claim or ack of every worker. Without a change, this

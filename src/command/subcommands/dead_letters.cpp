@@ -3,15 +3,15 @@
 #include "command/failure.hpp"
 #include "command/format/jobs.hpp"
 #include "command/format/values.hpp"
+#include "command/selection.hpp"
 #include "command/subcommands.hpp"
 #include "command/terminal/plain_text.hpp"
 #include "text/estimates.hpp"
 #include "text/excerpt.hpp"
-#include "text/partial_work.hpp"
+#include "text/losses.hpp"
 
 #include <skein/dead_letters.hpp>
 
-#include <limits>
 #include <memory>
 
 namespace skein::command {
@@ -19,11 +19,7 @@ namespace skein::command {
 namespace {
 
 struct dead_arguments {
-    std::string queue;
-    std::vector<std::int64_t> ids;
-    bool is_all = false;
-    bool is_dry_run = false;
-    bool is_confirmed = false;
+    selection_arguments selection;
     bool is_newest_first = false;
     std::optional<std::size_t> limit;
     std::optional<std::string> kind;
@@ -32,15 +28,13 @@ struct dead_arguments {
     std::optional<std::string> payload;
     std::optional<clock::wall_time> since;
     std::optional<clock::wall_time> before;
-    std::optional<std::vector<std::int64_t>> counted_ids; ///< those that the question was about
+    std::optional<std::string> new_payload;
 };
 
 /// The result holds views into `args`.
 dead_letter_filter dead_filter_of(const dead_arguments& args)
 {
     dead_letter_filter filter;
-    filter.all = args.is_all && !args.counted_ids;
-    filter.ids = args.counted_ids;
     filter.died_before = args.before;
     filter.died_since = args.since;
     filter.error_contains = args.error;
@@ -50,48 +44,32 @@ dead_letter_filter dead_filter_of(const dead_arguments& args)
     return filter;
 }
 
-void require_one_selection(const dead_arguments& args)
+bool has_conditions(const dead_arguments& args)
 {
-    const bool has_conditions =
-        args.kind || args.error || args.group || args.payload || args.since || args.before;
-    if (int{!args.ids.empty()} + int{has_conditions} + int{args.is_all} != 1) {
-        throw failure(exit_code::misuse,
-                      "which dead letters? Give their ids, or conditions, or --all");
-    }
+    return args.kind || args.error || args.group || args.payload || args.since || args.before;
 }
 
 asio::awaitable<exit_code> list_dead(session ctx, dead_arguments args)
 {
-    const skein::database db = ctx.open(intent::read);
-    const skein::dead_letters dead_jobs = db.queue(args.queue).dead_letters();
+    const skein::database db = co_await ctx.open(intent::read);
+    const skein::dead_letters dead_jobs = db.queue(args.selection.queue.value()).dead_letters();
     const page_reader read = [&](list_options options) {
         return dead_jobs.list(dead_filter_of(args), options,
                               args.is_newest_first ? dead_letter_order::newest_first
                                                    : dead_letter_order::oldest_first);
     };
     const exit_code code = co_await print_pages(ctx.out, args.limit, read);
-    co_return code;
-}
-
-/// Returns the dead letters with these ids. It skips missing ones, as a redrive or a purge does.
-asio::awaitable<std::vector<job_info>> find_dead_jobs(skein::dead_letters dead_jobs,
-                                                      dead_arguments args)
-{
-    std::vector<job_info> jobs;
-    for (const std::int64_t id : args.ids) {
-        const std::optional<job_info> dead_job = co_await dead_jobs.find(id);
-        if (dead_job) {
-            jobs.push_back(*dead_job);
-        }
+    if (code == exit_code::nothing) {
+        co_await warn_if_unknown(db, args.selection.queue.value());
     }
-    co_return jobs;
+    co_return code;
 }
 
 void print_error_group(const output& out, const error_group& group)
 {
     if (out.is_json()) {
         out.print(json_object()
-                      .add("group", group.id)
+                      .add("error_group", group.id)
                       .add("count", group.count)
                       .add("pattern", group.pattern)
                       .add("first_died_at", json_time(group.first_died_at))
@@ -108,16 +86,16 @@ void print_error_group(const output& out, const error_group& group)
     };
     out.print(out.paint(colour::bold, text::or_more(group.count, group.is_partial) + " x " +
                                           in_one_line(group.pattern)));
-    out.print("    --group " + group.id + ", first " + distance(group.first_died_at) + ", last " +
-              distance(group.last_died_at));
+    out.print("    --error-group " + group.id + ", first " + distance(group.first_died_at) +
+              ", last " + distance(group.last_died_at));
     out.print("    job " + std::to_string(group.sample_id) + ": " +
               in_one_line(group.sample_error));
 }
 
 asio::awaitable<exit_code> list_errors(session ctx, dead_arguments args)
 {
-    const skein::database db = ctx.open(intent::read);
-    const skein::dead_letters dead_jobs = db.queue(args.queue).dead_letters();
+    const skein::database db = co_await ctx.open(intent::read);
+    const skein::dead_letters dead_jobs = db.queue(args.selection.queue.value()).dead_letters();
     const std::vector<error_group> groups = co_await dead_jobs.errors(dead_filter_of(args));
     const std::size_t shown = std::min(groups.size(), args.limit.value_or(100));
     for (std::size_t index = 0; index != shown; ++index) {
@@ -129,96 +107,116 @@ asio::awaitable<exit_code> list_errors(session ctx, dead_arguments args)
     if (!groups.empty() && groups.front().is_partial) {
         print_error("only the newest 5,000 dead letters were counted; a filter reaches older ones");
     }
+    if (groups.empty()) {
+        co_await warn_if_unknown(db, args.selection.queue.value());
+    }
     co_return groups.empty() ? exit_code::nothing : exit_code::done;
 }
 
-/// Lists the selected letters, for `--dry-run`.
-asio::awaitable<exit_code> preview_dead(session ctx, dead_arguments args, std::string outcome)
+std::string objection_unless_dead(const job_info& job)
 {
-    const skein::database db = ctx.open(intent::read);
-    const skein::dead_letters dead_jobs = db.queue(args.queue).dead_letters();
-    const std::vector<job_info> jobs = co_await find_dead_jobs(dead_jobs, args);
-    print_jobs(ctx.out, jobs);
-    std::size_t count = jobs.size();
-    if (args.ids.empty()) {
-        args.limit = std::numeric_limits<std::size_t>::max();
-        co_await list_dead(ctx, args);
-        count = co_await dead_jobs.count(dead_filter_of(args));
-    }
-    co_return end_dry_run(count, "dead letter", outcome);
+    return job.state == job_state::dead
+               ? ""
+               : "is " + to_string(job.state) + ", not dead. See: skein why " +
+                     std::to_string(job.id);
 }
 
-/// Asks "`verb` 3 dead letters of 'mail'`ending`", and returns the ids of those letters.
-asio::awaitable<std::vector<std::int64_t>> confirm_dead(skein::dead_letters dead_jobs,
-                                                        dead_arguments args, std::string verb,
-                                                        std::string ending)
+asio::awaitable<selected_jobs> select_dead_letters(output out, skein::database db,
+                                                   dead_arguments args)
 {
+    const job_rule rule{.objection = objection_unless_dead, .prefers_dead_letter = true};
     const page_reader read = [&](list_options options) {
-        return dead_jobs.list(dead_filter_of(args), options);
+        return db.queue(args.selection.queue.value())
+            .dead_letters()
+            .list(dead_filter_of(args), options);
     };
-    auto question =
-        confirm_jobs(read, verb + ' ', "dead letter", " of '" + args.queue + "'" + ending);
-    std::vector<std::int64_t> ids = co_await std::move(question);
-    co_return ids;
+    selected_jobs letters = co_await select_jobs(out, db, args.selection, rule, read, nullptr);
+    co_return letters;
 }
 
 asio::awaitable<exit_code> redrive(session ctx, dead_arguments args)
 {
-    require_one_selection(args);
-    if (args.is_dry_run) {
-        const exit_code code = co_await preview_dead(ctx, args, "redriven");
-        co_return code;
+    const selection_arguments& selection = args.selection;
+    selection.require_one_way(has_conditions(args));
+    if (args.new_payload && selection.ids.size() != 1) {
+        throw failure(exit_code::misuse, "--set-payload needs exactly one id");
     }
-    const skein::database db = ctx.open(intent::change);
-    const skein::dead_letters dead_jobs = db.queue(args.queue).dead_letters();
-    std::size_t count = 0;
-    if (args.ids.empty()) {
-        if (!args.is_confirmed && can_ask()) {
-            args.counted_ids = co_await confirm_dead(dead_jobs, args, "Redrive", "?");
+    const skein::database db = co_await open_for(ctx, selection);
+    std::optional<selected_jobs> letters;
+    if (!selection.queue || selection.is_dry_run || (!selection.is_confirmed && can_ask())) {
+        letters = co_await select_dead_letters(ctx.out, db, args);
+        const std::size_t count = letters->ids.size();
+        if (selection.is_dry_run) {
+            co_return end_dry_run(count, "dead letter", "redriven", "");
         }
-        count = co_await dead_jobs.redrive_many(dead_filter_of(args));
+        const std::string question = "Redrive " + selection.describe(count, "dead letter") + '?';
+        if (selection.queue && count != 0) {
+            co_await confirm(question);
+        }
     }
-    for (const std::int64_t id : args.ids) {
-        const bool existed = co_await text::after_items(count, dead_jobs.redrive(id));
-        count += existed ? 1 : 0;
+    if (selection.queue) {
+        const dead_letter_filter filter = restricted(dead_filter_of(args), selection, letters);
+        const std::size_t count =
+            co_await db.queue(*selection.queue).dead_letters().redrive_many(filter);
+        co_return ctx.out.print_count(count, "redriven");
     }
-    const exit_code code = ctx.out.print_count(count, "redriven");
-    co_return count < args.ids.size() ? exit_code::nothing : code;
+    const job_action action = [&](const job_info& job) {
+        const skein::dead_letters dead_jobs = db.queue(job.queue).dead_letters();
+        return args.new_payload ? dead_jobs.redrive(job.id, *args.new_payload)
+                                : dead_jobs.redrive(job.id);
+    };
+    const exit_code code =
+        co_await apply_and_report(ctx.out, letters.value().named, action, "redriven");
+    co_return code;
 }
 
 asio::awaitable<exit_code> purge(session ctx, dead_arguments args)
 {
-    require_one_selection(args);
-    if (args.is_dry_run) {
-        const exit_code code = co_await preview_dead(ctx, args, "removed");
-        co_return code;
+    const selection_arguments& selection = args.selection;
+    selection.require_one_way(has_conditions(args));
+    const skein::database db = co_await open_for(ctx, selection);
+    std::optional<selected_jobs> letters;
+    if (!selection.queue || selection.needs_preview()) {
+        letters = co_await select_dead_letters(ctx.out, db, args);
     }
-    const skein::database db = ctx.open(intent::change);
-    const skein::dead_letters dead_jobs = db.queue(args.queue).dead_letters();
-    std::size_t count = 0;
-    if (args.ids.empty()) {
-        if (!args.is_confirmed) {
-            args.counted_ids = co_await confirm_dead(dead_jobs, args, "Remove", " for good?");
+    if (letters && selection.needs_preview()) {
+        const removal_effects effects = co_await db.preview_removal(letters->ids);
+        const std::string losses = text::describe_losses(effects);
+        const std::size_t count = letters->ids.size();
+        if (selection.is_dry_run) {
+            co_return end_dry_run(count, "dead letter", "removed", losses);
         }
-        count = co_await dead_jobs.purge_many(dead_filter_of(args));
+        const std::string question =
+            "Remove " + selection.describe(count, "dead letter") + " for good?";
+        if (!losses.empty() || (selection.queue && count != 0)) {
+            co_await confirm_losses(question, losses);
+        }
     }
-    for (const std::int64_t id : args.ids) {
-        const bool existed = co_await text::after_items(count, dead_jobs.purge(id));
-        count += existed ? 1 : 0;
+    if (selection.queue) {
+        const dead_letter_filter filter = restricted(dead_filter_of(args), selection, letters);
+        const std::size_t count =
+            co_await db.queue(*selection.queue).dead_letters().purge_many(filter);
+        co_return ctx.out.print_count(count, "removed");
     }
-    co_return ctx.out.print_count(count, "removed");
+    const job_action action = [&](const job_info& job) {
+        return db.queue(job.queue).dead_letters().purge(job.id);
+    };
+    const exit_code code =
+        co_await apply_and_report(ctx.out, letters.value().named, action, "removed");
+    co_return code;
 }
 
 void add_dead_conditions(CLI::App& command, dead_arguments& args)
 {
-    command.add_option("QUEUE", args.queue, "The queue")->required();
     command.add_option("--kind", args.kind, "Dead letters of this kind");
-    command.add_option("--error", args.error, "Dead letters whose error contains this text");
-    command.add_option("--group", args.group,
+    command.add_option("--error-contains", args.error,
+                       "Dead letters whose error contains this text");
+    command.add_option("--error-group", args.group,
                        "Dead letters of this error group; see `dead errors`");
-    command.add_option("--payload", args.payload, "Dead letters whose payload contains this text");
-    add_time(command, "--since", args.since, "Dead letters that died at this time or later");
-    add_time(command, "--before", args.before, "Dead letters that died before this time");
+    command.add_option("--payload-contains", args.payload,
+                       "Dead letters whose payload contains this text");
+    add_time(command, "--died-since", args.since, "Dead letters that died at this time or later");
+    add_time(command, "--died-before", args.before, "Dead letters that died before this time");
 }
 
 } // namespace
@@ -230,28 +228,28 @@ void add_dead(const command_group& program)
         program.group("dead", "Dead letters: jobs that have failed permanently", "Jobs");
 
     CLI::App& listing = dead.add("ls", "List dead letters", args, list_dead);
+    listing.add_option("QUEUE", args->selection.queue, "The queue")->required();
     add_dead_conditions(listing, *args);
     add_count(listing, args->limit);
     listing.add_flag("--newest", args->is_newest_first, "List the newest first");
     listing.footer("`skein show ID` prints the details of a dead letter.");
 
     CLI::App& grouping = dead.add("errors", "Group dead letters by their error", args, list_errors);
+    grouping.add_option("QUEUE", args->selection.queue, "The queue")->required();
     add_dead_conditions(grouping, *args);
     add_count(grouping, args->limit);
     grouping.footer(
         R"text(Numbers, ids and email addresses are shown as #. The largest group comes first.
-Pass its --group to `dead ls`, `dead redrive` or `dead purge`.)text");
+Pass its --error-group to `dead ls`, `dead redrive` or `dead purge`.)text");
 
     CLI::App& redriving = dead.add("redrive", "Try dead letters again", args, redrive);
     redriving.footer("A job keeps its id. A message returns to the end of its group.");
     CLI::App& purging = dead.add("purge", "Remove dead letters permanently", args, purge);
     for (CLI::App* const command : {&redriving, &purging}) {
+        add_selection(*command, args->selection, "dead letters");
         add_dead_conditions(*command, *args);
-        command->add_option("ID", args->ids, "The ids of dead letters, instead of conditions");
-        command->add_flag("--all", args->is_all, "All dead letters of the queue");
-        command->add_flag("--dry-run", args->is_dry_run, "Only list and count the matches");
-        command->add_flag("--yes", args->is_confirmed, "Do not ask for confirmation");
     }
+    add_new_payload(redriving, args->new_payload);
 }
 
 } // namespace skein::command

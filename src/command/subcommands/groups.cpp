@@ -5,6 +5,7 @@
 #include "command/subcommands.hpp"
 #include "command/terminal/plain_text.hpp"
 #include "text/estimates.hpp"
+#include "text/excerpt.hpp"
 #include "text/partial_work.hpp"
 
 #include <array>
@@ -45,11 +46,11 @@ publish_batch(skein::transport transport, std::shared_ptr<const publish_argument
 
 asio::awaitable<exit_code> publish(session ctx, publish_arguments args)
 {
-    const skein::database db = ctx.open(intent::add);
     const auto shared_args = std::make_shared<const publish_arguments>(args);
-    const payload_sender send = [transport = db.transport({.prefix = args.transport}),
-                                 shared_args](const std::vector<std::string>& payloads) {
-        return publish_batch(transport, shared_args, payloads);
+    const payload_sender send = [shared_args](const skein::database& db,
+                                              const std::vector<std::string>& payloads) {
+        return publish_batch(db.transport({.prefix = shared_args->transport}), shared_args,
+                             payloads);
     };
     const exit_code code = co_await send_payloads(ctx, args.payloads, send);
     co_return code;
@@ -67,6 +68,7 @@ struct group_arguments {
 };
 
 constexpr std::array<std::string_view, 3> state_names{"free", "in_flight", "parked"};
+constexpr std::array<std::string_view, 3> state_choices{"free", "in-flight", "parked"};
 
 std::string_view name_of(group_state state)
 {
@@ -78,9 +80,9 @@ json_object group_object(const transport_group& group)
     json_object object;
     object.add("name", group.name)
         .add("messages", group.messages)
-        .add("has_more_messages", group.has_more_messages)
+        .add("is_partial", group.has_more_messages)
         .add("state", std::string(name_of(group.state)))
-        .add("until", json_time(group.until))
+        .add("free_at", json_time(group.until))
         .add("priority", group.priority)
         .add("routing_key", group.routing_key)
         .add("last_claimed_at", json_time(group.last_claimed_at));
@@ -111,16 +113,26 @@ group_filter groups_of(const group_arguments& args)
 {
     group_filter filter{.name_prefix = args.beginning};
     if (!args.state.empty()) {
-        const auto* const match = std::ranges::find(state_names, args.state);
-        filter.state = static_cast<group_state>(match - state_names.begin());
+        const auto* const match = std::ranges::find(state_choices, args.state);
+        filter.state = static_cast<group_state>(match - state_choices.begin());
     }
     return filter;
+}
+
+/// Any write to a transport with a mistyped prefix would create it.
+asio::awaitable<void> require_transport(skein::database db, std::string prefix)
+{
+    const inventory snapshot = co_await db.inspect();
+    if (!snapshot.transports.contains(prefix)) {
+        throw failure(exit_code::nothing, "there is no transport '" + prefix +
+                                              "'. To create it: skein init --transport " + prefix);
+    }
 }
 
 asio::awaitable<exit_code> list_groups(session ctx, group_arguments args)
 {
     constexpr std::size_t largest_page = 500;
-    const skein::database db = ctx.open(intent::read);
+    const skein::database db = co_await ctx.open(intent::read);
     const skein::transport transport = db.transport({.prefix = args.transport});
     std::vector<transport_group> groups;
     std::optional<std::string> next;
@@ -130,6 +142,9 @@ asio::awaitable<exit_code> list_groups(session ctx, group_arguments args)
         groups.insert(groups.end(), page.begin(), page.end());
         next = page.next;
     } while (next && groups.size() < args.limit);
+    if (groups.empty()) {
+        co_await require_transport(db, args.transport);
+    }
     print_groups(ctx.out, groups);
     co_return groups.empty() ? exit_code::nothing : exit_code::done;
 }
@@ -146,7 +161,8 @@ void print_first_message(const output& out, const transport_group& group, const 
         return;
     }
     print_groups(out, {group});
-    out.print("\nmessage " + std::to_string(first.seq) + ": " + without_controls(first.payload));
+    out.print("\nmessage " + std::to_string(first.seq) + ": " +
+              without_controls(text::readable_json(first.payload)));
     if (first.published_at) {
         out.print("published " + distance(first.published_at));
     }
@@ -157,7 +173,7 @@ void print_first_message(const output& out, const transport_group& group, const 
 
 asio::awaitable<exit_code> show_group(session ctx, group_arguments args)
 {
-    const skein::database db = ctx.open(intent::read);
+    const skein::database db = co_await ctx.open(intent::read);
     const skein::transport transport = db.transport({.prefix = args.transport});
     const std::optional<message_info> first = co_await transport.peek(args.name);
     // A name sorts before all others that begin with it.
@@ -172,8 +188,9 @@ asio::awaitable<exit_code> show_group(session ctx, group_arguments args)
 
 asio::awaitable<exit_code> skip_message(session ctx, group_arguments args)
 {
-    const skein::database db = ctx.open(intent::change);
+    const skein::database db = co_await ctx.open(intent::change);
     const skein::transport transport = db.transport({.prefix = args.transport});
+    co_await require_transport(db, args.transport);
     const std::string queue = args.dead_letter_queue.value_or(args.transport);
     const message_destination destination = to_dead_letters{queue};
     const bool was_parked = co_await transport.skip(args.name, args.seq, destination);
@@ -192,20 +209,31 @@ asio::awaitable<exit_code> skip_message(session ctx, group_arguments args)
 
 asio::awaitable<exit_code> unpark(session ctx, group_arguments args)
 {
-    const skein::database db = ctx.open(intent::change);
+    const skein::database db = co_await ctx.open(intent::change);
     const skein::transport transport = db.transport({.prefix = args.transport});
+    co_await require_transport(db, args.transport);
     std::size_t count = 0;
+    auto code = exit_code::done;
     for (const std::string& name : args.names) {
+        const std::optional<message_info> first =
+            co_await text::after_items(count, transport.peek(name));
+        if (!first) {
+            print_error("there is no group '" + name + "'");
+            code = exit_code::nothing;
+            continue;
+        }
         const bool was_parked = co_await text::after_items(count, transport.unpark(name));
         count += was_parked ? 1 : 0;
     }
-    co_return ctx.out.print_count(count, "unparked");
+    static_cast<void>(ctx.out.print_count(count, "unparked"));
+    co_return code;
 }
 
 asio::awaitable<exit_code> repair_groups(session ctx, group_arguments args)
 {
-    const skein::database db = ctx.open(intent::change);
+    const skein::database db = co_await ctx.open(intent::change);
     const skein::transport transport = db.transport({.prefix = args.transport});
+    co_await require_transport(db, args.transport);
     const std::size_t repaired = co_await transport.repair();
     static_cast<void>(ctx.out.print_count(repaired, "repaired"));
     co_return exit_code::done; // also if all was well
@@ -229,8 +257,10 @@ void add_publish(const command_group& program)
     command.group("Messages");
     command.add_option("GROUP", args->group, "The group; it need not exist")->required();
     add_payloads(command, args->payloads);
-    command.add_option("--priority", args->priority,
-                       "The priority of a new group, from 0 to 4; see `group work --min-priority`");
+    command
+        .add_option("--priority", args->priority,
+                    "The priority of a new group, from 0 to 4; see `group work --min-priority`")
+        ->check(CLI::Range(0, 4).description(""));
     command.add_option("--routing-key", args->routing_key,
                        "The routing key of a new group, which selects its workers");
     command.add_option("--transport", args->transport,
@@ -245,14 +275,13 @@ void add_groups(const command_group& program)
         program.group("group", "Groups of messages, which are handled in order", "Messages");
 
     CLI::App& listing = add_group_command(group.add("ls", "List groups", args, list_groups), *args);
-    listing.footer(R"text(With --json, each has the members name, messages, state, until, priority,
-routing_key, last_claimed_at, worker and has_more_messages.)text");
     listing.add_option("--name-prefix", args->beginning,
                        "Only groups whose name begins with this text");
-    listing.add_option("--state", args->state, "free, in_flight or parked")
-        ->check(CLI::IsMember(std::vector<std::string>(state_names.begin(), state_names.end())));
+    listing.add_option("--state", args->state, "free, in-flight or parked")
+        ->check(
+            CLI::IsMember(std::vector<std::string>(state_choices.begin(), state_choices.end())));
     listing.add_option("-n", args->limit, "List at most this many (default: 100)")
-        ->check(CLI::PositiveNumber);
+        ->type_name("COUNT");
 
     CLI::App& unparking = add_group_command(
         group.add("unpark", "Retry the first message of parked groups now", args, unpark), *args);
@@ -270,7 +299,7 @@ routing_key, last_claimed_at, worker and has_more_messages.)text");
     skipping.add_option("GROUP", args->name, "The group")->required();
     skipping.add_option("MESSAGE", args->seq, "The number of the message, from `group show`")
         ->required();
-    skipping.add_option("--dead", args->dead_letter_queue,
+    skipping.add_option("--dead-queue", args->dead_letter_queue,
                         "The queue of the dead letter (default: the name of the transport)");
     skipping.footer("`dead redrive` returns the message to the end of its group.");
 

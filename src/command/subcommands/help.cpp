@@ -1,5 +1,6 @@
 // completion and man: both are generated from the definitions of the commands.
 
+#include "command/command_line.hpp"
 #include "command/failure.hpp"
 #include "command/help_formatter.hpp"
 #include "command/subcommands.hpp"
@@ -70,13 +71,8 @@ asio::awaitable<exit_code> print_script(session ctx, script_arguments args)
 
 bool takes_value(const CLI::App* command, const std::string& word)
 {
-    for (; command != nullptr; command = command->get_parent()) {
-        const CLI::Option* const option = command->get_option_no_throw(word);
-        if (option != nullptr) {
-            return option->get_type_size() != 0;
-        }
-    }
-    return false;
+    const CLI::Option* const option = find_option(*command, word);
+    return option != nullptr && option->get_items_expected_max() != 0;
 }
 
 /// Returns the command that the words before the last one select; null at an option's value, and
@@ -101,7 +97,7 @@ asio::awaitable<std::vector<std::string>> known_names(session ctx, std::string a
 {
     std::vector<std::string> names;
     try {
-        const skein::database db = ctx.open(intent::read);
+        const skein::database db = ctx.connect(intent::read);
         const inventory snapshot = co_await db.inspect();
         const auto add = [&](const auto& entries) {
             for (const auto& [name, entry] : entries) {
@@ -121,9 +117,12 @@ asio::awaitable<std::vector<std::string>> known_names(session ctx, std::string a
     co_return names;
 }
 
-/// Returns the name of a command's first positional argument; empty if the cursor is past it.
+/// Returns the name of the argument at the cursor, if it is the first one or follows `--queue`.
 std::string next_argument(const CLI::App& command, const std::vector<std::string>& words)
 {
+    if (words.size() > 1 && words[words.size() - 2] == "--queue") {
+        return "QUEUE";
+    }
     const std::vector<const CLI::Option*> arguments =
         command.get_options([](const CLI::Option* option) { return option->get_positional(); });
     const bool is_next = words.size() > 1 && words[words.size() - 2] == command.get_name();
@@ -273,7 +272,7 @@ void add_completion(const command_group& program)
     CLI::App& completing =
         program.add("complete", "Print how a command line can go on", args, complete);
     completing.group(""); // hidden: only those scripts call it
-    completing.add_option("WORD", args->words, "After --: the words after skein");
+    completing.add_option("COMMAND", args->words, "After --: the words after skein");
 }
 
 void add_manual(const command_group& program)

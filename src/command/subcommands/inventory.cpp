@@ -1,13 +1,15 @@
-// ls and show: views of `database::inspect`.
+// ls and info: views of `database::inspect`.
 
 #include "command/failure.hpp"
+#include "command/format/jobs.hpp"
 #include "command/format/values.hpp"
-#include "command/format/workflows.hpp"
 #include "command/subcommands.hpp"
 #include "command/terminal/output.hpp"
+#include "text/capacity.hpp"
 #include "text/estimates.hpp"
 #include "text/format.hpp"
 #include "text/inventories.hpp"
+#include "text/states.hpp"
 
 #include <skein/inspection/inventory.hpp>
 
@@ -68,42 +70,35 @@ json_object begin_object(std::string_view kind, const std::string& name)
 inventory_entry describe(const std::string& name, const queue_counts& counts,
                          const inventory& snapshot)
 {
-    const bool is_paused = snapshot.paused_queues.contains(name);
     parts detail;
-    if (is_paused) {
+    if (snapshot.paused_queues.contains(name)) {
         detail.add("paused");
     }
     if (text::is_limited(snapshot, name)) {
         detail.add("limited");
     }
-    detail.add(counts.pending, "pending", counts.estimated.pending);
-    detail.add(counts.processing - counts.lapsed, "processing", counts.estimated.processing);
-    detail.add(counts.lapsed, "without their worker", counts.estimated.processing);
-    detail.add(counts.scheduled, "scheduled", counts.estimated.scheduled);
-    detail.add(counts.finished, "finished", counts.estimated.finished);
-    detail.add(counts.dead, "dead", counts.estimated.dead);
-    if (counts.oldest_ready) {
-        detail.add("the first due " + distance(counts.oldest_ready));
+    if (const std::optional<double> ratio = text::fill_ratio(snapshot, name)) {
+        detail.add(text::percent(*ratio) + " full");
     }
-    const std::uint64_t bytes = text::queue_vitals(snapshot, name).payload_bytes;
-    detail.add_size(bytes);
-    json_object object = begin_object("queue", name);
-    object.add("is_paused", is_paused)
-        .add("pending", counts.pending)
-        .add("scheduled", counts.scheduled)
-        .add("held", counts.held)
-        .add("processing", counts.processing)
-        .add("lapsed", counts.lapsed)
-        .add("finished", counts.finished)
-        .add("dead", counts.dead)
-        .add("oldest_ready", json_time(counts.oldest_ready))
-        .add("next_due", json_time(counts.next_due))
-        .add("bytes", bytes)
-        .add("estimated", text::estimated_names(counts.estimated));
-    return {"queue", name,
-            text::marked(counts.pending + counts.scheduled + counts.processing,
-                         counts.estimated.live()),
-            detail.take(), object};
+    for (const text::counted_state& entry : text::counted_states) {
+        const bool is_estimated = counts.estimated.*entry.is_estimated;
+        std::string label = to_string(entry.state);
+        if (entry.state == job_state::processing && counts.lapsed != 0) {
+            label += " (" + text::marked(counts.lapsed, is_estimated) + " without their worker)";
+        }
+        detail.add(counts.*entry.count, label, is_estimated);
+    }
+    if (const auto oldest = text::oldest_due(snapshot, name)) {
+        detail.add("the first due " + distance(oldest));
+    }
+    detail.add_size(text::queue_vitals(snapshot, name).payload_bytes);
+    return {"queue", name, text::marked(counts.live(), counts.estimated.live()), detail.take(),
+            describe_queue(snapshot, name)};
+}
+
+std::vector<std::string> names_if(bool is_estimated, const std::vector<std::string>& names)
+{
+    return is_estimated ? names : std::vector<std::string>();
 }
 
 inventory_entry describe(const std::string& prefix, const transport_counts& counts,
@@ -126,14 +121,14 @@ inventory_entry describe(const std::string& prefix, const transport_counts& coun
         .add("waiting", counts.waiting)
         .add("in_flight", counts.in_flight)
         .add("parked", counts.parked)
-        .add("orphans", counts.orphans)
-        .add("ghosts", counts.ghosts)
+        .add("lost_groups", counts.orphans)
         .add("last_seq", snapshot.last_seqs.at(prefix))
-        .add("waiting_since", json_time(vitals.waiting_since))
+        .add("oldest_due_at", json_time(vitals.waiting_since))
         .add("bytes", vitals.payload_bytes)
-        .add("is_estimated", counts.is_estimated);
-    return {"transport", text::transport_label(prefix),
-            text::marked(counts.messages, counts.is_estimated), detail.take(), object};
+        .add("estimated", names_if(counts.is_estimated, {"messages", "groups", "waiting",
+                                                         "in_flight", "parked", "lost_groups"}));
+    return {"transport", prefix, text::marked(counts.messages, counts.is_estimated), detail.take(),
+            object};
 }
 
 inventory_entry describe(const std::string& topic, const stream_inventory& stream)
@@ -154,7 +149,8 @@ inventory_entry describe(const std::string& channel, std::size_t notifications,
 {
     const bool is_estimated = snapshot.estimated_channels.contains(channel);
     json_object object = begin_object("channel", channel);
-    object.add("notifications", notifications).add("is_estimated", is_estimated);
+    object.add("notifications", notifications)
+        .add("estimated", names_if(is_estimated, {"notifications"}));
     return {"channel", channel, text::marked(notifications, is_estimated), "", object};
 }
 
@@ -162,7 +158,7 @@ inventory_entry describe(const std::string& name, const lock_holder& lock)
 {
     json_object object = begin_object("lock", name);
     object.add("owner", lock.owner)
-        .add("leased_until", json_time(lock.leased_until))
+        .add("lease_ends_at", json_time(lock.leased_until))
         .add("fence", lock.fence ? std::optional(lock.fence->number()) : std::nullopt);
     return {"lock", name, "", "held by " + lock.owner + ", expires " + distance(lock.leased_until),
             object};
@@ -183,7 +179,7 @@ inventory_entry describe(const rate_limit_inventory& limit)
     json_object object = begin_object("limit", limit.name);
     object.add("algorithm", limit.pace ? "paced" : "fixed_window").add("taken", limit.taken);
     if (!limit.pace) {
-        object.add("window", json_time(limit.window));
+        object.add("window_began_at", json_time(limit.window));
         return {"limit", limit.name, grouped(static_cast<std::size_t>(limit.taken)),
                 "taken in the window that began " + distance(limit.window), object};
     }
@@ -230,7 +226,9 @@ exit_code print_entries(const output& out, const inventory& snapshot)
     table rows({{"KIND"}, {"NAME"}, {"COUNT", true}, {"DETAIL"}});
     std::string objects;
     for (const inventory_entry& entry : list_entries(snapshot)) {
-        rows.add({entry.kind, entry.name, entry.count, entry.detail});
+        const std::string label =
+            entry.kind == "transport" ? text::transport_label(entry.name) : entry.name;
+        rows.add({entry.kind, label, entry.count, entry.detail});
         objects += entry.object.text() + '\n';
     }
     if (out.is_json()) {
@@ -243,15 +241,10 @@ exit_code print_entries(const output& out, const inventory& snapshot)
 
 asio::awaitable<exit_code> list_all(session ctx)
 {
-    const skein::database db = ctx.open(intent::read);
+    const skein::database db = co_await ctx.open(intent::read);
     const inventory snapshot = co_await db.inspect();
     co_return print_entries(ctx.out, snapshot);
 }
-
-struct show_arguments {
-    std::string queue;
-    std::vector<std::int64_t> ids;
-};
 
 /// Prints an object: as it is, or a line for each member.
 void print_facts(const output& out, const json_object& facts)
@@ -277,52 +270,27 @@ json_object storage_object(const inventory& snapshot)
         .add("size", snapshot.size)
         .add("log_size", snapshot.log_size)
         .add("page_size", snapshot.page_size)
-        .add("free_pages", snapshot.free_pages)
-        .add("additions", snapshot.additions);
+        .add("free_pages", snapshot.free_pages);
     return object;
 }
 
-/// Shows a job of any queue. `name` is the argument that has turned out to be no queue.
-asio::awaitable<void> show_by_id(output out, skein::database db, std::string name)
+asio::awaitable<exit_code> print_info(session ctx, std::optional<std::string> name)
 {
-    const std::optional<std::int64_t> id = text::parse_number(name);
-    if (!id) {
-        throw failure(exit_code::nothing, "there is no queue '" + name + "'");
-    }
-    const std::optional<job_info> job = co_await db.find_job(*id);
-    if (!job) {
-        throw failure(exit_code::nothing,
-                      "no job " + name + " is stored. To learn why: skein why " + name);
-    }
-    co_await print_job(out, db, *job);
-}
-
-asio::awaitable<exit_code> show(session ctx, show_arguments args)
-{
-    const skein::database db = ctx.open(intent::read);
-    if (args.ids.empty()) {
-        const inventory snapshot = co_await db.inspect();
-        if (args.queue.empty()) {
-            print_facts(ctx.out, storage_object(snapshot));
-            co_return exit_code::done;
-        }
-        for (const inventory_entry& entry : list_entries(snapshot)) {
-            if (entry.kind == "queue" && entry.name == args.queue) {
-                print_facts(ctx.out, entry.object);
-                co_return exit_code::done;
-            }
-        }
-        co_await show_by_id(ctx.out, db, args.queue);
+    const skein::database db = co_await ctx.open(intent::read);
+    const inventory snapshot = co_await db.inspect();
+    if (!name) {
+        print_facts(ctx.out, storage_object(snapshot));
         co_return exit_code::done;
     }
-    const skein::queue queue = db.queue(args.queue);
-    for (const std::int64_t id : args.ids) {
-        const std::optional<job_info> job = co_await queue.find(id);
-        if (!job) {
-            throw failure(exit_code::nothing,
-                          "'" + args.queue + "' has no job " + std::to_string(id));
-        }
-        co_await print_job(ctx.out, db, *job);
+    std::vector<inventory_entry> entries = list_entries(snapshot);
+    std::erase_if(entries, [&](const inventory_entry& entry) { return entry.name != *name; });
+    if (entries.empty()) {
+        throw failure(exit_code::nothing,
+                      "nothing has the name '" + *name +
+                          "'. `skein ls` lists the names, and `skein show ID` prints a job");
+    }
+    for (const inventory_entry& entry : entries) {
+        print_facts(ctx.out, entry.object);
     }
     co_return exit_code::done;
 }
@@ -334,43 +302,17 @@ void add_ls(const command_group& program)
     CLI::App& command =
         program.add("ls", "List what is in the database: queues, streams, locks, …", list_all);
     command.group("Database");
-    command.footer(
-        R"text(~ marks a count that is estimated from a sample. With --json, a queue names such
-counts in `estimated`, and a transport or a channel has `is_estimated`.
-
-With --json, each has a kind, a name, and its counts and times:
-
-  queue      is_paused pending scheduled held processing lapsed finished dead
-             oldest_ready next_due bytes
-  transport  messages groups waiting in_flight parked orphans ghosts last_seq
-             waiting_since bytes
-  stream     first_offset last_offset consumers
-  channel    notifications
-  schedules  active next_at (there is no name)
-  lock       owner leased_until fence
-  limit      algorithm taken; window, or permits per_s burst)text");
+    command.footer(text::estimate_legend);
 }
 
-void add_show(const command_group& program)
+void add_info(const command_group& program)
 {
-    const auto args = std::make_shared<show_arguments>();
-    CLI::App& command = program.add(
-        "show", "Print the details of the database, of a queue, or of jobs", args, show);
+    const auto name = std::make_shared<std::optional<std::string>>();
+    CLI::App& command =
+        program.add("info", "Print the details of the database, or of a queue, stream, lock, …",
+                    name, print_info);
     command.group("Database");
-    command.add_option("QUEUE", args->queue,
-                       "The queue, or the id of a job in any queue; without it, the database");
-    command.add_option("ID", args->ids,
-                       "The ids of jobs in the queue, which may be finished or dead");
-    command.footer(R"text(With --json, the database has the members place, engine, version, size,
-log_size, page_size, free_pages and additions, with sizes in bytes. Queues and
-jobs are as `ls` and `find` print them. A job of a workflow also has:
-
-  waits_for     sleep, signal or jobs
-  steps         number kind name began_at ended_at deadline duration_s
-                is_awaited value error
-  dependencies  id is_child is_awaited outcome; at most 100, the awaited first
-  parent, parent_has_ended, dependents (at most 100), dependency_count and
-  awaited_count)text");
+    command.add_option("NAME", *name, "A name that `ls` lists (default: the database)");
 }
 
 } // namespace skein::command

@@ -37,7 +37,7 @@ asio::awaitable<int> run_child(child_options options)
 asio::awaitable<exit_code> run_locked(session ctx, lock_arguments args)
 {
     require_program(args.command.front());
-    const skein::database db = ctx.open(intent::add);
+    const skein::database db = co_await ctx.open(intent::change);
     const named_lock lock = db.lock(args.name, args.ttl, args.owner);
     // Unlike a wait, this fails after --timeout if the database cannot be used.
     std::optional<lock_guard> guard = co_await lock.try_acquire();

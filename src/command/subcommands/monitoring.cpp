@@ -1,13 +1,13 @@
 // check, metrics, workers and why: what a monitor and an engineer on call ask.
 
 #include "command/format/jobs.hpp"
+#include "command/format/remedies.hpp"
 #include "command/format/values.hpp"
 #include "command/subcommands.hpp"
 #include "command/terminal/plain_text.hpp"
 #include "text/format.hpp"
 #include "text/metrics.hpp"
 #include "text/workers.hpp"
-#include "text/workflows.hpp"
 
 #include <skein/database.hpp>
 
@@ -43,10 +43,13 @@ void print_finding(const output& out, const finding& problem)
     }
     constexpr std::array colours{colour::dim, colour::yellow, colour::red};
     const colour tint = colours.at(static_cast<std::size_t>(problem.level));
-    const char* const ending =
-        problem.kind == finding_kind::waiting_jobs ? ". `skein why ID` prints the commands." : ".";
+    const std::string remedy = remedy_for(problem);
+    std::string ending = remedy.empty() ? "." : ": " + remedy;
+    if (problem.job) {
+        ending += " See: skein why " + std::to_string(*problem.job);
+    }
     out.print(out.paint(tint, name + ':') + ' ' + without_controls(problem.what) +
-              ".\n    To do: " + without_controls(problem.advice) + ending);
+              ".\n    To do: " + without_controls(problem.advice + ending));
 }
 
 /// Repairs what can be repaired without a decision: groups that another program has left without
@@ -93,10 +96,12 @@ asio::awaitable<exit_code> check(session ctx, check_arguments args)
 {
     std::vector<finding> findings;
     try {
-        const skein::database db = ctx.open(args.is_repairing ? intent::change : intent::read);
         if (args.is_repairing) {
-            co_await repair_all(ctx, db);
+            const skein::database writable = co_await ctx.open(intent::change);
+            co_await repair_all(ctx, writable);
         }
+        // Missing or damaged tables are findings here.
+        const skein::database db = ctx.connect(intent::read);
         findings = co_await db.check(args.thresholds);
     } catch (const error&) {
         const exit_code code = report(std::current_exception());
@@ -123,7 +128,7 @@ asio::awaitable<exit_code> print_metrics(session ctx, check_options thresholds)
             exit_code::misuse,
             "--json: metrics have only the text format of Prometheus; see `skein stats --json`");
     }
-    const skein::database db = ctx.open(intent::read);
+    const skein::database db = co_await ctx.open(intent::read);
     const std::vector<finding> findings = co_await db.check(thresholds);
     const inventory contents = co_await db.inspect();
     const std::string metrics = text::metrics_writer::format(contents, findings);
@@ -146,11 +151,12 @@ json_object worker_object(const worker_info& worker)
         .add("slots", worker.slots)
         .add("busy_slots", worker.busy_slots)
         .add("started_at", json_time(worker.started_at))
-        .add("last_heartbeat", json_time(worker.last_heartbeat))
+        .add("last_heartbeat_at", json_time(worker.last_heartbeat))
         .add("finished", worker.finished)
         .add("failed", worker.failed)
         .add("jobs", jobs)
-        .add("hung_handlers", worker.hung_handlers);
+        .add("hung_handlers", worker.hung_handlers)
+        .add("outage", worker.outage);
 }
 
 std::vector<cell> worker_cells(const worker_info& worker)
@@ -167,6 +173,9 @@ std::vector<cell> worker_cells(const worker_info& worker)
         jobs.append(jobs.empty() ? "" : " ")
             .append("(hung: " + text::hung_handlers_of(worker) + ')');
     }
+    if (worker.outage) {
+        jobs.append(jobs.empty() ? "" : " ").append("(outage: " + *worker.outage + ')');
+    }
     const std::string process = worker.host + ':' + std::to_string(worker.pid);
     return {worker.name == process ? process : worker.name + " (" + process + ')',
             {text::state_of(worker), worker.is_alive ? colour::plain : colour::red},
@@ -182,7 +191,7 @@ std::vector<cell> worker_cells(const worker_info& worker)
 
 asio::awaitable<exit_code> list_workers(session ctx)
 {
-    const skein::database db = ctx.open(intent::read);
+    const skein::database db = co_await ctx.open(intent::read);
     const std::vector<worker_info> workers = co_await db.workers();
     if (workers.empty()) {
         throw failure(exit_code::nothing, "no worker is registered");
@@ -213,52 +222,6 @@ asio::awaitable<exit_code> list_workers(session ctx)
 struct why_arguments {
     std::int64_t id = 0;
 };
-
-/// Returns the commands for a job that sleeps, or waits for a signal or for other jobs.
-std::string remedy_for_wait(const job_reason& reason, const job_info& job, const step_info* wait)
-{
-    std::string remedy;
-    if (reason.kind == reason_kind::awaits_jobs) {
-        if (reason.blocking_jobs.empty()) {
-            return {};
-        }
-        remedy = "skein why " + std::to_string(reason.blocking_jobs.front());
-    }
-    if (wait == nullptr) {
-        return remedy;
-    }
-    if (wait->kind == step_kind::signal) {
-        remedy = "skein signal " + shell_word(wait->name) + " VALUE";
-    }
-    return remedy + (remedy.empty() ? "" : ", or ") + "skein end-wait " + std::to_string(job.id);
-}
-
-/// Returns the command that follows the advice of a reason; empty if there is none.
-std::string remedy_for(const job_reason& reason, const job_info& job, const workflow_info& workflow)
-{
-    const std::string queue = shell_word(job.queue);
-    const std::string target = queue + ' ' + std::to_string(job.id);
-    switch (reason.kind) {
-    case reason_kind::not_due:
-        return "skein change " + target + " --delay 0";
-    case reason_kind::sleeping:
-    case reason_kind::awaits_signal:
-    case reason_kind::awaits_jobs:
-        return remedy_for_wait(reason, job, text::find_current_wait(workflow));
-    case reason_kind::paused:
-        return "skein resume " + queue;
-    case reason_kind::queue_at_limit:
-        return "skein configure " + queue + " --concurrency NUMBER";
-    case reason_kind::dead:
-        if (const step_info* const wait = text::find_unreceived_signal(workflow)) {
-            return "skein signal " + shell_word(wait->name) +
-                   " VALUE --replace; skein dead redrive " + target;
-        }
-        return "skein dead redrive " + target;
-    default:
-        return {};
-    }
-}
 
 void print_reasons(const output& out, std::int64_t id, const job_explanation& explanation,
                    const workflow_info& workflow)
@@ -292,7 +255,7 @@ json_object explanation_object(std::int64_t id, const job_explanation& explanati
 
 asio::awaitable<exit_code> explain(session ctx, why_arguments args)
 {
-    const skein::database db = ctx.open(intent::read);
+    const skein::database db = co_await ctx.open(intent::read);
     const job_explanation explanation = co_await db.explain_job(args.id);
     if (ctx.out.is_json()) {
         ctx.out.print(explanation_object(args.id, explanation));
@@ -316,10 +279,8 @@ void add_thresholds(CLI::App& command, check_options& thresholds)
                  "How far a consumer may be behind (default: 10min)");
     add_duration(command, "--max-overdue", thresholds.max_schedule_delay,
                  "How long a schedule may be overdue (default: 1min)");
-    command
-        .add_option("--max-dead", thresholds.max_dead_letters,
-                    "How many dead letters a queue may have (default: 100)")
-        ->check(CLI::NonNegativeNumber);
+    command.add_option("--max-dead", thresholds.max_dead_letters,
+                       "How many dead letters a queue may have (default: 100)");
 }
 
 void add_check(const command_group& program)
@@ -355,9 +316,7 @@ void add_workers(const command_group& program)
     command.group("Database");
     command.footer(
         R"text(A worker counts as dead after 90 s without a heartbeat, and is removed after an
-hour. With --json, each has the members name, state (idle, busy or dead), host,
-pid, version, queues, transport, slots, busy_slots, started_at, last_heartbeat,
-finished, failed, jobs and hung_handlers.)text");
+hour.)text");
 }
 
 void add_why(const command_group& program)
@@ -368,7 +327,7 @@ void add_why(const command_group& program)
     command.group("Jobs");
     command.add_option("ID", args->id, "The job, in any queue")->required();
     command.footer(
-        R"text(With --json, it prints the job as `find` does, with a list `reasons` whose
+        R"text(With --json, it prints the job as `jobs` does, with a list `reasons` whose
 entries have the members kind, what, advice and blocking_jobs.)text");
 }
 

@@ -80,6 +80,7 @@ asio::awaitable<exit_code> move(session ctx, move_arguments args)
 {
     const std::string& from = ctx.database();
     if (args.is_undone) {
+        co_await ctx.open(intent::read);
         const exit_code code = co_await reopen(from, ctx.schema());
         co_return code;
     }
@@ -93,6 +94,7 @@ asio::awaitable<exit_code> move(session ctx, move_arguments args)
         throw failure(exit_code::misuse,
                       "where to? Everything moves from a file to a PostgreSQL server, or back");
     }
+    co_await ctx.open(intent::read); // a mistyped source would look like an empty one
     postgres::transfer_options options;
     options.schema = ctx.schema();
     options.patience = args.timeout;
@@ -123,8 +125,9 @@ void add_move(const command_group& program)
                  "How long to wait for workers that hold jobs or messages (default: not at all)");
     command.add_flag("--dry-run", args->is_dry_run,
                      "Only count the rows, and check that they can be moved");
-    command.add_flag("--undo", args->is_undone,
-                     "Make the source of an earlier move writable again");
+    command
+        .add_flag("--undo", args->is_undone, "Make the source of an earlier move writable again")
+        ->excludes("TO", "--wait", "--dry-run");
     command.footer(
         R"text(Then start your programs on the other database: they continue where they stopped. Jobs
 and events keep their ids. Locks are not moved.

@@ -6,12 +6,8 @@
 #include "command/session.hpp"
 #include "command/subcommands.hpp"
 
-#include <skein/task_group.hpp>
-
 #include <limits>
 #include <memory>
-#include <stop_token>
-#include <utility>
 
 namespace skein::command {
 
@@ -28,46 +24,31 @@ struct listen_arguments {
     std::size_t count = std::numeric_limits<std::size_t>::max();
 };
 
-// The id lives in the frame that awaits this.
-// NOLINTNEXTLINE(cppcoreguidelines-avoid-reference-coroutine-parameters)
-asio::awaitable<void> keep_id(asio::awaitable<std::int64_t> notifying, std::int64_t& id)
-{
-    id = co_await std::move(notifying);
-}
-
-/// Starts all notifications at once, so that they share a commit.
 asio::awaitable<std::vector<sent_payload>>
-notify_batch(skein::channel channel, std::shared_ptr<const notify_arguments> args,
+notify_batch(skein::database db, std::shared_ptr<const notify_arguments> args,
              std::vector<std::string> payloads)
 {
     const notification_options options{.headers = args->headers.empty() ? nullptr : &args->headers};
-    std::vector<std::int64_t> ids(payloads.size());
-    task_group senders;
-    // NOLINTNEXTLINE(modernize-loop-convert): a lambda takes the index
-    for (std::size_t i = 0; i < payloads.size(); ++i) {
-        // An invalid payload throws here, before any notification is sent.
-        asio::awaitable<std::int64_t> notifying = channel.notify(payloads[i], options);
-        senders.start(
-            [&id = ids[i], notifying = std::move(notifying)](const std::stop_token&) mutable {
-                return keep_id(std::move(notifying), id);
-            });
-    }
-    co_await senders.join();
-    std::vector<sent_payload> sent;
-    sent.reserve(ids.size());
-    for (const std::int64_t id : ids) {
-        sent.push_back({std::to_string(id), json_object().add("id", id)});
-    }
+    const skein::channel channel = db.channel(args->channel);
+    const auto notify_all = [&](transaction& tx) {
+        std::vector<sent_payload> receipts;
+        for (const std::string& payload : payloads) {
+            const std::int64_t id = channel.notify(tx, payload, options);
+            receipts.push_back({std::to_string(id), json_object().add("id", id)});
+        }
+        return receipts;
+    };
+    std::vector<sent_payload> sent = co_await db.transaction(notify_all);
     co_return sent;
 }
 
 asio::awaitable<exit_code> notify(session ctx, notify_arguments args)
 {
-    const skein::database db = ctx.open(intent::add);
+    co_await ctx.open(intent::change); // a new database would have no listeners
     const auto shared_args = std::make_shared<const notify_arguments>(args);
-    const payload_sender send = [channel = db.channel(args.channel),
-                                 shared_args](const std::vector<std::string>& payloads) {
-        return notify_batch(channel, shared_args, payloads);
+    const payload_sender send = [shared_args](const skein::database& db,
+                                              const std::vector<std::string>& payloads) {
+        return notify_batch(db, shared_args, payloads);
     };
     const exit_code code = co_await send_payloads(ctx, args.payloads, send);
     co_return code;
@@ -84,7 +65,7 @@ asio::awaitable<void> print_notifications(session ctx, skein::database db, liste
 
 asio::awaitable<exit_code> listen(session ctx, listen_arguments args)
 {
-    const skein::database db = ctx.open(intent::change);
+    const skein::database db = co_await ctx.open(intent::change, on_outage::wait);
     co_await until_stopped(print_notifications(ctx, db, args));
     co_return exit_code::done;
 }
@@ -107,7 +88,7 @@ void add_notifications(const command_group& program)
     listening.group("Events");
     listening.add_option("CHANNEL", listen_args->channel, "The channel")->required();
     listening.add_option("-n", listen_args->count, "Exit after printing this many")
-        ->check(CLI::PositiveNumber);
+        ->type_name("COUNT");
 }
 
 } // namespace skein::command

@@ -48,10 +48,18 @@ asio::awaitable<exit_code> add_schedule(session ctx, schedule_arguments args)
     args.options.missed = static_cast<missed_occurrences>(missed - missed_names.begin());
     args.options.overlap = args.skips_overlap ? overlap_policy::skip : overlap_policy::allow;
     args.options.headers = args.headers.empty() ? nullptr : &args.headers;
-    const skein::database db = ctx.open(intent::add);
+    const first_write add = [&](const skein::database& target) {
+        return target.scheduler().add(args.name, args.queue, args.expression, args.payload,
+                                      args.options);
+    };
+    const skein::database db = co_await ctx.open_or_create(add);
     const skein::scheduler scheduler = db.scheduler();
-    co_await scheduler.add(args.name, args.queue, args.expression, args.payload, args.options);
+    const std::optional<skein::schedule> old = co_await scheduler.find(args.name);
+    co_await add(db);
     const std::optional<skein::schedule> added = co_await scheduler.find(args.name);
+    if (old && added && object_of(*old).text() != object_of(*added).text()) {
+        print_error("this replaces the schedule " + object_of(*old).text());
+    }
     if (added && added->next_at && !ctx.out.is_json()) {
         ctx.out.print(text::cron_words(added->expression) + "; next " + distance(added->next_at));
     }
@@ -60,7 +68,7 @@ asio::awaitable<exit_code> add_schedule(session ctx, schedule_arguments args)
 
 asio::awaitable<exit_code> list_schedules(session ctx)
 {
-    const skein::database db = ctx.open(intent::read);
+    const skein::database db = co_await ctx.open(intent::read);
     const std::vector<skein::schedule> schedules = co_await db.scheduler().list();
     table rows({{"NAME"}, {"QUEUE"}, {"NEXT"}, {"WHEN"}});
     for (const skein::schedule& schedule : schedules) {
@@ -97,7 +105,7 @@ std::vector<clock::wall_time> occurrences_of(const skein::schedule& schedule, st
 
 asio::awaitable<exit_code> list_occurrences(session ctx, listing_arguments args)
 {
-    const skein::database db = ctx.open(intent::read);
+    const skein::database db = co_await ctx.open(intent::read);
     const std::vector<skein::schedule> schedules = co_await db.scheduler().list();
     std::vector<std::pair<clock::wall_time, std::string>> upcoming;
     for (const skein::schedule& schedule : schedules) {
@@ -112,7 +120,7 @@ asio::awaitable<exit_code> list_occurrences(session ctx, listing_arguments args)
     table rows({{"TIME"}, {""}, {"NAME"}});
     for (const auto& [time, name] : upcoming) {
         if (ctx.out.is_json()) {
-            ctx.out.print(json_object().add("at", json_time(time)).add("name", name));
+            ctx.out.print(json_object().add("run_at", json_time(time)).add("name", name));
         } else {
             rows.add({local_time(time), distance(time), name});
         }
@@ -123,39 +131,41 @@ asio::awaitable<exit_code> list_occurrences(session ctx, listing_arguments args)
     co_return upcoming.empty() ? exit_code::nothing : exit_code::done;
 }
 
-exit_code require_changed(bool is_changed, const std::string& name)
+/// Opens the database for changes, and throws unless it has this schedule.
+asio::awaitable<skein::database> open_with_schedule(session ctx, std::string name)
 {
-    if (!is_changed) {
-        throw failure(exit_code::nothing,
-                      "the schedule '" + name + "' does not exist, or is already in that state");
+    skein::database db = co_await ctx.open(intent::change);
+    const std::optional<skein::schedule> schedule = co_await db.scheduler().find(name);
+    if (!schedule) {
+        throw failure(exit_code::nothing, "there is no schedule '" + name + "'");
     }
-    return exit_code::done;
+    co_return db;
 }
 
 asio::awaitable<exit_code> remove_schedule(session ctx, listing_arguments args)
 {
-    const skein::database db = ctx.open(intent::change);
-    const bool existed = co_await db.scheduler().remove(args.name);
-    co_return require_changed(existed, args.name);
+    const skein::database db = co_await open_with_schedule(ctx, args.name);
+    co_await db.scheduler().remove(args.name);
+    co_return exit_code::done;
 }
 
 asio::awaitable<exit_code> pause_schedule(session ctx, listing_arguments args)
 {
-    const skein::database db = ctx.open(intent::change);
-    const bool is_new = co_await db.scheduler().pause(args.name);
-    co_return require_changed(is_new, args.name);
+    const skein::database db = co_await open_with_schedule(ctx, args.name);
+    co_await db.scheduler().pause(args.name);
+    co_return exit_code::done;
 }
 
 asio::awaitable<exit_code> resume_schedule(session ctx, listing_arguments args)
 {
-    const skein::database db = ctx.open(intent::change);
-    const bool is_new = co_await db.scheduler().resume(args.name);
-    co_return require_changed(is_new, args.name);
+    const skein::database db = co_await open_with_schedule(ctx, args.name);
+    co_await db.scheduler().resume(args.name);
+    co_return exit_code::done;
 }
 
 asio::awaitable<exit_code> fire_schedule(session ctx, listing_arguments args)
 {
-    const skein::database db = ctx.open(intent::change);
+    const skein::database db = co_await ctx.open(intent::add);
     const std::optional<enqueued_job> job = co_await db.scheduler().run_now(args.name);
     if (!job) {
         throw failure(exit_code::nothing, "there is no schedule '" + args.name + "'");
@@ -171,7 +181,7 @@ asio::awaitable<exit_code> fire_schedule(session ctx, listing_arguments args)
 asio::awaitable<exit_code> serve_schedules(session ctx)
 {
     const service_manager manager;
-    const skein::database db = ctx.open(intent::change);
+    const skein::database db = co_await ctx.open(intent::change, manager.start_policy());
     co_await manager.report_ready(db);
     co_await db.scheduler().run();
     co_return exit_code::done;
@@ -189,8 +199,9 @@ void add_schedule_add(const command_group& schedules)
                     "When: a cron expression in quotes, or '@every 90s'")
         ->required();
     command.add_option("PAYLOAD", args->payload, "The payload of its jobs (default: null)");
-    command.add_flag("-t,--text", args->is_text,
-                     "Accept plain text, and store it as a JSON string");
+    command
+        .add_flag("-t,--text", args->is_text, "Accept plain text, and store it as a JSON string")
+        ->needs("PAYLOAD");
     command.add_option("--zone", args->zone, "The time zone of the expression")->type_name("ZONE");
     command
         .add_option("--missed", args->missed,
@@ -201,12 +212,15 @@ void add_schedule_add(const command_group& schedules)
                      "Skip an occurrence if the previous job has not ended");
     command.add_flag("--both-days", args->options.match_both_days,
                      "Fire only when day of month and day of week both match");
-    command.add_option("--runs", args->options.runs, "End after this many jobs");
+    command.add_option("--runs", args->options.runs, "End after this many jobs")
+        ->type_name("COUNT");
     add_time(command, "--until", args->options.ends_at,
              "The latest time at which the schedule may fire");
     command.add_option("--priority", args->options.priority, "The priority of its jobs");
-    command.add_option("--attempts", args->options.max_attempts,
-                       "How many times a job is tried (default: 10)");
+    command
+        .add_option("--attempts", args->options.max_attempts,
+                    "How many times a job is tried (default: 10)")
+        ->type_name("COUNT");
     add_duration(command, "--expires", args->options.expires_in,
                  "After this long, an unclaimed job becomes a dead letter");
     add_headers(command, args->headers);
@@ -233,7 +247,7 @@ asio::awaitable<exit_code> explain(session ctx, cron_arguments args)
         json_object object;
         object.add("expression", expression)
             .add("words", text::cron_words(expression))
-            .add("next", next);
+            .add("occurs_at", next);
         ctx.out.print(object);
         co_return exit_code::done;
     }
@@ -256,7 +270,7 @@ void add_schedules(const command_group& program)
     const auto args = std::make_shared<listing_arguments>();
     CLI::App& listing = schedules.add("next", "List the next occurrences", args, list_occurrences);
     listing.add_option("NAME", args->name, "The schedule (default: all)");
-    listing.add_option("-n", args->count, "How many (default: 10)")->check(CLI::PositiveNumber);
+    listing.add_option("-n", args->count, "How many (default: 10)")->type_name("COUNT");
     for (CLI::App* const command :
          {&schedules.add("fire", "Enqueue a job of a schedule now", args, fire_schedule),
           &schedules.add("pause", "Pause a schedule", args, pause_schedule),
@@ -276,7 +290,7 @@ void add_cron(const command_group& program)
         ->required();
     command.add_option("--zone", args->zone, "A time zone, such as Europe/Berlin")
         ->type_name("ZONE");
-    command.add_option("-n", args->count, "How many occurrences (default: 5)");
+    command.add_option("-n", args->count, "How many occurrences (default: 5)")->type_name("COUNT");
 }
 
 } // namespace skein::command

@@ -91,10 +91,8 @@ void add_schema(const command_group& program)
     command.group("Database");
     command.add_option("ENGINE", args->engine, "sqlite or postgres (default: that of --db)")
         ->check(CLI::IsMember({"sqlite", "postgres"}));
-    command
-        .add_option("--transport", args->transports,
-                    "The transport to create tables for; can be repeated (default: harel)")
-        ->allow_extra_args(false); // otherwise it consumes ENGINE
+    command.add_option("--transport", args->transports,
+                       "The transport to create tables for; can be repeated (default: harel)");
     command.footer(R"text(It opens no database. Run the statements in one transaction:
 
   (echo 'BEGIN;'; skein schema sqlite; echo 'COMMIT;') | sqlite3 -bail app.db

@@ -1,13 +1,17 @@
 // stats: the load of each queue and transport, once or as a live view.
 
+#include "command/format/jobs.hpp"
 #include "command/format/values.hpp"
 #include "command/subcommands.hpp"
 #include "command/terminal/live_view.hpp"
+#include "text/capacity.hpp"
 #include "text/estimates.hpp"
 #include "text/inventories.hpp"
+#include "text/states.hpp"
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <chrono>
 #include <cmath>
 #include <cstddef>
@@ -100,37 +104,56 @@ struct stats_arguments {
 struct load {
     std::string kind;
     std::string name;
-    bool is_paused = false;
-    std::size_t pending = 0;
-    std::size_t processing = 0;
-    std::size_t scheduled = 0;
-    std::size_t dead = 0;
+    std::string label;
+    queue_counts counts;
     std::optional<clock::wall_time> oldest;
-    estimated_counts estimated = {};
-
-    [[nodiscard]] std::size_t depth() const { return pending + processing + scheduled; }
+    std::optional<double> fill_ratio;
+    json_object object;
 };
+
+load transport_load(const inventory& snapshot, const std::string& prefix)
+{
+    const transport_counts& messages = snapshot.transports.at(prefix);
+    queue_counts counts;
+    counts.pending = messages.waiting;
+    counts.scheduled = messages.parked;
+    counts.processing = messages.in_flight;
+    if (messages.is_estimated) {
+        counts.estimated = {.pending = true, .scheduled = true, .processing = true};
+    }
+    const auto oldest = text::transport_vitals(snapshot, prefix).waiting_since;
+    json_object object;
+    add_counts(object.add("kind", "transport").add("name", prefix), counts);
+    object.add("oldest_due_at", json_time(oldest));
+    return {"transport",  prefix, text::transport_label(prefix), counts, oldest,
+            std::nullopt, object};
+}
 
 std::vector<load> loads_of(const inventory& snapshot)
 {
     std::vector<load> loads;
     loads.reserve(snapshot.queues.size() + snapshot.transports.size());
     for (const auto& [name, counts] : snapshot.queues) {
-        loads.push_back({"queue", name, snapshot.paused_queues.contains(name), counts.pending,
-                         counts.processing, counts.scheduled, counts.dead, counts.oldest_ready,
-                         counts.estimated});
+        loads.push_back({"queue", name,
+                         name + (snapshot.paused_queues.contains(name) ? " (paused)" : ""), counts,
+                         text::oldest_due(snapshot, name), text::fill_ratio(snapshot, name),
+                         describe_queue(snapshot, name)});
     }
     for (const auto& [prefix, counts] : snapshot.transports) {
-        if (text::is_unused_default(snapshot, prefix)) {
-            continue;
-        }
-        loads.push_back({"transport", prefix, false, counts.waiting, counts.in_flight,
-                         counts.parked, 0, std::nullopt});
-        if (counts.is_estimated) {
-            loads.back().estimated = {.pending = true, .scheduled = true, .processing = true};
+        if (!text::is_unused_default(snapshot, prefix)) {
+            loads.push_back(transport_load(snapshot, prefix));
         }
     }
     return loads;
+}
+
+std::string heading_of(job_state state)
+{
+    std::string heading = to_string(state);
+    for (char& letter : heading) {
+        letter = static_cast<char>(std::toupper(static_cast<unsigned char>(letter)));
+    }
+    return heading;
 }
 
 std::string change_text(double change)
@@ -149,28 +172,33 @@ public:
         at_ = snapshot.at;
         last_job_ = static_cast<std::size_t>(snapshot.last_job);
         loads_ = loads_of(snapshot);
+        has_bounded_queue_ =
+            std::ranges::any_of(loads_, [](const load& row) { return row.fill_ratio.has_value(); });
     }
 
     /// Returns the lines for now. `has_history`: whether `--watch` is on.
     [[nodiscard]] std::vector<std::string> lines(bool has_history)
     {
-        std::vector<column> columns{{"KIND"},
-                                    {"NAME"},
-                                    {"PENDING", true},
-                                    {"PROCESSING", true},
-                                    {"SCHEDULED", true},
-                                    {"DEAD", true},
-                                    {"OLDEST", true}};
+        const std::vector<text::counted_state> states = shown_states(has_history);
+        std::vector<column> columns{{"KIND"}, {"NAME"}};
+        for (const text::counted_state& entry : states) {
+            columns.push_back({heading_of(entry.state), true});
+        }
+        columns.push_back({"OLDEST", true});
+        if (has_bounded_queue_) {
+            columns.push_back({"FULL", true});
+        }
         if (has_history) {
             columns.push_back({"CHANGE", true});
             columns.push_back({"LAST 20 S"});
         }
         table rows(columns);
         for (const load& load : loads_) {
-            rows.add(cells_of(load, has_history));
+            rows.add(cells_of(load, states, has_history));
         }
         std::vector<std::string> result = out_.format(rows);
-        if (std::ranges::any_of(loads_, &estimated_counts::any, &load::estimated)) {
+        if (std::ranges::any_of(loads_,
+                                [](const load& row) { return row.counts.estimated.any(); })) {
             result.push_back(out_.paint(colour::dim, text::estimate_legend));
         }
         if (has_history) {
@@ -183,29 +211,34 @@ public:
     {
         std::vector<std::string> result;
         for (const load& load : loads_) {
-            json_object object;
-            object.add("at", json_time(at_))
-                .add("kind", load.kind)
-                .add("name", load.name)
-                .add("is_paused", load.is_paused)
-                .add("pending", load.pending)
-                .add("processing", load.processing)
-                .add("scheduled", load.scheduled)
-                .add("dead", load.dead)
-                .add("oldest_ready", json_time(load.oldest))
-                .add("estimated", text::estimated_names(load.estimated));
-            result.push_back(object.text());
+            json_object object = load.object;
+            result.push_back(object.add("counted_at", json_time(at_)).text());
         }
         return result;
     }
 
 private:
+    /// A narrow terminal would lose the last columns, so it loses those of unused states instead.
+    [[nodiscard]] std::vector<text::counted_state> shown_states(bool has_history) const
+    {
+        const bool is_narrow = out_.width() != 0 && out_.width() < (has_history ? 130U : 100U);
+        std::vector<text::counted_state> states;
+        for (const text::counted_state& entry : text::counted_states) {
+            const auto has_jobs = [&](const load& row) { return row.counts.*entry.count != 0; };
+            if (!is_narrow || entry.state == job_state::pending ||
+                entry.state == job_state::processing || std::ranges::any_of(loads_, has_jobs)) {
+                states.push_back(entry);
+            }
+        }
+        return states;
+    }
+
     /// Estimates the rates from the highest job id: a job that is no longer live has ended.
     std::string throughput()
     {
         std::size_t live = 0;
         for (const load& load : loads_) {
-            live += load.kind == "queue" ? load.depth() : 0;
+            live += load.kind == "queue" ? load.counts.live() : 0;
         }
         history_.add("created", last_job_);
         history_.add("live", live);
@@ -216,21 +249,24 @@ private:
                                            " ended per second");
     }
 
-    std::vector<cell> cells_of(const load& row, bool has_history)
+    std::vector<cell> cells_of(const load& row, const std::vector<text::counted_state>& states,
+                               bool has_history)
     {
-        const std::string label =
-            row.kind == "transport" ? text::transport_label(row.name) : row.name;
-        std::vector<cell> cells{{row.kind, colour::dim},
-                                label + (row.is_paused ? " (paused)" : ""),
-                                text::marked(row.pending, row.estimated.pending),
-                                text::marked(row.processing, row.estimated.processing),
-                                text::marked(row.scheduled, row.estimated.scheduled),
-                                {text::marked(row.dead, row.estimated.dead),
-                                 row.dead == 0 ? colour::plain : colour::red},
-                                distance(row.oldest)};
+        std::vector<cell> cells{{row.kind, colour::dim}, row.label};
+        for (const text::counted_state& entry : states) {
+            const std::size_t count = row.counts.*entry.count;
+            cells.emplace_back(text::marked(count, row.counts.estimated.*entry.is_estimated),
+                               entry.state == job_state::dead && count != 0 ? colour::red
+                                                                            : colour::plain);
+        }
+        cells.emplace_back(distance(row.oldest));
+        if (has_bounded_queue_) {
+            cells.emplace_back(row.fill_ratio ? text::percent(*row.fill_ratio) : "",
+                               row.fill_ratio >= 1.0 ? colour::red : colour::plain);
+        }
         if (has_history) {
             const std::string key = row.kind + ' ' + row.name;
-            history_.add(key, row.depth());
+            history_.add(key, row.counts.live());
             const double change = history_.change_of(key);
             cells.emplace_back(change_text(change), change > 0 ? colour::yellow : colour::green);
             cells.emplace_back(history_.chart_of(key));
@@ -242,6 +278,7 @@ private:
     clock::wall_time at_;
     std::size_t last_job_ = 0;
     std::vector<load> loads_;
+    bool has_bounded_queue_ = false;
     depth_history history_;
 };
 
@@ -257,7 +294,8 @@ draw_loads(output out, skein::database db, std::shared_ptr<load_table> view, boo
 
 asio::awaitable<exit_code> print_stats(session ctx, stats_arguments args)
 {
-    const skein::database db = ctx.open(intent::read);
+    const on_outage reaction = args.is_watching ? on_outage::wait : on_outage::fail;
+    const skein::database db = co_await ctx.open(intent::read, reaction);
     const auto view = std::make_shared<load_table>(ctx.out);
     if (args.is_watching) {
         const frame_source draw = [out = ctx.out, db, view](bool has_changed) {
@@ -289,12 +327,11 @@ void add_stats(const command_group& program)
         program.add("stats", "Count the jobs of each queue by state", args, print_stats);
     command.group("Database");
     command.add_flag("-w,--watch", args->is_watching, "Keep the table up to date, until Ctrl-C");
-    command.footer(R"text(With --json, each queue and transport has the members at, kind, name,
-is_paused, pending, processing, scheduled, dead and oldest_ready. With --watch,
-they are printed again after each change.
-The waiting messages of a transport count as pending, those
-in flight as processing, and parked ones as scheduled. The list `estimated`
-names the states whose counts are estimated from a sample.)text");
+    command.footer(
+        R"text(OLDEST is when the oldest job fell due that is pending, or that a key or a rate
+holds. FULL is how much of its capacity a bounded queue uses. The waiting messages
+of a transport count as pending, those in flight as processing, and parked ones
+as scheduled. With --watch and --json, all are printed again after each change.)text");
 }
 
 } // namespace skein::command

@@ -1,4 +1,4 @@
-// stream: publish, read, follow and trim the events of a topic.
+// stream: publish, read, follow and prune the events of a topic.
 
 #include "command/format/records.hpp"
 #include "command/format/values.hpp"
@@ -58,11 +58,10 @@ publish_events(skein::stream stream, std::shared_ptr<const event_arguments> args
 
 asio::awaitable<exit_code> publish_to_stream(session ctx, event_arguments args)
 {
-    const skein::database db = ctx.open(intent::add);
     const auto shared_args = std::make_shared<const event_arguments>(args);
-    const payload_sender send = [stream = db.stream(args.topic),
-                                 shared_args](const std::vector<std::string>& payloads) {
-        return publish_events(stream, shared_args, payloads);
+    const payload_sender send = [shared_args](const skein::database& db,
+                                              const std::vector<std::string>& payloads) {
+        return publish_events(db.stream(shared_args->topic), shared_args, payloads);
     };
     const exit_code code = co_await send_payloads(ctx, args.payloads, send);
     co_return code;
@@ -74,7 +73,7 @@ void add_stream_publish(const command_group& stream)
     CLI::App& command = stream.add("publish", "Append events to a topic", args, publish_to_stream);
     command.add_option("TOPIC", args->topic, "The topic; it need not exist")->required();
     add_payloads(command, args->payloads);
-    command.add_option("--key", args->key, "A key by which readers can filter the events");
+    command.add_option("--event-key", args->key, "A key by which readers can filter the events");
     add_headers(command, args->headers);
 }
 
@@ -107,7 +106,7 @@ void filter_by_key(std::vector<stream_event>& events, const read_arguments& args
 
 asio::awaitable<exit_code> read_stream(session ctx, read_arguments args)
 {
-    const skein::database db = ctx.open(intent::read);
+    const skein::database db = co_await ctx.open(intent::read);
     const skein::stream stream = db.stream(args.topic);
     event_filter filter;
     filter.key = args.key;
@@ -214,7 +213,8 @@ asio::awaitable<exit_code> tail_stream(session ctx, read_arguments args)
     if (!args.command.empty()) {
         require_program(args.command.front());
     }
-    const skein::database db = ctx.open(args.consumer ? intent::change : intent::read);
+    const intent access = args.consumer ? intent::change : intent::read;
+    const skein::database db = co_await ctx.open(access, on_outage::wait);
     if (args.consumer) {
         co_await until_stopped(follow_as_consumer(ctx, db, args));
     } else {
@@ -230,10 +230,9 @@ void add_stream_read(const command_group& stream)
     CLI::App& tailing = stream.add("tail", "Print events as they arrive", args, tail_stream);
     for (CLI::App* const command : {&reading, &tailing}) {
         command->add_option("TOPIC", args->topic, "The topic")->required();
-        command->add_option("--after", args->after, "Begin after this offset");
-        command->add_option("--key", args->key, "Only events with this key");
-        command->add_option("-n", args->count, "Exit after printing this many")
-            ->check(CLI::PositiveNumber);
+        command->add_option("--after-offset", args->after, "Begin after this offset");
+        command->add_option("--event-key", args->key, "Only events with this key");
+        command->add_option("-n", args->count, "Exit after printing this many")->type_name("COUNT");
     }
     add_time(reading, "--since", args->since, "Only events published at this time or later");
     CLI::Option* const consumer = tailing.add_option(
@@ -249,9 +248,10 @@ void add_stream_read(const command_group& stream)
 struct topic_arguments {
     std::string topic;
     std::string consumer;
+    bool is_confirmed = false;
 };
 
-struct trim_arguments {
+struct stream_prune_arguments {
     std::string topic;
     event_retention limits;
     bool is_dry_run = false;
@@ -260,7 +260,7 @@ struct trim_arguments {
 
 asio::awaitable<exit_code> list_consumers(session ctx, topic_arguments args)
 {
-    const skein::database db = ctx.open(intent::read);
+    const skein::database db = co_await ctx.open(intent::read);
     const skein::stream stream = db.stream(args.topic);
     table rows({{"CONSUMER"}, {"OFFSET", true}, {"BEHIND", true}, {"SINCE"}});
     const std::map<std::string, std::int64_t> consumers = co_await stream.consumers();
@@ -296,14 +296,31 @@ asio::awaitable<exit_code> list_consumers(session ctx, topic_arguments args)
 
 asio::awaitable<exit_code> forget_consumer(session ctx, topic_arguments args)
 {
-    const skein::database db = ctx.open(intent::change);
-    const bool existed = co_await db.stream(args.topic).forget_consumer(args.consumer);
-    co_return existed ? exit_code::done : exit_code::nothing;
+    const skein::database db = co_await ctx.open(intent::change);
+    const skein::stream stream = db.stream(args.topic);
+    const std::map<std::string, std::int64_t> offsets = co_await stream.consumers();
+    if (!offsets.contains(args.consumer)) {
+        throw failure(exit_code::nothing,
+                      "'" + args.topic + "' has no consumer '" + args.consumer + "'");
+    }
+    const stream_backlog backlog = co_await stream.backlog(args.consumer);
+    if (backlog.events != 0 && !args.is_confirmed) {
+        const std::string question = "Forget '" + args.consumer + "', although it has not read " +
+                                     text::at_least(text::is_capped(backlog)) +
+                                     counted(backlog.events, "event") + '?';
+        co_await confirm(question);
+    }
+    co_await stream.forget_consumer(args.consumer);
+    co_return exit_code::done;
 }
 
-asio::awaitable<exit_code> trim_stream(session ctx, trim_arguments args)
+asio::awaitable<exit_code> prune_stream(session ctx, stream_prune_arguments args)
 {
-    const skein::database db = ctx.open(args.is_dry_run ? intent::read : intent::change);
+    if (!args.limits.keep && !args.limits.older_than && !args.limits.passed_by_all) {
+        throw failure(exit_code::misuse, "which events? Give --keep, --older-than or --passed");
+    }
+    const intent access = args.is_dry_run ? intent::read : intent::change;
+    const skein::database db = co_await ctx.open(access);
     const skein::stream stream = db.stream(args.topic);
     if (args.is_dry_run || !args.is_confirmed) {
         const std::size_t matching = co_await stream.count_prunable(args.limits);
@@ -326,22 +343,24 @@ void add_stream_admin(const command_group& stream)
     listing.add_option("TOPIC", args->topic, "The topic")->required();
 
     CLI::App& forgetting =
-        stream.add("forget", "Forget a consumer, so that trim --passed does not wait for it", args,
+        stream.add("forget", "Forget a consumer, so that prune --passed does not wait for it", args,
                    forget_consumer);
     forgetting.add_option("TOPIC", args->topic, "The topic")->required();
     forgetting.add_option("CONSUMER", args->consumer, "The name of the consumer")->required();
+    forgetting.add_flag("--yes", args->is_confirmed, "Do not ask if it has unread events");
 
-    const auto trimmed = std::make_shared<trim_arguments>();
-    CLI::App& trimming = stream.add("trim", "Remove old events", trimmed, trim_stream);
-    trimming.add_option("TOPIC", trimmed->topic, "The topic")->required();
-    trimming.add_option("--keep", trimmed->limits.keep, "Keep only this many of the newest events");
-    add_duration(trimming, "--older-than", trimmed->limits.older_than,
+    const auto prune_args = std::make_shared<stream_prune_arguments>();
+    CLI::App& pruning = stream.add("prune", "Remove old events", prune_args, prune_stream);
+    pruning.add_option("TOPIC", prune_args->topic, "The topic")->required();
+    pruning.add_option("--keep", prune_args->limits.keep,
+                       "Keep only this many of the newest events");
+    add_duration(pruning, "--older-than", prune_args->limits.older_than,
                  "Remove events older than this");
-    trimming.add_flag("--passed", trimmed->limits.passed_by_all,
-                      "Remove events that all consumers have read");
-    trimming.add_flag("--dry-run", trimmed->is_dry_run,
-                      "Only count the events that would be removed");
-    trimming.add_flag("--yes", trimmed->is_confirmed, "Do not ask for confirmation");
+    pruning.add_flag("--passed", prune_args->limits.passed_by_all,
+                     "Remove events that all consumers have read");
+    pruning.add_flag("--dry-run", prune_args->is_dry_run,
+                     "Only count the events that would be removed");
+    pruning.add_flag("--yes", prune_args->is_confirmed, "Do not ask for confirmation");
 }
 
 } // namespace

@@ -1,6 +1,7 @@
 // signal and end-wait: end the waits of suspended jobs.
 
 #include "command/failure.hpp"
+#include "command/selection.hpp"
 #include "command/subcommands.hpp"
 
 #include <skein/json.hpp>
@@ -9,6 +10,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace skein::command {
 
@@ -23,25 +25,38 @@ struct signal_arguments {
 
 asio::awaitable<exit_code> send_signal(session ctx, signal_arguments args)
 {
-    const skein::database db = ctx.open(intent::add);
+    const skein::database db = co_await ctx.open(intent::change);
     const std::string value = args.value && args.is_text
                                   ? payload_codec<nlohmann::json>::encode(*args.value)
                                   : args.value.value_or("null");
     const bool is_new = co_await db.signal(args.name, value);
     if (!is_new && args.replaces) {
         co_await db.replace_signal(args.name, value);
+    } else if (!is_new) {
+        const std::optional<std::string> earlier_value = co_await db.find_signal(args.name);
+        if (earlier_value != value) {
+            throw failure(
+                exit_code::nothing,
+                "nothing has changed: the signal '" + args.name +
+                    "' was sent before with another value. To correct that value, give --replace");
+        }
     }
-    const bool is_stored = is_new || args.replaces;
     if (ctx.out.is_json()) {
         ctx.out.print(json_object().add("name", args.name).add("is_new", is_new));
-    } else if (!is_stored) {
-        print_error("nothing has changed: the signal '" + args.name +
-                    "' was sent before, and is still kept with its earlier value. To correct that "
-                    "value, give --replace");
-    } else if (!is_new) {
+    } else if (!is_new && args.replaces) {
         ctx.out.print("replaced; jobs that have received the earlier value keep it");
     }
-    co_return is_stored ? exit_code::done : exit_code::nothing;
+    co_return exit_code::done;
+}
+
+std::string objection_to_end_wait(const job_info& job)
+{
+    if (job.wait && job.wait->is_step) {
+        return {};
+    }
+    return (job.wait ? "was enqueued with --after, so only the end of those jobs ends its wait"
+                     : "is " + to_string(job.state) + ", not suspended") +
+           ". See: skein why " + std::to_string(job.id);
 }
 
 struct end_wait_arguments {
@@ -50,15 +65,13 @@ struct end_wait_arguments {
 
 asio::awaitable<exit_code> end_wait(session ctx, end_wait_arguments args)
 {
-    const skein::database db = ctx.open(intent::change);
-    const bool was_suspended = co_await db.end_wait(args.id);
-    if (ctx.out.is_json()) {
-        ctx.out.print(json_object().add("id", args.id).add("was_suspended", was_suspended));
-    } else if (!was_suspended) {
-        const std::string id = std::to_string(args.id);
-        print_error("nothing has changed: job " + id + " is not suspended. See: skein why " + id);
-    }
-    co_return was_suspended ? exit_code::done : exit_code::nothing;
+    const skein::database db = co_await ctx.open(intent::change);
+    const std::vector ids{args.id};
+    const job_rule rule{objection_to_end_wait};
+    const std::vector<job_info> jobs = co_await find_named_jobs(db, ids, rule);
+    const job_action action = [&](const job_info& job) { return db.end_wait(job.id); };
+    const exit_code code = co_await apply_and_report(ctx.out, jobs, action, "woken");
+    co_return code;
 }
 
 } // namespace
@@ -73,18 +86,20 @@ void add_signal(const command_group& program)
         ->required();
     CLI::Option* const value =
         command.add_option("VALUE", args->value, "What the jobs get, as JSON (default: null)");
-    command.add_flag("-t,--text", args->is_text,
-                     "Accept plain text, and store it as a JSON string");
+    command
+        .add_flag("-t,--text", args->is_text, "Accept plain text, and store it as a JSON string")
+        ->needs(value);
     command
         .add_flag("--replace", args->replaces, "Correct the value of a signal that was sent before")
         ->needs(value);
     command.footer(
         R"text(The signal is kept for 400 days, so it also ends waits that begin later. While it
-is kept, another signal of its name changes nothing, and the exit code is 1.
+is kept, another signal of its name changes nothing. The exit code is then 1,
+unless it has the same value.
 
 After --replace, jobs that have received the earlier value keep it. A job that
 could not decode that value gets the new one in its next attempt, or after its
-redrive. With --json, it prints the members name and is_new.)text");
+redrive.)text");
 }
 
 void add_end_wait(const command_group& program)
@@ -96,8 +111,7 @@ void add_end_wait(const command_group& program)
     command.add_option("ID", args->id, "The job, in any queue")->required();
     command.footer(
         R"text(The job continues as if its time were up: a wait for a signal returns no value,
-and awaited jobs keep running. If the job is not suspended, the exit code is 1.
-With --json, it prints the members id and was_suspended.)text");
+and awaited jobs keep running. If the job is not suspended, the exit code is 1.)text");
 }
 
 } // namespace skein::command

@@ -67,9 +67,9 @@ web::server_options address_of(const std::string& listen)
     }
     const std::optional<std::uint16_t> port =
         text::parse_number<std::uint16_t>(colon == listen.npos ? listen : listen.substr(colon + 1));
-    if (!port) {
+    if (!port || listen.substr(colon + 1) != std::to_string(*port)) {
         throw failure(exit_code::misuse,
-                      "--listen needs an address and a port, such as 127.0.0.1:8080");
+                      "--listen: expected an address and a port, such as 127.0.0.1:8080");
     }
     options.address = resolved(options.address);
     options.port = *port;
@@ -134,10 +134,22 @@ asio::awaitable<void> wait_forever()
     co_await timer.async_wait(asio::use_awaitable);
 }
 
+/// The dashboard itself reports a database that cannot be read, so only a missing one ends it.
+asio::awaitable<skein::database> open_despite_outage(session ctx, intent access)
+{
+    try {
+        skein::database db = co_await ctx.open(access);
+        co_return db;
+    } catch (const error& thrown) {
+        print_error("warning: " + std::string(thrown.what()));
+    }
+    co_return ctx.connect(access);
+}
+
 skein::database open_again(const session& ctx, intent access)
 {
     try {
-        skein::database db = ctx.open(access);
+        skein::database db = ctx.connect(access);
         log_without_blocking("skein: warning: the file has been opened again");
         return db;
     } catch (const failure& missing) {
@@ -173,7 +185,7 @@ asio::awaitable<exit_code> serve_pages(session ctx, web_arguments args)
                     "proxy reach it");
     }
     const intent access = args.options.read_only ? intent::read : intent::change;
-    const skein::database db = ctx.open(access);
+    const skein::database db = co_await open_despite_outage(ctx, access);
     args.options.reopen = [ctx, access] { return open_again(ctx, access); };
     args.options.audit_log = write_audit_line;
     const web::server server(db, endpoint, args.options);
@@ -198,12 +210,15 @@ void add_web(const command_group& program)
         .add_option("--listen", args->listen, "The address to listen on (default: 127.0.0.1:8080)")
         ->type_name("ADDRESS:PORT");
     command.add_option("--host", args->options.hosts,
-                       "A name that browsers use for this host, such as queues.example.org");
+                       "A name that browsers use for this host; can be repeated");
     command.add_flag("--read-only", args->options.read_only, "Refuse all changes");
     command.add_option("--user-header", args->options.user_header,
                        "Trust this header of an authenticating proxy, such as X-Forwarded-User");
-    command.add_option("--editor", args->options.editors,
-                       "A user of that proxy who may change things (default: all)");
+    command
+        .add_option("--editor", args->options.editors,
+                    "A user of that proxy who may change things (default: all); can be repeated")
+        ->needs("--user-header")
+        ->excludes("--read-only");
     command.add_flag("--hide-payloads", args->options.hides_payloads,
                      "Show payloads, results and headers only to those who may change things");
     add_thresholds(command, args->options.thresholds);

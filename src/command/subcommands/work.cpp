@@ -1,5 +1,6 @@
 // work and group work: run a command of the user for each job or message.
 
+#include "command/failure.hpp"
 #include "command/format/values.hpp"
 #include "command/process/child_process.hpp"
 #include "command/process/own_process.hpp"
@@ -8,6 +9,7 @@
 #include "command/process/supervisor.hpp"
 #include "command/subcommands.hpp"
 #include "text/excerpt.hpp"
+#include "text/states.hpp"
 
 #include <skein/json.hpp>
 #include <skein/payload.hpp>
@@ -85,6 +87,36 @@ struct run_arguments {
     bool is_unregistered = false;
 };
 
+/// Says what `--until-empty` has not waited for.
+asio::awaitable<void> report_leftovers(skein::queue source)
+{
+    const queue_counts counts = co_await source.counts();
+    std::string parts;
+    for (const text::counted_state& entry : text::counted_states) {
+        if (const std::size_t count = counts.*entry.count; entry.live && count != 0) {
+            parts +=
+                (parts.empty() ? "" : ", ") + std::to_string(count) + ' ' + to_string(entry.state);
+        }
+    }
+    if (!parts.empty()) {
+        const bool is_paused = co_await source.is_paused();
+        print_error((is_paused ? "the queue is paused, and has jobs left: "
+                               : "nothing is due, but jobs are left: ") +
+                    parts);
+    }
+}
+
+asio::awaitable<void> report_leftovers(transport source)
+{
+    const transport_counts counts = co_await source.counts();
+    if (counts.messages != 0) {
+        print_error("nothing is due for this worker, but messages are left: " +
+                    std::to_string(counts.waiting) + " waiting, " +
+                    std::to_string(counts.in_flight) + " in flight, " +
+                    std::to_string(counts.parked) + " parked");
+    }
+}
+
 /// Works until it is stopped or, with `until_empty`, until nothing is due.
 ///
 /// `from`: a queue or a transport.
@@ -98,7 +130,6 @@ asio::awaitable<void> work_with(Source from, const Handler& handler, Options opt
         co_await skein::run(from, handler, options);
         co_return;
     }
-    // Like `testing::drain`, but it leaves the schedules alone.
     if constexpr (std::is_same_v<Source, transport>) {
         auto work = detail::drain_messages(from, detail::make_handler<message>(handler), options,
                                            detail::drain_purpose::work);
@@ -107,6 +138,10 @@ asio::awaitable<void> work_with(Source from, const Handler& handler, Options opt
         auto work = detail::drain_jobs(from, detail::make_handler<job>(handler), options,
                                        detail::drain_purpose::work);
         co_await std::move(work);
+    }
+    const asio::cancellation_state cancellation = co_await asio::this_coro::cancellation_state;
+    if (cancellation.cancelled() == asio::cancellation_type::none) {
+        co_await report_leftovers(from);
     }
 }
 
@@ -129,8 +164,9 @@ void add_run_options(CLI::App& command, run_arguments& args)
     command
         .add_option("-c,--concurrency", args.concurrency,
                     "How many commands run at once (default: 1)")
-        ->check(CLI::PositiveNumber);
-    command.add_flag("--until-empty", args.until_empty, "Exit when nothing is due");
+        ->type_name("COUNT");
+    command.add_flag("--until-empty", args.until_empty,
+                     "Exit when nothing is due, and say what is left");
     add_duration(command, "--time-limit", args.time_limit,
                  "Stop a command that takes longer than this");
     add_duration(command, "--grace", args.grace,
@@ -258,8 +294,10 @@ asio::awaitable<exit_code> work(session ctx, work_arguments args)
 {
     require_program(args.runs.command.front());
     const service_manager manager;
-    const skein::database db = ctx.open(intent::change);
+    const on_outage policy = args.runs.until_empty ? on_outage::fail : manager.start_policy();
+    const skein::database db = co_await ctx.open(intent::change, policy);
     const skein::queue queue = db.queue(args.queue);
+    co_await warn_if_unknown(db, args.queue);
     const auto options = options_of<worker_options>(args.runs);
     // A worker that is stopped may leave a handler behind, so the handler shares ownership of the
     // arguments.
@@ -299,11 +337,24 @@ child_options child_for_message(const run_arguments& args, const message& item)
     return child;
 }
 
+/// A worker may start before the first message, so a mistyped prefix gets only a warning.
+asio::awaitable<void> warn_if_new_transport(skein::database db, std::string prefix)
+{
+    try {
+        const inventory snapshot = co_await db.inspect();
+        if (!snapshot.transports.contains(prefix)) {
+            print_error("warning: there is no transport '" + prefix + "' yet");
+        }
+    } catch (const error&) { // NOLINT(bugprone-empty-catch): the worker reports or outlasts it
+    }
+}
+
 asio::awaitable<exit_code> work_on_groups(session ctx, group_work_arguments args)
 {
     require_program(args.runs.command.front());
     const service_manager manager;
-    const skein::database db = ctx.open(intent::change);
+    const on_outage policy = args.runs.until_empty ? on_outage::fail : manager.start_policy();
+    const skein::database db = co_await ctx.open(intent::change, policy);
     const std::vector<std::string_view> keys(args.routing_keys.begin(), args.routing_keys.end());
     auto options = options_of<message_worker_options>(args.runs);
     options.min_priority = args.min_priority;
@@ -319,6 +370,7 @@ asio::awaitable<exit_code> work_on_groups(session ctx, group_work_arguments args
         return run_silently(shared_args->later, child_for_message(*shared_args, item));
     };
     const skein::transport transport = db.transport({.prefix = args.transport});
+    co_await warn_if_new_transport(db, args.transport);
     co_await manager.report_ready(db);
     co_await work_with(transport, handler, options, args.runs.until_empty);
     co_return exit_code::done;
@@ -345,6 +397,9 @@ attempts are used up, and becomes a dead letter with the end of the error output
 A command that skein interrupts is not done, whatever its exit code. Processes that a
 command leaves behind get SIGTERM, and SIGKILL 3 s later, before its job ends.
 
+--until-empty waits for due jobs that a rate or a concurrency limit keeps back. It does
+not wait for delays, retries, suspended jobs, a pause, or the jobs of other workers.
+
 The command gets these variables: SKEIN_JOB_ID, SKEIN_ATTEMPT, SKEIN_MAX_ATTEMPTS,
 SKEIN_QUEUE, SKEIN_DB, and SKEIN_HEADER_name for each header.)");
 }
@@ -360,18 +415,22 @@ void add_group_work(const command_group& group)
                        "The table prefix of the transport (default: harel)");
     command.add_option("--min-priority", args->min_priority,
                        "Only groups with this priority or a higher one");
-    command
-        .add_option("--routing-key", args->routing_keys,
-                    "Only groups with this key; can be repeated")
-        ->allow_extra_args(false); // otherwise it consumes the "--" before the command
-    command.add_option("--dead", args->dead_letters_of,
+    command.add_option("--routing-key", args->routing_keys,
+                       "Only groups with this key; can be repeated");
+    command.add_option("--dead-queue", args->dead_letters_of,
                        "After its last attempt, turn a message into a dead letter of this queue");
-    command.add_option("--attempts", args->max_attempts,
-                       "With --dead: how many times a message is tried (default: 10)");
+    command
+        .add_option("--attempts", args->max_attempts,
+                    "With --dead-queue: how many times a message is tried (default: 10)")
+        ->type_name("COUNT")
+        ->needs("--dead-queue");
     command.footer(
         R"(The exit code of the command decides: 0 means done; 75 means try again later; any other
 is a failure. A message that has failed is tried again, and its group waits for it. With
---dead, its group continues after the last attempt.
+--dead-queue, its group continues after the last attempt.
+
+--until-empty waits for the messages behind one that another worker has. It does not
+wait for a group whose first message is parked.
 
 The command gets these variables: SKEIN_GROUP, SKEIN_MESSAGE, which is the number of
 the message, SKEIN_DB, and SKEIN_HEADER_name for each header.)");

@@ -1,4 +1,4 @@
-// What a producer does: it enqueues, cancels and signals jobs, and asks for their outcomes.
+// What a producer does: it enqueues, cancels and signals jobs, and asks what has become of them.
 
 #include "extension/interface/interface.hpp"
 
@@ -10,6 +10,7 @@
 #include "sqlite/store/queue/capacity.hpp"
 #include "sqlite/store/queue/control.hpp"
 #include "sqlite/store/queue/enqueue.hpp"
+#include "sqlite/store/queue/inspect.hpp"
 #include "sqlite/store/queue/results.hpp"
 #include "sqlite/store/workflow/signals.hpp"
 
@@ -261,12 +262,41 @@ result_rows find_result(function_call& call)
              end->death ? nullable(end->death->last_error) : column_value()}};
 }
 
+void find_state(function_call& call)
+{
+    const std::int64_t id = call.integer(0);
+    sqlite::session& db = call.host().tables_to_read();
+    if (const std::optional<live_state> live = store::find_live_state(db, id, call.exact_now())) {
+        call.result(core::text_of(core::to_job_state(*live)));
+        return;
+    }
+    const store::found_job job = store::find_job(db, id);
+    if (std::holds_alternative<std::monostate>(job)) {
+        call.result_null();
+    } else if (std::holds_alternative<store::live_job>(job)) {
+        call.result(core::text_of(job_state::other));
+    } else {
+        const bool is_dead = std::holds_alternative<store::dead_job>(job);
+        call.result(core::text_of(is_dead ? job_state::dead : job_state::finished));
+    }
+}
+
+result_rows count_by_state(function_call& call)
+{
+    const std::string_view queue = checked_name("queue", call.text(0));
+    sqlite::session& db = call.host().tables_to_read();
+    const store::stored_counts jobs = store::count_jobs(db, queue, call.exact_now());
+    return {{jobs.pending, jobs.scheduled, jobs.held, jobs.suspended, jobs.processing,
+             jobs.finished, jobs.dead}};
+}
+
 } // namespace
 
 interface_functions enqueue_interface()
 {
     return {.values = {{"skein_enqueue", {"queue", "payload"}, {"options"}, enqueue_one},
                        {"skein_cancel_job", {"id"}, cancel},
+                       {"skein_job_state", {"id"}, find_state},
                        {"skein_signal", {"name"}, {"value", "options"}, send_signal}},
             .tables = {{.name = "skein_enqueue_many",
                         .parameters = {"queue", "payloads", "options"},
@@ -277,7 +307,12 @@ interface_functions enqueue_interface()
                        {.name = "skein_result",
                         .parameters = {"id"},
                         .columns = {"outcome", "result", "error"},
-                        .run = find_result}}};
+                        .run = find_result},
+                       {.name = "skein_counts",
+                        .parameters = {"queue"},
+                        .columns = {"pending", "scheduled", "held", "suspended", "processing",
+                                    "finished", "dead"},
+                        .run = count_by_state}}};
 }
 
 } // namespace skein::extension

@@ -199,7 +199,7 @@ bool batch_run::settle_or_repeat(const call_plan& plan, const std::vector<outcom
             engine_.pipeline_next_poll(group, answer.result, pending_.groups)) {
             is_pipelined = true;
         } else if (!failure) {
-            engine_.outcomes().settle(group, own_rows);
+            engine_.outcomes().settle(group, own_rows, answer.drops);
         } else if (plan_repetition(group, failure)) {
             continue;
         } else {

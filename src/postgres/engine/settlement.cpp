@@ -1,5 +1,6 @@
 #include "postgres/engine/settlement.hpp"
 
+#include "core/envelope.hpp"
 #include "postgres/engine/renewal_command.hpp"
 #include "postgres/wire/errors.hpp"
 #include "runtime/errors.hpp"
@@ -27,10 +28,12 @@ std::size_t count_reported(const call_group& group) noexcept
     return notifier::is_notification(only) || typeid(only) == typeid(renewal_command) ? 0 : 1;
 }
 
-void settlement::settle(const call_group& group, result_splitter splitter)
+void settlement::settle(const call_group& group, result_splitter splitter,
+                        const std::vector<dropped_job>& drops)
 {
     if (group.commands.empty()) {
         waits_.settle(group.waiters, std::move(splitter), engine_.steady_now());
+        report_drops(drops);
         return;
     }
     runtime::caller_group callers;
@@ -45,6 +48,7 @@ void settlement::settle(const call_group& group, result_splitter splitter)
         }
         member->complete(std::move(failure), callers);
     }
+    report_drops(drops); // before the callers resume
 }
 
 void settlement::settle(user_transaction& tx)
@@ -62,6 +66,7 @@ void settlement::settle(user_transaction& tx)
         member->set_in_transaction(false);
     }
     if (!failure) {
+        report_drops(tx.drops);
         for (const std::string& source : tx.sources) {
             wake(source);
         }
@@ -154,6 +159,15 @@ void settlement::report_single(const std::optional<runtime::steady_time>& starte
         .operations = 1,
         .failed = has_failed ? 1U : 0U,
         .commit = std::nullopt});
+}
+
+void settlement::report_drops(const std::vector<dropped_job>& drops) noexcept
+{
+    for (const dropped_job& job : drops) {
+        engine_.events().emit([&](observer& target) {
+            target.on_job({job.queue, job.id, core::kind_of(job.payload), job_event::dropped{}});
+        });
+    }
 }
 
 /// Wakes the waiters of all processes, after a commit of this one.

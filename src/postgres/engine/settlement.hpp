@@ -27,7 +27,8 @@ public:
     }
 
     /// Gives the operations of a committed call their rows. A waiter may go on waiting.
-    void settle(const call_group& group, result_splitter splitter);
+    void settle(const call_group& group, result_splitter splitter,
+                const std::vector<dropped_job>& drops);
 
     /// Completes a user's transaction that has committed or failed.
     void settle(user_transaction& tx);
@@ -53,6 +54,7 @@ public:
                        bool has_failed) noexcept;
 
 private:
+    void report_drops(const std::vector<dropped_job>& drops) noexcept;
     void wake(const std::string& source) noexcept;
     void log_throttled(const std::string& text);
 

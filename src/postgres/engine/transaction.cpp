@@ -9,7 +9,9 @@
 
 #include <skein/error.hpp>
 
+#include <algorithm>
 #include <exception>
+#include <iterator>
 #include <new>
 #include <stdexcept>
 #include <thread>
@@ -253,10 +255,14 @@ shared_result server_transaction::send(call request, search_path needed)
                 calls.push_back(sql::transaction::restore_user_path());
             }
         }
+        const bool is_reported = !request.is_user_sql;
         calls.push_back(std::move(request));
         block_on(run_calls(connection_, std::move(calls), &outcomes));
         request_->sources.insert(outcomes.back().sources.begin(), outcomes.back().sources.end());
         request_->warnings.insert(outcomes.back().warnings.begin(), outcomes.back().warnings.end());
+        if (is_reported) {
+            std::ranges::move(outcomes.back().drops, std::back_inserter(request_->drops));
+        }
     } catch (const std::bad_alloc&) {
         connection_->close(); // the call may have been made
         throw;

@@ -42,6 +42,7 @@ public:
     std::optional<runtime::steady_time> started_at; ///< set only if there is an observer
     std::set<std::string> sources;                  ///< see `outcome::sources`
     std::set<std::string> warnings;                 ///< see `outcome::warnings`
+    std::vector<dropped_job> drops;                 ///< see `outcome::drops`
     /// Set besides `failure` if it has not begun, and may get a connection later.
     std::exception_ptr connection_failure;
     int attempts = 0;

@@ -71,7 +71,7 @@ asio::awaitable<void> survey_queues(std::shared_ptr<server_engine> engine, inven
         const auto found = co_await fetch(engine, std::move(request));
         auto row = found.begin();
         for (backend::tally* entry : counts.open()) {
-            counts.record(*entry, row->count, earliest_of_tally(*entry, *row));
+            counts.record(*entry, row->count, row->skipped, earliest_of_tally(*entry, *row));
             ++row;
         }
     }
@@ -82,7 +82,7 @@ asio::awaitable<void> survey_queues(std::shared_ptr<server_engine> engine, inven
     co_await std::move(estimation);
     for (const std::string& name : names) {
         const queue_counts jobs = counts.counts_of(name, contents->paused_queues.contains(name));
-        if (jobs.pending + jobs.scheduled + jobs.processing + jobs.finished + jobs.dead != 0) {
+        if (jobs.live() + jobs.finished + jobs.dead != 0) {
             contents->queues[name] = jobs;
         }
     }

@@ -171,9 +171,10 @@ public:
     }
 
     runtime::request<std::vector<backend::job_texts>>
-    read_job_texts(std::int64_t highest_id, std::int64_t limit) const override
+    read_job_texts(std::int64_t highest_id, std::int64_t limit,
+                   std::optional<job_state> state) const override
     {
-        return postgres::read_job_texts(highest_id, limit);
+        return postgres::read_job_texts(*server_, highest_id, limit, state);
     }
 
     runtime::request<std::map<std::string, queue_counts>> queues() const override
@@ -189,6 +190,11 @@ public:
     runtime::request<void> ping() const override
     {
         return make_query(nullptr, sql::session::ping.unprepared());
+    }
+
+    asio::awaitable<bool> has_any_tables() const override
+    {
+        return postgres::has_any_tables(server_);
     }
 
     asio::awaitable<inventory> inspect() const override { return take_inventory(server_); }

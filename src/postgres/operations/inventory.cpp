@@ -244,6 +244,16 @@ asio::awaitable<void> find_unsafe_wrappers(shared_engine engine, backend::storag
 
 } // namespace
 
+asio::awaitable<bool> has_any_tables(std::shared_ptr<server_engine> engine)
+{
+    const auto server = co_await fetch_with_clock(engine, sql::inventory::server);
+    if (server.value().has_modules) {
+        co_return true;
+    }
+    const std::vector<std::string> prefixes = co_await fetch(engine, sql::transport::prefixes);
+    co_return !prefixes.empty();
+}
+
 asio::awaitable<inventory> take_inventory(std::shared_ptr<server_engine> engine)
 {
     const auto server = co_await fetch_with_clock(engine, sql::inventory::server);
@@ -265,8 +275,8 @@ asio::awaitable<inventory> take_inventory(std::shared_ptr<server_engine> engine)
     }
     if (contents.additions.contains("queues")) {
         co_await inspect_queues(engine, &contents);
-        co_await read_job_vitals(engine, &contents);
         co_await inspect_settings(engine, &contents);
+        co_await read_job_vitals(engine, &contents);
     }
     if (contents.additions.contains("logs")) {
         co_await inspect_logs(engine, &contents);

@@ -12,7 +12,9 @@
 
 namespace skein::postgres {
 
-// `database::inspect` and `database::check`. Neither creates or upgrades tables.
+// `database::has_tables`, `inspect` and `check`. None of them creates or upgrades tables.
+
+[[nodiscard]] asio::awaitable<bool> has_any_tables(std::shared_ptr<server_engine> engine);
 
 [[nodiscard]] asio::awaitable<inventory> take_inventory(std::shared_ptr<server_engine> engine);
 

@@ -11,6 +11,7 @@
 #include "postgres/sql/functions/interface/rate_limits.hpp"
 #include "postgres/sql/functions/interface/schedules.hpp"
 #include "postgres/sql/functions/interface/settings.hpp"
+#include "postgres/sql/functions/interface/states.hpp"
 #include "postgres/sql/functions/locks/locks.hpp"
 #include "postgres/sql/functions/logs/events.hpp"
 #include "postgres/sql/functions/logs/notifications.hpp"
@@ -165,7 +166,8 @@ const shared_module& queue_schema()
                        functions::wrong_clock::statements,
                        sql::functions::interface::enqueue::statements,
                        sql::functions::interface::leases::statements,
-                       sql::functions::interface::settings::statements},
+                       sql::functions::interface::settings::statements,
+                       sql::functions::interface::states::statements},
          .encode_renewal = encode_job_renewal}));
     return *queues;
 }

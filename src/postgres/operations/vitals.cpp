@@ -37,9 +37,9 @@ void add_job_sizes(inventory& contents, const std::vector<sql::vitals::job_sizes
     }
     for (const auto& [name, counts] : contents.queues) {
         auto& stages = estimates[name];
-        contents.queue_vitals[name].payload_bytes =
-            stages["live"].of(counts.pending + counts.scheduled + counts.processing) +
-            stages["finished"].of(counts.finished) + stages["dead"].of(counts.dead);
+        contents.queue_vitals[name].payload_bytes = stages["live"].of(counts.live()) +
+                                                    stages["finished"].of(counts.finished) +
+                                                    stages["dead"].of(counts.dead);
     }
 }
 
@@ -55,20 +55,46 @@ auto query_job_incidents(const inventory& contents)
     parameters.earliest = backend::credible_times(contents.at).earliest;
     parameters.limit = backend::sampled_leases;
     parameters.died_since = runtime::to_seconds(contents.at) - backend::crash_memory_seconds;
-    parameters.error = core::lapsed_error;
+    parameters.lapsed_error = core::lapsed_error;
+    parameters.expired_error = core::expired_error;
     parameters.dead_limit = backend::sampled_dead_letters;
     return make_query(nullptr, sql::vitals::job_incidents.unprepared(parameters));
 }
 
 void add_job_incidents(job_vitals& vitals, const sql::vitals::job_incidents_row& row)
 {
-    if (row.running_since) {
-        vitals.running_since = runtime::from_seconds(*row.running_since);
-    }
+    vitals.running_since = backend::time_if_any(row.running_since);
     vitals.running_job = row.running_job.value_or(0);
     vitals.most_lapses = row.most_lapses.value_or(0);
     vitals.lapsing_job = row.lapsing_job.value_or(0);
     vitals.crashed_job = row.crashed_job;
+    vitals.expired_job = row.expired_job;
+}
+
+auto query_oldest_held(const inventory& contents)
+{
+    sql::vitals::oldest_held_parameters parameters{};
+    for (const auto& [name, counts] : contents.queues) {
+        if (counts.held != 0) {
+            parameters.queues.add(name);
+        }
+    }
+    return make_query(nullptr, sql::vitals::oldest_held.unprepared(parameters));
+}
+
+auto query_ages(const inventory& contents)
+{
+    constexpr std::int64_t sampled_front_jobs = 100;
+    sql::vitals::ages_parameters parameters{};
+    for (const auto& [name, counts] : contents.queues) {
+        parameters.queues.add(name);
+        parameters.have_lapsed.add(counts.lapsed != 0);
+        parameters.have_suspended.add(counts.suspended != 0);
+    }
+    parameters.now = runtime::to_seconds(contents.at);
+    parameters.earliest = backend::credible_times(contents.at).earliest;
+    parameters.limit = sampled_front_jobs;
+    return make_query(nullptr, sql::vitals::ages.unprepared(parameters));
 }
 
 auto query_message_vitals(const std::string& prefix, const transport_counts& counts,
@@ -113,6 +139,16 @@ asio::awaitable<void> read_job_vitals(std::shared_ptr<server_engine> engine, inv
     const auto incidents = co_await runtime::await_result(engine, incidents_query);
     for (const auto& row : incidents) {
         add_job_incidents(contents->queue_vitals[row.queue], row);
+    }
+    const auto held_query = query_oldest_held(*contents);
+    const auto held_jobs = co_await runtime::await_result(engine, held_query);
+    for (const auto& row : held_jobs) {
+        backend::add_oldest_held(contents->queue_vitals[row.queue], row);
+    }
+    const auto ages_query = query_ages(*contents);
+    const auto ages = co_await runtime::await_result(engine, ages_query);
+    for (const auto& row : ages) {
+        backend::add_ages(contents->queue_vitals[row.queue], row);
     }
 }
 

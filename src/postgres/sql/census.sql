@@ -5,7 +5,13 @@
 (j.state IN (_skein_held(), _skein_waiting())) IS TRUE
 
 -- fragment: is_due
-(j.run_at <= :now::bigint OR j.run_at = :now + 1 AND (j.due_at <= :exact_now::bigint) IS TRUE)
+(_skein_falls_due_at(j.state, j.run_at, j.due_at) <= :exact_now::bigint)
+
+-- fragment: is_suspended
+(_skein_may_be_suspended(j) IS TRUE AND (j.state = _skein_waiting() OR NOT {{is_due}} AND (
+    SELECT true FROM skein_steps step
+    WHERE step.job_id = j.id AND step.suspended_attempt = j.attempts
+    ORDER BY step.number DESC LIMIT 1) IS TRUE))
 
 -- fragment: has_lapsed
 (j.leased_until < :now::bigint AND NOT EXISTS (SELECT FROM skein_heartbeats b
@@ -50,38 +56,46 @@ FROM (SELECT level FROM levels LIMIT :priorities) AS lowest,
     (VALUES (_skein_min_bigint()), (0)) AS with_and_without_begun_jobs (start)
 
 -- name: count_jobs(names: text[], parts: text[], now: int, exact_now: int, limit: int,
---     priorities: int) -> many (count: int, earliest: int?, due_at: int?)
+--     priorities: int) -> many (count: int, skipped: int, earliest: int?, due_at: int?)
 -- Returns a row for each element. `due_at` is the first exact due time, which may be that of a
 -- later job.
-SELECT c.count, least(c.earliest,
+SELECT c.count, c.skipped, least(c.earliest,
     CASE WHEN t.part = 'pending' AND c.count = :limit::bigint
         THEN ({{oldest_of_low_priorities}}) END) AS earliest,
     c.due_at
 FROM unnest(:names::text[], :parts::text[]) WITH ORDINALITY AS t (name, part, number)
 CROSS JOIN LATERAL (
-    SELECT count(*), min(run_at) AS earliest, min(due_at) AS due_at FROM (
-        (SELECT j.run_at, NULL::bigint AS due_at FROM {{pending_jobs}} AND t.part = 'pending'
+    SELECT count(*), count(*) FILTER (WHERE is_skipped) AS skipped, min(run_at) AS earliest,
+        min(due_at) AS due_at
+    FROM (
+        (SELECT j.run_at, NULL::bigint AS due_at, false AS is_skipped
+        FROM {{pending_jobs}} AND t.part = 'pending'
         ORDER BY _skein_ready_position(j))
         UNION ALL
-        (SELECT j.run_at, j.due_at FROM skein_jobs j WHERE t.part = 'due' AND j.queue = t.name
+        (SELECT j.run_at, j.due_at, false FROM skein_jobs j
+        WHERE t.part = 'due' AND j.queue = t.name
             AND j.state = _skein_scheduled() AND j.run_at <= :now::bigint + 1 AND {{is_due}}
         ORDER BY j.run_at)
         UNION ALL
-        (SELECT j.run_at, j.due_at FROM skein_jobs j WHERE t.part = 'later' AND j.queue = t.name
+        (SELECT j.run_at, j.due_at, {{is_suspended}} FROM skein_jobs j
+        WHERE t.part = 'later' AND j.queue = t.name
             AND j.state = _skein_scheduled() AND j.run_at > :now AND NOT {{is_due}}
         ORDER BY j.run_at)
         UNION ALL
-        SELECT NULL, NULL FROM skein_jobs j
+        SELECT NULL, NULL, _skein_may_be_suspended(j) FROM skein_jobs j
         WHERE t.part = 'held' AND j.queue = t.name AND {{is_held}}
         UNION ALL
-        SELECT NULL, NULL FROM skein_jobs j
+        SELECT NULL, NULL, NOT {{is_suspended}} FROM skein_jobs j
+        WHERE t.part = 'suspended' AND j.queue = t.name AND _skein_may_be_suspended(j)
+        UNION ALL
+        SELECT NULL, NULL, false FROM skein_jobs j
         WHERE t.part IN ('leased', 'lapsed') AND j.queue = t.name
             AND j.state = _skein_processing() AND {{has_lapsed}} = (t.part = 'lapsed')
         UNION ALL
-        SELECT NULL, NULL FROM skein_jobs j WHERE t.part = 'lapsed' AND j.queue = t.name
+        SELECT NULL, NULL, false FROM skein_jobs j WHERE t.part = 'lapsed' AND j.queue = t.name
             AND (j.state = _skein_pending() AND j.worker IS NOT NULL) IS TRUE
         UNION ALL
-        SELECT NULL, NULL FROM skein_jobs j
+        SELECT NULL, NULL, false FROM skein_jobs j
         WHERE t.part IN ('finished', 'dead') AND j.queue = t.name
             AND j.state >= _skein_finished()
             AND j.state = CASE t.part WHEN 'dead' THEN _skein_dead() ELSE _skein_finished() END
@@ -129,11 +143,13 @@ SELECT job.name, job.part, count(*) * min(page.stride) AS count
 FROM (SELECT 'skein_jobs'::regclass, 2048) AS t (name, pages), {{sampled_pages}}, LATERAL (
     SELECT j.queue COLLATE "C" AS name, CASE j.state
         WHEN _skein_pending() THEN CASE WHEN j.worker IS NULL THEN 'pending' ELSE 'lapsed' END
-        WHEN _skein_scheduled() THEN CASE WHEN {{is_due}} THEN 'due' ELSE 'later' END
+        WHEN _skein_scheduled() THEN CASE WHEN {{is_due}} THEN 'due'
+            WHEN {{is_suspended}} THEN 'suspended' ELSE 'later' END
         WHEN _skein_processing() THEN CASE WHEN {{has_lapsed}} THEN 'lapsed' ELSE 'leased' END
         WHEN _skein_finished() THEN 'finished'
         WHEN _skein_dead() THEN 'dead'
-        ELSE 'held' END COLLATE "C" AS part
+        ELSE CASE WHEN _skein_may_be_suspended(j) THEN 'suspended' ELSE 'held' END
+        END COLLATE "C" AS part
     FROM skein_jobs j WHERE {{is_on_page}} OFFSET 0) AS job
 GROUP BY job.name, job.part;
 

@@ -10,7 +10,7 @@
 SET transaction_isolation = 'read committed';
 
 -- name: configure(is_local: bool, is_engine: bool, schema: text, is_durable: bool,
---     is_read_only: bool, lock_timeout: int)
+--     is_read_only: bool, lock_timeout: int, is_observed: bool)
 -- Applies the settings of a session or, with `:is_local`, of one transaction.
 --
 -- * PostgreSQL keeps a plan while its table grows, so the engine's plans must use an index however
@@ -21,7 +21,7 @@ SET transaction_isolation = 'read committed';
 --   configuration cannot weaken it.
 -- * The server ends a statement whose client has gone. On some other systems than Linux it refuses
 --   that setting.
--- * The functions in common/wake.sql and queues/slots.sql explain skein's own settings.
+-- * common/wake.sql, queues/capacity.sql and queues/slots.sql explain skein's own settings.
 SELECT pg_catalog.count(set_config(name, value, :is_local::bool)) FROM (VALUES
     ('enable_seqscan', 'off', :is_engine::bool),
     ('enable_bitmapscan', 'off', :is_engine),
@@ -43,6 +43,7 @@ SELECT pg_catalog.count(set_config(name, value, :is_local::bool)) FROM (VALUES
         OR current_setting('lock_timeout') = '0'),
     ('client_connection_check_interval', '500', version() LIKE '%-linux%'),
     ('skein.wakes', 'client', true),
+    ('skein.reports_drops', 'on', :is_observed::bool),
     ('skein.commits_at_once', 'on', :is_engine)
 ) AS setting (name, value, applies) WHERE applies;
 

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <cstdint>
 #include <new>
 #include <string_view>
@@ -28,6 +29,17 @@ constexpr std::chrono::minutes slow_call_limit{10};
 constexpr std::string_view log_line_state = "SK001";
 constexpr std::string_view wake_state = "SK002";
 constexpr std::string_view warning_state = "SK003";
+constexpr std::string_view drop_state = "SK004";
+
+/// `text` has the id, a space and the queue; see `_skein_report_drops`.
+dropped_job read_drop(const PGresult* notice, std::string_view text)
+{
+    const char* const payload = PQresultErrorField(notice, PG_DIAG_MESSAGE_DETAIL);
+    dropped_job job{.queue = unescaped(text.substr(text.find(' ') + 1)),
+                    .payload = unescaped(payload == nullptr ? "" : payload)};
+    std::from_chars(text.data(), text.data() + text.size(), job.id);
+    return job;
+}
 
 /// Whether a commit has stopped waiting for its synchronous standby. The text of this warning is
 /// translated, so the server function that raises it identifies it.
@@ -107,6 +119,8 @@ void connection::on_notice(void* self, const PGresult* notice)
             link.sources_.push_back(unescaped(text));
         } else if (text != nullptr && state_of(notice) == warning_state) {
             link.warnings_.push_back(unescaped(text));
+        } else if (text != nullptr && state_of(notice) == drop_state) {
+            link.drops_.push_back(read_drop(notice, text));
         }
     } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): libpq cannot pass it on
     }
@@ -121,6 +135,7 @@ void connection::begin_opening()
     has_unconfirmed_ = false;
     sources_.clear();
     warnings_.clear();
+    drops_.clear();
     const host_list hosts = std::exchange(remaining_hosts_, {});
     const std::string names = hosts.names();
     const std::string addresses = hosts.addresses();
@@ -360,6 +375,7 @@ asio::awaitable<outcome> connection::receive(sent_call sent)
     answer.sources = std::exchange(sources_, {});
     answer.sources.insert(answer.sources.end(), sent.sources.begin(), sent.sources.end());
     answer.warnings = std::exchange(warnings_, {});
+    answer.drops = std::exchange(drops_, {});
     if (early_failure) {
         prepared_.erase(sent.prepared_name);
         answer.failure = early_failure;

@@ -10,6 +10,7 @@
 #include <libpq-fe.h>
 
 #include <chrono>
+#include <cstdint>
 #include <exception>
 #include <memory>
 #include <set>
@@ -19,6 +20,13 @@
 
 namespace skein::postgres {
 
+/// A job that a full queue has dropped.
+struct dropped_job {
+    std::string queue;
+    std::int64_t id = 0;
+    std::string payload;
+};
+
 /// The outcome of a call: a result, or why there is none.
 struct outcome {
     shared_result result;
@@ -27,6 +35,7 @@ struct outcome {
     /// What it has changed, for those who wait; see sql/functions/common/wake.sql.
     std::vector<std::string> sources = {};
     std::vector<std::string> warnings = {}; ///< to be logged once it is committed
+    std::vector<dropped_job> drops = {};    ///< empty unless the database has an observer
 };
 
 /// Throws the first failure of several calls, if there is one.
@@ -144,6 +153,7 @@ private:
     std::string log_line_;
     std::vector<std::string> sources_;
     std::vector<std::string> warnings_;
+    std::vector<dropped_job> drops_;
 };
 
 using shared_connection = std::shared_ptr<connection>;

@@ -165,7 +165,8 @@ call connector::configure_call(session kind, bool is_local) const
          .schema = first_schema,
          .is_durable = options_.durability == durability::full,
          .is_read_only = options_.read_only,
-         .lock_timeout = lock_timeout});
+         .lock_timeout = lock_timeout,
+         .is_observed = options_.observer != nullptr});
 }
 
 /// Through a pooler, no setting may outlive its transaction: other clients get the same session.

@@ -21,6 +21,7 @@ void event_log::prepare(sqlite::connection connection)
 {
     connection.execute(sql::event_log::create_table);
     connection.execute(sql::event_log::insert_row);
+    connection.execute(sql::event_log::create_drops);
 }
 
 event_log::event_log(runtime::event_sink& sink, sqlite::connection connection)

@@ -6,6 +6,7 @@
 #include "sqlite/operations/transport/transport.hpp"
 #include "sqlite/sql/census.hpp"
 #include "sqlite/sql/notifications.hpp"
+#include "sqlite/sql/queue/states.hpp"
 #include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/inspect.hpp"
 #include "sqlite/store/schema/catalog.hpp"
@@ -31,7 +32,7 @@ void add_table_sample(session& db, backend::census& counts, const std::string& t
     for (const auto& window : store::sample_table(db.connection(), table, max_windows)) {
         arguments.first = window.first;
         arguments.last = window.last;
-        for (const sql::census::sample_row& row : source(db, arguments)) {
+        for (const auto& row : source(db, arguments)) {
             counts.add_sample(row.name, row.part, window.weight);
         }
     }
@@ -41,11 +42,14 @@ void count_tally(session& db, const backend::census& counts, backend::tally& ent
                  std::int64_t now)
 {
     auto row =
-        sql::census::count_jobs(
-            db, {.queue = entry.name, .part = entry.part, .now = now, .limit = counts.limit()})
+        sql::queue::states::count_part(db, {.queue = entry.name,
+                                            .part = entry.part,
+                                            .now = now,
+                                            .exact_now = core::exact_time(now).microseconds(),
+                                            .limit = counts.limit()})
             .value();
     if (entry.part == "pending" && row.count == counts.limit()) {
-        if (const auto oldest = sql::census::oldest_of_low_priorities(
+        if (const auto oldest = sql::queue::states::oldest_of_low_priorities(
                 db, {.queue = entry.name, .now = now, .limit = backend::max_examined_priorities})) {
             row.earliest = std::min(*oldest, row.earliest.value_or(*oldest));
         }
@@ -60,7 +64,7 @@ void count_tally(session& db, const backend::census& counts, backend::tally& ent
     } else if (row.earliest) {
         earliest = runtime::from_seconds(*row.earliest);
     }
-    counts.record(entry, row.count, earliest);
+    counts.record(entry, row.count, row.skipped, earliest);
 }
 
 void sample_job_tables(session& db, backend::census& counts, std::int64_t now)
@@ -78,8 +82,12 @@ void sample_job_tables(session& db, backend::census& counts, std::int64_t now)
                          sql::census::sample_finished_parameters{});
     }
     if (!parts.empty()) {
-        add_table_sample(db, counts, "_honker_live", sql::census::sample_live,
-                         sql::census::sample_live_parameters{.first = 0, .last = 0, .now = now});
+        add_table_sample(db, counts, "_honker_live", sql::queue::states::sample,
+                         sql::queue::states::sample_parameters{
+                             .first = 0,
+                             .last = 0,
+                             .now = now,
+                             .exact_now = core::exact_time(now).microseconds()});
     }
 }
 

@@ -199,9 +199,10 @@ public:
     }
 
     runtime::request<std::vector<backend::job_texts>>
-    read_job_texts(std::int64_t highest_id, std::int64_t limit) const override
+    read_job_texts(std::int64_t highest_id, std::int64_t limit,
+                   std::optional<job_state> state) const override
     {
-        return operations::read_job_texts(*file_, highest_id, limit);
+        return operations::read_job_texts(*file_, highest_id, limit, state);
     }
 
     runtime::request<std::map<std::string, queue_counts>> queues() const override
@@ -216,6 +217,11 @@ public:
     }
 
     runtime::request<void> ping() const override { return std::make_shared<ping_op>(); }
+
+    asio::awaitable<bool> has_any_tables() const override
+    {
+        return runtime::await_request(file_, operations::has_any_tables());
+    }
 
     asio::awaitable<inventory> inspect() const override
     {

@@ -18,6 +18,7 @@
 #include "sqlite/sql/queue/capacity.hpp"
 #include "sqlite/sql/queue/held_jobs.hpp"
 #include "sqlite/sql/queue/settings.hpp"
+#include "sqlite/sql/queue/vitals.hpp"
 #include "sqlite/sql/rate_limits.hpp"
 #include "sqlite/sql/schedule/read.hpp"
 #include "sqlite/sql/streams.hpp"
@@ -283,6 +284,20 @@ void check_schema(sqlite::connection connection, std::int64_t now, std::vector<f
     }
 }
 
+void check_states(session& db, std::vector<finding>& findings)
+{
+    constexpr std::int64_t examined_jobs = 1000;
+    if (const auto row = sql::queue::vitals::find_unknown_state(db, {.limit = examined_jobs})) {
+        const std::string id = std::to_string(row->id);
+        findings.push_back({finding_kind::unknown_state, log_level::warning,
+                            "job " + id + " has the state \"" + runtime::in_one_line(row->state) +
+                                "\", which no claim takes",
+                            "unless another program needs that state, run \"UPDATE _honker_live "
+                            "SET state = 'pending' WHERE id = " +
+                                id + '"'});
+    }
+}
+
 backend::storage_check run_checks(engine::file_engine& engine, const engine::read_context& context)
 {
     const sqlite::connection connection(context.database.getHandle());
@@ -293,6 +308,7 @@ backend::storage_check run_checks(engine::file_engine& engine, const engine::rea
         check_pages(connection, check.findings);
         check_schema(connection, runtime::to_seconds(engine.wall_now()), check.findings);
         check.contents = inventory_reader(engine, context).read();
+        check_states(context.tables.to_read(), check.findings);
         check_free_pages(connection, *check.contents, check.findings);
     } catch (const sqlite::api_error& failure) {
         if (failure.primary_code() != SQLITE_CORRUPT) {
@@ -304,6 +320,13 @@ backend::storage_check run_checks(engine::file_engine& engine, const engine::rea
 }
 
 } // namespace
+
+runtime::request<bool> has_any_tables()
+{
+    return make_file_read_op(engine::read_length::lookup, [](const engine::read_context& context) {
+        return store::has_own_tables(context.tables.connection());
+    });
+}
 
 runtime::request<inventory> take_inventory(const std::shared_ptr<engine::file_engine>& engine)
 {

@@ -12,6 +12,8 @@
 
 namespace skein::sqlite::operations {
 
+[[nodiscard]] runtime::request<bool> has_any_tables();
+
 [[nodiscard]] runtime::request<inventory>
 take_inventory(const std::shared_ptr<engine::file_engine>& engine);
 

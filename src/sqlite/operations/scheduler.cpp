@@ -134,6 +134,7 @@ engine::serve_result schedule_ticker::serve(std::span<waiter* const> /*waiters*/
         return {.served = 0, .next_poll = next_poll_};
     }
     const std::int64_t now = runtime::to_seconds(batch.now());
+    const drop_watch drops(batch);
     const store::tick_outcome outcome = store::tick_schedules(db, now, now);
     for (const store::schedule_fire& fire : outcome.fires) {
         batch.space().note_job(db, fire.queue, 0);
@@ -142,6 +143,7 @@ engine::serve_result schedule_ticker::serve(std::span<waiter* const> /*waiters*/
     for (const std::string& queue : outcome.bounded_queues) {
         announce_drops(batch, queue);
     }
+    drops.report();
     result = failures_.after_refusals(outcome.refusals, outcome.waiting, now,
                                       [&](const std::string& text) {
                                           batch.after_commit([owner = scheduler_, text] {
@@ -177,15 +179,16 @@ auto make_change(scheduler_handle owner, Work work)
 
 std::optional<enqueued_job> run_now_in(engine::batch& batch, std::string_view name)
 {
+    const drop_watch drops(batch);
     const std::optional<store::started_job> started =
         store::run_schedule_now(batch.tables(), name, runtime::to_seconds(batch.now()));
-    if (!started) {
-        return std::nullopt;
+    if (started) {
+        batch.space().note_job(batch.tables(), started->queue, 0);
+        announce_scheduled_job(batch, started->queue, started->job);
+        announce_drops(batch, started->queue);
     }
-    batch.space().note_job(batch.tables(), started->queue, 0);
-    announce_scheduled_job(batch, started->queue, started->job);
-    announce_drops(batch, started->queue);
-    return started->job;
+    drops.report();
+    return started ? std::optional(started->job) : std::nullopt;
 }
 
 } // namespace

@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <utility>
 
 namespace skein::sqlite::operations {
@@ -49,8 +50,7 @@ std::uint64_t estimate_job_bytes(session& db, const std::string& name, const que
     sample_sizes(samples::processing_sizes.open(db, sample), live);
     sample_sizes(samples::finished_sizes.open(db, sample), finished);
     sample_sizes(samples::dead_sizes.open(db, sample), dead);
-    return live.of(counts.pending + counts.scheduled + counts.processing) +
-           finished.of(counts.finished) + dead.of(counts.dead);
+    return live.of(counts.live()) + finished.of(counts.finished) + dead.of(counts.dead);
 }
 
 job_vitals read_job_vitals(session& db, const std::string& name, const queue_counts& counts,
@@ -60,15 +60,22 @@ job_vitals read_job_vitals(session& db, const std::string& name, const queue_cou
     const std::int64_t now = runtime::to_seconds(time);
     job_vitals vitals;
     vitals.payload_bytes = estimate_job_bytes(db, name, counts);
-    vitals.crashed_job = samples::last_crashed(db, {.queue = name,
-                                                    .since = now - backend::crash_memory_seconds,
-                                                    .error = core::lapsed_error,
-                                                    .limit = backend::sampled_dead_letters});
-    const auto running =
-        samples::longest_running(db, {.queue = name,
-                                      .now = now,
-                                      .earliest = backend::credible_times(time).earliest,
-                                      .limit = backend::sampled_leases});
+    const auto last_death = [&](std::string_view cause) {
+        return samples::last_death(db, {.queue = name,
+                                        .since = now - backend::crash_memory_seconds,
+                                        .error = cause,
+                                        .limit = backend::sampled_dead_letters});
+    };
+    vitals.crashed_job = last_death(core::lapsed_error);
+    vitals.expired_job = last_death(core::expired_error);
+    const std::int64_t earliest = backend::credible_times(time).earliest;
+    backend::add_ages(vitals,
+                      samples::ages(db, {.queue = name, .now = now, .earliest = earliest}).value());
+    if (const auto held = samples::oldest_held(db, {.queue = name})) {
+        backend::add_oldest_held(vitals, *held);
+    }
+    const auto running = samples::longest_running(
+        db, {.queue = name, .now = now, .earliest = earliest, .limit = backend::sampled_leases});
     if (running) {
         vitals.running_since = runtime::from_seconds(running->claimed_at);
         vitals.running_job = running->id;

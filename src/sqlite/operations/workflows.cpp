@@ -80,7 +80,8 @@ std::vector<queue_waits> read_waits(session& db, core::exact_time now)
                          .since = time_of_step(row.since),
                          .signal = std::move(row.signal),
                          .awaited_job = row.awaited_job,
-                         .is_partial = row.is_partial});
+                         .is_partial = row.is_partial,
+                         .has_deadline = row.has_deadline});
     }
     return waits;
 }
@@ -265,6 +266,28 @@ public:
                 batch.tables(), {.now = runtime::to_seconds(batch.now()), .limit = limit});
         };
         return {make_redating(redate), make_removal(remove)};
+    }
+
+    runtime::request<std::vector<backend::job_stake>>
+    stakes_of(std::vector<std::int64_t> ids) const override
+    {
+        return make_scan_op(engine_, [ids = std::move(ids)](session& db, std::int64_t /*now*/) {
+            std::vector<backend::job_stake> stakes;
+            for (const std::int64_t id : ids) {
+                for (const auto& row : workflow_sql::inspect::list_stakes(db, {.id = id})) {
+                    stakes.push_back({id, row.is_live, row.steps, row.dependent});
+                }
+            }
+            return stakes;
+        });
+    }
+
+    runtime::request<std::optional<std::string>> find_signal(std::string name) const override
+    {
+        return make_scan_op(engine_, [name = std::move(name)](session& db, std::int64_t now) {
+            auto row = workflow_sql::signals::find(db, {.name = name, .now = now});
+            return row ? std::optional(std::move(row->value)) : std::nullopt;
+        });
     }
 
     runtime::request<workflow_info> find(std::int64_t job_id) const override

@@ -1,56 +1,7 @@
 -- The bounded counts of an inventory; see backend/census.hpp. Times are epoch seconds.
+-- queue/states.sql counts the live jobs.
 
 -- ---- Counting up to a limit --------------------------------------------------------------------
-
--- fragment: pending_jobs
-_honker_live INDEXED BY _honker_live_ready WHERE state = 'pending' AND queue = :queue
-
--- fragment: scheduled_jobs
-_honker_live INDEXED BY _honker_live_scheduled WHERE state = 'scheduled' AND queue = :queue
-
--- fragment: processing_jobs
-_honker_live INDEXED BY _honker_live_processing_deadline
-WHERE state = 'processing' AND queue = :queue
-
--- name: count_jobs(queue: text, part: text, now: int, limit: int)
---     -> one (count: int, earliest: int?)
--- SQLite tests the part before it reads a row.
-SELECT count(*) AS count, min(time) AS earliest FROM (
-    SELECT iif(run_at <= :now, run_at, NULL) AS time FROM {{pending_jobs}} AND :part = 'pending'
-    UNION ALL
-    SELECT iif(run_at = :AWAITING_TURN,
-        (SELECT jobs.run_at FROM _skein_limited_jobs AS jobs WHERE jobs.id = _honker_live.id),
-        run_at)
-    FROM {{scheduled_jobs}} AND :part = 'due' AND run_at <= :now
-    UNION ALL
-    SELECT run_at
-    FROM {{scheduled_jobs}} AND :part = 'later' AND run_at > :now AND run_at < :HELD_UNTIL
-    UNION ALL
-    SELECT iif(run_at <= :MAX_INTEGER, run_at, NULL)
-    FROM {{scheduled_jobs}} AND :part = 'later' AND run_at > :HELD_UNTIL
-    UNION ALL
-    SELECT NULL FROM {{scheduled_jobs}} AND :part = 'held' AND run_at = :HELD_UNTIL
-    UNION ALL
-    SELECT NULL FROM {{processing_jobs}} AND :part = 'leased' AND claim_expires_at >= :now
-    UNION ALL
-    SELECT NULL FROM {{processing_jobs}} AND :part = 'leased' AND claim_expires_at IS NULL
-    UNION ALL
-    SELECT NULL FROM {{processing_jobs}} AND :part = 'lapsed' AND claim_expires_at < :now
-    UNION ALL
-    SELECT NULL FROM _skein_finished_jobs WHERE queue = :queue AND :part = 'finished'
-    UNION ALL
-    SELECT NULL FROM _honker_dead WHERE queue = :queue AND :part = 'dead'
-    LIMIT :limit);
-
--- name: oldest_of_low_priorities(queue: text, now: int, limit: int) -> one int
-WITH RECURSIVE levels (level) AS (
-    SELECT (SELECT priority FROM {{pending_jobs}} ORDER BY priority LIMIT 1)
-    UNION ALL
-    SELECT (SELECT priority FROM {{pending_jobs}} AND priority > level ORDER BY priority LIMIT 1)
-    FROM levels WHERE level IS NOT NULL LIMIT :limit
-)
-SELECT min((SELECT run_at FROM {{pending_jobs}} AND priority = level AND run_at <= :now
-    ORDER BY run_at LIMIT 1)) FROM levels;
 
 -- name: count_notifications(channel: text, limit: int) -> one int
 SELECT count(*) FROM (SELECT 1 FROM _honker_notifications WHERE channel = :channel LIMIT :limit);
@@ -65,13 +16,6 @@ WHERE rowid BETWEEN :first AND :last ORDER BY rowid LIMIT 1 OFFSET :skipped;
 SELECT rowid FROM <table> WHERE rowid <= :last ORDER BY rowid DESC LIMIT 1;
 
 -- row: sample_row(name: text, part: text)
-
--- name: sample_live(first: int, last: int, now: int) -> many sample_row
-SELECT queue AS name, CASE state
-    WHEN 'pending' THEN 'pending'
-    WHEN 'scheduled' THEN iif(run_at <= :now, 'due', iif(run_at = :HELD_UNTIL, 'held', 'later'))
-    WHEN 'processing' THEN iif(claim_expires_at < :now, 'lapsed', 'leased') ELSE '' END AS part
-FROM _honker_live WHERE id BETWEEN :first AND :last;
 
 -- name: sample_finished(first: int, last: int) -> many sample_row
 SELECT queue AS name, 'finished' AS part FROM _skein_finished_jobs

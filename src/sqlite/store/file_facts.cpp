@@ -131,4 +131,12 @@ bool has_signs_of_older_workers(sqlite::connection connection, std::int64_t now)
            (file.has("_honker_live") && sql::file::has_early_pending_job(db, {.now = now}));
 }
 
+bool has_own_tables(sqlite::connection connection)
+{
+    session db(connection);
+    const catalog file(db);
+    return file.has("_honker_live") || file.has("_honker_notifications") ||
+           !transport_prefixes(connection).empty();
+}
+
 } // namespace skein::sqlite::store

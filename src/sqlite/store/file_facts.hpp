@@ -47,4 +47,7 @@ struct damage_report {
 /// recently enqueued a delayed job. `now` is in epoch seconds.
 [[nodiscard]] bool has_signs_of_older_workers(sqlite::connection connection, std::int64_t now);
 
+/// Returns whether the file has the main schema, even in part, or a transport.
+[[nodiscard]] bool has_own_tables(sqlite::connection connection);
+
 } // namespace skein::sqlite::store

@@ -10,7 +10,7 @@ function sortValue(cell) {
         return Date.parse(time.dateTime);
     }
     const text = cell.textContent.trim().replace(/(\d),(?=\d{3})/g, "$1");
-    const [, number, unit] = text.match(/^[~≤>]? ?(-?\d+(?:\.\d+)?)\+?(?: (\S+))?$/) ?? [];
+    const [, number, unit] = text.match(/^[~≤≥>]? ?(-?\d+(?:\.\d+)?)\+?(?: (\S+))?$/) ?? [];
     return number ? number * (unitSizes[unit] ?? 1) : text;
 }
 

@@ -1,6 +1,7 @@
 #include "web/html/values.hpp"
 
 #include "text/estimates.hpp"
+#include "text/excerpt.hpp"
 #include "text/format.hpp"
 
 #include <nlohmann/json.hpp>
@@ -74,12 +75,17 @@ private:
 
 } // namespace
 
-std::string sentence(std::string text)
+std::string capitalized(std::string text)
 {
     if (!text.empty() && text.front() >= 'a' && text.front() <= 'z') {
         text.front() = static_cast<char>(text.front() - 'a' + 'A');
     }
-    return text.empty() ? text : text + '.';
+    return text;
+}
+
+std::string sentence(std::string text)
+{
+    return text.empty() ? text : capitalized(std::move(text)) + '.';
 }
 
 markup estimate_cell(std::size_t count, bool is_estimated)
@@ -124,11 +130,12 @@ markup payload_block(std::string_view payload)
     constexpr std::size_t longest = 100'000;
     if (payload.size() > longest) {
         return html("<pre tabindex=\"0\">{}…</pre>\n<p>These are the first 100 kB of {}.</p>",
-                    beginning(payload, longest), size_in_words(payload.size()));
+                    text::readable_json(beginning(payload, longest)),
+                    size_in_words(payload.size()));
     }
     const std::string formatted =
         nlohmann::json::accept(payload) ? indenter().indent(payload) : std::string(payload);
-    return html("<pre tabindex=\"0\">{}</pre>", formatted);
+    return html("<pre tabindex=\"0\">{}</pre>", text::readable_json(formatted));
 }
 
 } // namespace skein::web

@@ -17,6 +17,8 @@ using text::counted;
 using text::grouped;
 using text::size_in_words;
 
+[[nodiscard]] std::string capitalized(std::string text);
+
 /// Adds a capital and a full stop to a text of the library, unless it is empty.
 [[nodiscard]] std::string sentence(std::string text);
 
@@ -37,7 +39,7 @@ using text::size_in_words;
 /// Returns the beginning of a text on one line, for a list, with an ellipsis if it is cut.
 [[nodiscard]] markup preview(std::string_view text);
 
-/// Returns a payload: JSON is indented, and nothing else about it is changed. Above 100 kB, only
+/// Returns a payload: JSON is indented, and its needless escapes are decoded. Above 100 kB, only
 /// its beginning.
 [[nodiscard]] markup payload_block(std::string_view payload);
 

@@ -6,6 +6,7 @@
 #include <skein/error.hpp>
 
 #include <algorithm>
+#include <set>
 
 namespace skein::web {
 
@@ -17,6 +18,17 @@ std::string decoded(std::string_view field)
     std::string spaced(field);
     std::ranges::replace(spaced, '+', ' ');
     return text::percent_decoded(spaced);
+}
+
+/// Refuses leading zeros, since some programs read 010 as 8.
+std::int64_t whole_number(std::string_view name, std::string_view digits)
+{
+    const std::optional<std::int64_t> number = text::parse_number(digits);
+    if (!number || std::to_string(*number) != digits) {
+        throw error(errc::invalid_argument, std::string(name) + ": expected a whole number, not '" +
+                                                std::string(digits) + "'");
+    }
+    return *number;
 }
 
 } // namespace
@@ -34,7 +46,7 @@ form form::parse(std::string_view text)
     while (!text.empty()) {
         const std::string_view field = text.substr(0, text.find('&'));
         const std::string_view name = field.substr(0, field.find('='));
-        if (!name.empty()) {
+        if (!field.empty()) {
             const std::string_view value = field.substr(std::min(field.size(), name.size() + 1));
             std::string key = decoded(name);
             std::string content = decoded(value);
@@ -66,27 +78,26 @@ std::optional<std::string_view> form::find(std::string_view name) const noexcept
 std::optional<std::int64_t> form::number(std::string_view name) const
 {
     const std::optional<std::string_view> text = find(name);
-    if (!text) {
-        return std::nullopt;
-    }
-    const std::optional<std::int64_t> number = text::parse_number(*text);
-    if (!number) {
-        throw error(errc::invalid_argument, std::string(name) + ": expected a whole number, not '" +
-                                                std::string(*text) + "'");
-    }
-    return number;
+    return text ? std::optional(whole_number(name, *text)) : std::nullopt;
 }
 
 std::vector<std::int64_t> form::numbers(std::string_view name) const
 {
     std::vector<std::int64_t> result;
-    for (const auto& [key, value] : fields_) {
-        const std::optional<std::int64_t> number = text::parse_number(value);
-        if (key == name && number) {
-            result.push_back(*number);
-        }
+    for (const std::string& value : values(name)) {
+        result.push_back(whole_number(name, value));
     }
     return result;
+}
+
+void form::refuse_repeats(std::optional<std::string_view> list) const
+{
+    std::set<std::pair<std::string_view, std::string_view>> seen;
+    for (const auto& [name, value] : fields_) {
+        if (!seen.emplace(name, name == list ? value : std::string_view()).second) {
+            throw error(errc::invalid_argument, name + ": it is given twice");
+        }
+    }
 }
 
 std::vector<std::string> form::values(std::string_view name) const

@@ -36,9 +36,14 @@ public:
     /// jobs.
     [[nodiscard]] std::optional<std::int64_t> number(std::string_view name) const;
 
-    /// Return all values of a name, or those that are numbers.
+    /// Return all values of a name, as they are or as numbers. `numbers` throws like `number`,
+    /// and also for an empty value.
     [[nodiscard]] std::vector<std::string> values(std::string_view name) const;
     [[nodiscard]] std::vector<std::int64_t> numbers(std::string_view name) const;
+
+    /// Throws `errc::invalid_argument` if a name is repeated. Only `list` may have several values,
+    /// which must differ.
+    void refuse_repeats(std::optional<std::string_view> list = {}) const;
 
     /// Returns all names with their values, in their order.
     [[nodiscard]] const std::vector<std::pair<std::string, std::string>>& fields() const noexcept

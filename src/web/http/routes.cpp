@@ -165,6 +165,10 @@ reply failure_page(const page_context& ctx, const std::exception_ptr& thrown)
     try {
         std::rethrow_exception(thrown);
     } catch (const error& refusal) {
+        if (refusal.code() == errc::queue_full) {
+            return message_page(ctx, 409, "The queue is full",
+                                refusal.what() + text::completed_work(refusal));
+        }
         const bool is_misuse = refusal.code() == errc::invalid_argument ||
                                refusal.code() == errc::invalid_payload ||
                                refusal.code() == errc::payload_too_large;
@@ -212,6 +216,7 @@ asio::awaitable<reply> answer(context_ptr ctx)
     reply result;
     try {
         co_await ctx->monitor->ready();
+        ctx->request.query.refuse_repeats();
         const bool is_change = ctx->request.method == "POST";
         const page_maker make = is_change ? matched->change : matched->show;
         result = co_await make(ctx);

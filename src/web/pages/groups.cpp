@@ -3,6 +3,7 @@
 #include "text/partial_work.hpp"
 #include "text/percent_codes.hpp"
 #include "web/html/values.hpp"
+#include "web/pages/fields.hpp"
 #include "web/pages/selection.hpp"
 
 #include <skein/error.hpp>
@@ -182,6 +183,7 @@ asio::awaitable<reply> show_groups(context_ptr ctx)
 
 asio::awaitable<reply> change_groups(context_ptr ctx)
 {
+    expect_selection(ctx->request.body, {"unpark"});
     const std::string prefix = transport_of(*ctx);
     const skein::transport transport = ctx->monitor->db.transport({.prefix = prefix});
     const std::vector<std::string> names = names_for("unpark", ctx->request.body);
@@ -222,9 +224,10 @@ asio::awaitable<reply> change_group(context_ptr ctx)
         reply unparked = co_await change_groups(ctx);
         co_return unparked;
     }
+    expect_selection(ctx->request.body, {"skip"});
     const std::string prefix = transport_of(*ctx);
     const std::string subject = "message " + std::to_string(*seq);
-    if (!ctx->request.body.find("sure")) {
+    if (ctx->request.body["sure"] != plain_yes) {
         co_return confirmation(*ctx, "Skip " + subject + '?',
                                html("<p>It becomes a dead letter of the queue {}, and its group "
                                     "continues without it. A redrive returns it to the end of "

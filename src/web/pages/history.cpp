@@ -1,8 +1,10 @@
 #include "web/pages/history.hpp"
 
 #include "core/immortal.hpp"
+#include "text/inventories.hpp"
 #include "web/html/chart.hpp"
 #include "web/html/values.hpp"
+#include "web/pages/backlog.hpp"
 
 #include <skein/error.hpp>
 
@@ -12,7 +14,6 @@
 #include <functional>
 #include <numeric>
 #include <optional>
-#include <ranges>
 #include <utility>
 
 namespace skein::web {
@@ -100,41 +101,33 @@ std::size_t failed_attempts(const work_totals& work)
     return static_cast<std::size_t>(work.retried + work.dead);
 }
 
-chart_value count_value(std::size_t count, bool is_capped = false)
+chart_value count_value(std::size_t count)
 {
-    return {static_cast<double>(count), (is_capped ? "≥ " : "") + grouped(count)};
+    return {static_cast<double>(count), grouped(count)};
 }
 
-std::string backlog_text(const history_point& point)
+work_totals total_work(const history_series& series)
 {
-    return point.backlog ? count_value(*point.backlog, point.is_backlog_capped).text : "–";
-}
-
-history_point whole_span_of(const history_series& series)
-{
-    history_point whole;
+    work_totals total;
     for (const auto& [number, point] : series) {
-        whole.work += point.work;
-        whole.backlog = std::max(whole.backlog, point.backlog);
-        whole.is_backlog_capped = whole.is_backlog_capped || point.is_backlog_capped;
+        total += point.work;
     }
-    return whole;
+    return total;
+}
+
+/// Returns cells for numbers that nobody has reported.
+markup unknown_cells(int count, std::string_view style = "")
+{
+    markup cells;
+    for (int index = 0; index != count; ++index) {
+        cells += html(R"(<td class="n zero {}" title="Nothing was reported">–</td>)", style);
+    }
+    return cells;
 }
 
 chart chart_over(const work_history& history, std::string_view title, std::vector<chart_line> lines)
 {
     return {title, history.begin, history.interval, history.interval_count, std::move(lines)};
-}
-
-chart backlog_chart(const work_history& history, const history_series& series)
-{
-    chart_line pending{"pending"};
-    for (const auto& [number, point] : series) {
-        if (point.backlog) {
-            pending.values[number] = count_value(*point.backlog, point.is_backlog_capped);
-        }
-    }
-    return chart_over(history, "Backlog", {pending});
 }
 
 chart throughput_chart(const work_history& history, const history_series& series)
@@ -165,7 +158,7 @@ markup timing_tile(const work_history& history, const history_series& series,
             tail.values[number] = percentile_of(point.work, measured, 99).value();
         }
     }
-    const work_totals work = whole_span_of(series).work;
+    const work_totals work = total_work(series);
     return chart_tile(chart_over(history, measured.title, {median, tail}),
                       median.values.empty() ? html("<b>–</b>")
                                             : html("<b>{}</b> p50, <span>{} p99</span>",
@@ -194,14 +187,20 @@ std::vector<column> with_work_columns(std::vector<column> columns)
 }
 
 /// The values of the charts, for those who have no pointer, no script or no sight of them.
-markup interval_table(const work_history& history, const history_series& series)
+markup interval_table(const work_history& history, const history_series& series,
+                      const chart_line& backlog)
 {
     markup rows;
-    for (const auto& [number, point] : std::views::reverse(series)) {
-        rows += html(R"(<tr><th scope="row">{}</th><td class="n">{}</td>{}</tr>)",
-                     text::utc(history.begin + history.interval * static_cast<int>(number),
-                               "%Y-%m-%d %H:%M"),
-                     backlog_text(point), work_cells(point.work));
+    for (std::size_t number = history.interval_count; number-- != 0;) {
+        if (!series.contains(number) && !backlog.values.contains(number)) {
+            continue;
+        }
+        rows +=
+            html(R"(<tr><th scope="row">{}</th><td class="n">{}</td>{}</tr>)",
+                 text::utc(history.begin + history.interval * static_cast<int>(number),
+                           "%Y-%m-%d %H:%M"),
+                 backlog.values.contains(number) ? backlog.values.at(number).text : "–",
+                 series.contains(number) ? work_cells(series.at(number).work) : unknown_cells(6));
     }
     return rows.empty() ? rows
                         : html("<details><summary>The charts as a table</summary>{}</details>",
@@ -214,7 +213,7 @@ markup kind_table(const form& query, const work_history& history, const source_h
     constexpr std::size_t max_shown = 100;
     std::multimap<std::size_t, std::string, std::greater<>> by_attempts;
     for (const auto& [kind, series] : source.kinds) {
-        const work_totals work = whole_span_of(series).work;
+        const work_totals work = total_work(series);
         by_attempts.emplace(finished_attempts(work) + failed_attempts(work), kind);
     }
     markup rows;
@@ -226,8 +225,7 @@ markup kind_table(const form& query, const work_history& history, const source_h
         const history_series& series = source.kinds.at(kind);
         rows += html(R"(<tr><th scope="row">{}</th><td class="past wide">{}</td>{}</tr>)",
                      link(url("history", query.with("kind", kind)), kind),
-                     sparkline(throughput_chart(history, series)),
-                     work_cells(whole_span_of(series).work));
+                     sparkline(throughput_chart(history, series)), work_cells(total_work(series)));
     }
     return rows.empty()
                ? rows
@@ -248,7 +246,9 @@ markup span_links(const form& query)
     return html(R"(<nav class="spans" aria-label="Time span"><ul>{}</ul></nav>)", links);
 }
 
-markup history_content(const form& query, const work_history& history, const source_history& source)
+/// `backlog`: has no values for a kind or a transport.
+markup history_content(const form& query, const work_history& history, const source_history& source,
+                       const chart_line& backlog)
 {
     static const core::immortal<history_series> no_points;
     const std::string kind(query["kind"]);
@@ -261,15 +261,18 @@ markup history_content(const form& query, const work_history& history, const sou
             html(R"(<p>Only the kind <span class="badge">{}</span>. {}</p>)", beginning(kind, 100),
                  link(url("history", query.with("kind", "")), "Show all kinds"));
     }
-    const bool has_backlog = kind.empty() && history.transports.empty();
-    const markup peak =
-        html("<b>{}</b> pending at the reported peak", backlog_text(whole_span_of(series)));
-    content += html(R"(<div class="tiles large">{}{}</div><p class="remark">Each step is {}, )"
-                    "and the last one is not over yet. Grey means that nothing was reported: the "
-                    "workers were idle, or none was running.</p>",
-                    has_backlog ? backlog_tile(history, series, peak) : markup(),
-                    work_tiles(history, series), chosen_span(query).interval);
-    return html("{}{}{}", content, interval_table(history, series),
+    markup tiles = work_tiles(history, series);
+    if (!backlog.values.empty()) {
+        const auto peak = std::ranges::max_element(
+            backlog.values, {}, [](const auto& entry) { return entry.second.height; });
+        const markup summary = html("<b>{}</b> pending at the highest count", peak->second.text);
+        tiles = html("{}{}", backlog_tile(history, backlog, summary), tiles);
+    }
+    content += html(R"(<div class="tiles large">{}</div><p class="remark">Each step is {}, )"
+                    "and the last one is not over yet. Grey means that reports are missing: the "
+                    "workers were idle, or a queue had none.</p>",
+                    tiles, chosen_span(query).interval);
+    return html("{}{}{}", content, interval_table(history, series, backlog),
                 kind_table(query, history, source));
 }
 
@@ -278,33 +281,39 @@ reply history_reply(const page_context& ctx, const work_history& history)
     const form& query = ctx.request.query;
     // The longer spans cost more to read, and hardly change.
     const bool is_live = chosen_span(query).span == history_span::hour;
-    const auto content_of = [&](const source_history& source) {
-        return html(R"(<div id="history"{}>{}</div>)", is_live ? html(" data-live") : markup(),
-                    history_content(query, history, source));
+    const auto content_of = [&](const source_history& source, const chart_line& backlog) {
+        return html(
+            R"(<div id="history"{}>{}</div>)", is_live ? html(" data-live") : markup(),
+            history_content(query, history, source, query.find("kind") ? chart_line() : backlog));
     };
-    if (!history.queues.empty()) {
-        return in_queue_frame(ctx, content_of(history.queues.begin()->second), is_live);
-    }
-    if (!history.transports.empty()) {
+    if (query.find("transport")) {
         const auto& [prefix, source] = *history.transports.begin();
-        return in_frame(ctx, "History",
-                        html("<h1>History of the transport {}</h1>{}", prefix, content_of(source)));
+        return in_frame(
+            ctx, "History",
+            html("<h1>History of the transport {}</h1>{}", prefix, content_of(source, {})));
     }
-    return in_frame(ctx, "History",
-                    html("<h1>History of all queues</h1>{}", content_of({history.all_queues, {}})));
+    if (query.find("all")) {
+        const markup content =
+            content_of({history.all_queues, {}}, total_backlog(history, ctx.latest()));
+        return in_frame(ctx, "History", html("<h1>History of all queues</h1>{}", content));
+    }
+    const auto& [name, source] = *history.queues.begin();
+    const queue_counts counts =
+        text::find_named(ctx.latest().queues, name).value_or(queue_counts());
+    return in_queue_frame(ctx, content_of(source, queue_backlog(history, source.total, counts)),
+                          is_live);
 }
 
 } // namespace
 
-markup backlog_tile(const work_history& history, const history_series& series,
-                    const markup& summary)
+markup backlog_tile(const work_history& history, const chart_line& backlog, const markup& summary)
 {
-    return chart_tile(backlog_chart(history, series), summary);
+    return chart_tile(chart_over(history, "Backlog", {backlog}), summary);
 }
 
 markup work_tiles(const work_history& history, const history_series& series)
 {
-    const work_totals work = whole_span_of(series).work;
+    const work_totals work = total_work(series);
     markup summary = series.empty() ? html("<b>–</b>")
                                     : html("<b>{}</b> finished", grouped(finished_attempts(work)));
     if (failed_attempts(work) != 0) {
@@ -316,29 +325,35 @@ markup work_tiles(const work_history& history, const history_series& series)
                 timing_tile(history, series, running_timing));
 }
 
-markup backlog_cell(const work_history& history, const history_series& series)
+markup backlog_cell(const work_history& history, const chart_line& backlog)
 {
-    return html(R"(<td class="past wide">{}</td>)", sparkline(backlog_chart(history, series)));
+    return html(R"(<td class="past wide">{}</td>)",
+                sparkline(chart_over(history, "Backlog", {backlog})));
 }
 
 markup throughput_cells(const work_history& history, const history_series& series)
 {
-    const work_totals work = whole_span_of(series).work;
-    return html(R"(<td class="past wide wider">{}</td>{}{})",
-                sparkline(throughput_chart(history, series)),
-                number_cell(finished_attempts(work), "wide"),
-                number_cell(failed_attempts(work), "wide failed"));
+    const work_totals work = total_work(series);
+    const markup numbers = series.empty()
+                               ? unknown_cells(2, "wide")
+                               : html("{}{}", number_cell(finished_attempts(work), "wide"),
+                                      number_cell(failed_attempts(work), "wide failed"));
+    return html(R"(<td class="past wide wider">{}</td>{})",
+                sparkline(throughput_chart(history, series)), numbers);
 }
 
 asio::awaitable<reply> show_history(context_ptr ctx)
 {
     const form& query = ctx->request.query;
-    const std::vector<std::string> names(
-        1, std::string(query.find("transport").value_or(query["name"])));
+    std::vector<std::string> names(1, std::string(query.find("transport").value_or(query["name"])));
     history_options options{.span = chosen_span(query).span, .includes_kinds = true};
     if (query.find("transport")) {
         options.transports = names;
-    } else if (!query.find("all")) {
+    } else if (query.find("all")) {
+        names = fullest_queues(ctx->latest());
+        options.queues = names;
+        options.includes_kinds = false;
+    } else {
         options.queues = names;
     }
     const work_history history = co_await ctx->monitor->db.history(options);

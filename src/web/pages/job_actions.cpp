@@ -3,6 +3,8 @@
 #include "text/excerpt.hpp"
 #include "text/format.hpp"
 #include "text/percent_codes.hpp"
+#include "text/states.hpp"
+#include "text/workflows.hpp"
 #include "web/html/values.hpp"
 
 #include <skein/error.hpp>
@@ -19,10 +21,10 @@ namespace {
 constexpr std::array<job_command, 6> job_commands{{
     {"redrive", "Redrive", "redriven", "dead"},
     {"purge", "Remove", "removed", "dead", true},
-    {"due", "Make due now", "made due", " scheduled"},
-    {"priority", "Set priority", "changed", " pending scheduled"},
+    {"priority", "Set priority", "changed", " pending scheduled held suspended"},
+    {"due", "Make due now", "made due", "scheduled"},
     {"stop", "Ask to stop", "asked to stop", "processing"},
-    {"cancel", "Cancel", "cancelled", " pending scheduled processing", true},
+    {"cancel", "Cancel", "cancelled", " pending scheduled held suspended processing", true},
 }};
 
 /// A field of the query that selects jobs.
@@ -57,13 +59,8 @@ std::string_view why_ignored(const request& incoming, std::string_view name, std
             name == "name" || name == "after" || name == "notice" || name == "token";
         return is_known || incoming.method == "GET" ? "" : "there is no such condition";
     }
-    if (value != incoming.query[name]) {
-        return "it is given twice; one value is accepted";
-    }
     if (name == "state") {
-        const bool is_known =
-            state == "dead" || state == "finished" || text::find_live_state(state);
-        return is_known ? "" : "pending, scheduled, processing, dead and finished are accepted";
+        return "";
     }
     if (state == "finished") {
         return "finished jobs are selected by their state alone";
@@ -109,7 +106,9 @@ job_filter live_jobs(const form& query, const counted_ids& among)
     if (among) {
         filter.ids = *among;
     }
-    filter.state = text::find_live_state(query["state"]);
+    if (const text::counted_state* const state = requested_state(query)) {
+        filter.state = state->live;
+    }
     filter.kind = query.find("kind");
     filter.payload_contains = query.find("payload");
     filter.unique_key = query.find("unique");
@@ -139,6 +138,18 @@ dead_letter_filter dead_jobs(const form& query, const counted_ids& among)
     return filter;
 }
 
+/// In any other state, a job is due already, or something other than its due time keeps it back.
+asio::awaitable<bool> make_due_if_scheduled(skein::queue queue, std::int64_t id)
+{
+    const std::optional<job_info> job = co_await queue.find(id);
+    if (!job || job->state != job_state::scheduled) {
+        co_return false;
+    }
+    const job_change change{.due = duration::zero()};
+    const bool has_changed = co_await queue.change(id, change);
+    co_return has_changed;
+}
+
 markup text_field(const page_context& ctx, std::string_view name, std::string_view label)
 {
     return html(R"(<label>{} <input name="{}" value="{}"></label>)", label, name,
@@ -163,14 +174,30 @@ markup age_field(const page_context& ctx, std::string_view label)
 
 } // namespace
 
+const text::counted_state* requested_state(const form& query)
+{
+    const text::counted_state* const state = text::find_state(query["state"]);
+    if (state == nullptr && query.find("state")) {
+        std::string names;
+        for (const text::counted_state& entry : text::counted_states) {
+            names += (names.empty() ? "" : ", ") + to_string(entry.state);
+        }
+        throw error(errc::invalid_argument, "state: give one of " + names);
+    }
+    return state;
+}
+
+bool job_command::applies_to(std::string_view state) const
+{
+    return state.empty() ? states.starts_with(' ') : states.find(state) != states.npos;
+}
+
 std::vector<job_command> commands_for(std::string_view state)
 {
     std::vector<job_command> result;
-    for (const job_command& job_command : job_commands) {
-        const bool is_for_all_live = state.empty() && job_command.states.starts_with(' ');
-        if (is_for_all_live ||
-            (!state.empty() && job_command.states.find(state) != job_command.states.npos)) {
-            result.push_back(job_command);
+    for (const job_command& command : job_commands) {
+        if (command.applies_to(state)) {
+            result.push_back(command);
         }
     }
     return result;
@@ -200,15 +227,16 @@ job_action action_of(const job_command& command, const skein::queue& queue, cons
     if (command.name == "cancel") {
         return [queue](std::int64_t id) { return queue.cancel(id); };
     }
+    if (command.name == "due") {
+        return [queue](std::int64_t id) { return make_due_if_scheduled(queue, id); };
+    }
     const job_change change = change_of(command, fields);
     return [queue, change](std::int64_t id) { return queue.change(id, change); };
 }
 
 bulk_action bulk_action_of(const job_command& command, const context_ptr& ctx, counted_ids among)
 {
-    const bool is_for_dead = command.states == "dead";
-    if (command.name == "stop" || ctx->request.query["state"] == "finished" ||
-        is_for_dead != (ctx->request.query["state"] == "dead")) {
+    if (command.name == "stop") {
         return {};
     }
     return [name = command.name, change = change_of(command, ctx->request.body), ctx,
@@ -226,6 +254,16 @@ bulk_action bulk_action_of(const job_command& command, const context_ptr& ctx, c
     };
 }
 
+asio::awaitable<removal_effects> effects_of(const job_command* command, skein::database db,
+                                            std::span<const std::int64_t> ids)
+{
+    removal_effects effects;
+    if (command->is_destructive) {
+        effects = co_await db.preview_removal(ids);
+    }
+    co_return effects;
+}
+
 markup error_line(const job_info& job)
 {
     constexpr std::size_t longest = 160;
@@ -236,15 +274,29 @@ markup error_line(const job_info& job)
                : html(R"(<span class="error">{}</span>)", text::error_excerpt(reason, longest));
 }
 
+markup obstacle_line(const job_info& job)
+{
+    if (!job.wait && job.holds.empty()) {
+        return {};
+    }
+    constexpr std::size_t longest = 200;
+    const std::string obstacle =
+        job.wait ? text::describe_wait(*job.wait, std::chrono::system_clock::now())
+                 : text::describe_holds(job);
+    return html(R"(<span class="obstacle">{}</span>)", text::error_excerpt(obstacle, longest));
+}
+
+bool has_lapsed(const job_info& job)
+{
+    return job.state == job_state::processing && !job.claimed_at && job.leased_until &&
+           *job.leased_until < std::chrono::system_clock::now();
+}
+
 markup state_badge(const job_info& job)
 {
-    const bool has_lapsed = job.state == job_state::processing && !job.claimed_at &&
-                            job.leased_until &&
-                            *job.leased_until < std::chrono::system_clock::now();
-    const std::string_view name = has_lapsed    ? "lapsed"
-                                  : job.is_held ? "held"
-                                                : text::name_of(job.state);
-    return html(R"(<span class="badge {}">{}</span>)", name, name);
+    const std::string name = to_string(job.state);
+    return html(R"(<span class="badge {}">{}</span>{})", name, name,
+                has_lapsed(job) ? html(R"( <span class="badge lapsed">lapsed</span>)") : markup());
 }
 
 asio::awaitable<list_page<job_info>> find_jobs(context_ptr ctx, list_options options,
@@ -270,18 +322,16 @@ asio::awaitable<list_page<job_info>> find_jobs(context_ptr ctx, list_options opt
 
 asio::awaitable<std::vector<std::int64_t>> find_job_ids(context_ptr ctx)
 {
-    std::vector<std::int64_t> ids;
-    if (ctx->request.query["state"] != "finished") {
-        const job_finder find = [&](list_options options) {
-            return find_jobs(ctx, options, dead_letter_order::oldest_first);
-        };
-        ids = co_await list_ids(find);
-    }
+    const job_finder find = [&](list_options options) {
+        return find_jobs(ctx, options, dead_letter_order::oldest_first);
+    };
+    std::vector<std::int64_t> ids = co_await list_ids(find);
     co_return ids;
 }
 
 void require_known_conditions(const page_context& ctx)
 {
+    static_cast<void>(requested_state(ctx.request.query));
     for (const auto& [name, value] : ctx.request.query.fields()) {
         const std::string_view reason = value.empty() ? "" : why_ignored(ctx.request, name, value);
         if (!reason.empty()) {

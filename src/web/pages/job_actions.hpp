@@ -1,10 +1,12 @@
 #pragma once
 
+#include "text/states.hpp"
 #include "web/pages/page.hpp"
 
 #include <skein/dead_letters.hpp>
 #include <skein/job_filter.hpp>
 
+#include <span>
 #include <string_view>
 
 namespace skein::web {
@@ -14,9 +16,17 @@ struct job_command {
     std::string_view name;
     std::string_view text;       ///< of its button
     std::string_view done;       ///< "3 cancelled"
-    std::string_view states;     ///< the states that it applies to
+    std::string_view states;     ///< where it applies; a leading space adds "All live"
     bool is_destructive = false; ///< it is then red, and always asks
+
+    /// `state`: the name of a state, or empty for the list of all live jobs.
+    [[nodiscard]] bool applies_to(std::string_view state) const;
 };
+
+/// Returns the state that the field `state` names; null if that field is missing or empty.
+///
+/// Throws: `errc::invalid_argument` for an unknown name.
+[[nodiscard]] const text::counted_state* requested_state(const form& query);
 
 /// Returns the commands for jobs in a state; an empty one stands for all live jobs.
 [[nodiscard]] std::vector<job_command> commands_for(std::string_view state);
@@ -29,11 +39,19 @@ struct job_command {
                                    const form& fields);
 
 /// Returns what a command does with all jobs that a queue's page asks for. It is empty if the
-/// library has no bulk operation for that command and these jobs.
+/// library has no bulk operation for that command.
 [[nodiscard]] bulk_action bulk_action_of(const job_command& command, const context_ptr& ctx,
                                          counted_ids among);
 
+/// Finds out what a command would destroy besides these jobs. `ids` must outlive the operation.
+[[nodiscard]] asio::awaitable<removal_effects>
+effects_of(const job_command* command, skein::database db, std::span<const std::int64_t> ids);
+
+[[nodiscard]] bool has_lapsed(const job_info& job);
 [[nodiscard]] markup state_badge(const job_info& job);
+
+/// Says what a suspended job waits for, or what holds a held one. It is empty in other states.
+[[nodiscard]] markup obstacle_line(const job_info& job);
 
 /// Returns the beginning and the end of the latest error of a job, for a list. It may be empty.
 [[nodiscard]] markup error_line(const job_info& job);
@@ -45,7 +63,7 @@ struct job_command {
                                                              dead_letter_order order,
                                                              counted_ids among = nullptr);
 
-/// Returns the ids of the same jobs; none of finished ones, since no command applies to them.
+/// Returns the ids of the same jobs.
 [[nodiscard]] asio::awaitable<std::vector<std::int64_t>> find_job_ids(context_ptr ctx);
 
 /// Throws `errc::invalid_argument` for a condition that the page would ignore, which would select

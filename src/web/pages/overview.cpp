@@ -2,7 +2,9 @@
 #include "text/estimates.hpp"
 #include "text/format.hpp"
 #include "text/inventories.hpp"
+#include "text/states.hpp"
 #include "web/html/values.hpp"
+#include "web/pages/backlog.hpp"
 #include "web/pages/history.hpp"
 #include "web/pages/page.hpp"
 #include "web/pages/queue_order.hpp"
@@ -22,6 +24,9 @@ constexpr std::size_t max_findings = 6;
 /// Returns the page on which to act on a finding; empty if there is none.
 std::string page_of(const finding& problem)
 {
+    if (problem.job && problem.subject == finding_subject::queue) {
+        return url("job", {{"id", std::to_string(*problem.job)}});
+    }
     switch (problem.subject) {
     case finding_subject::queue:
         return url("queue", {{"name", problem.name}});
@@ -89,8 +94,8 @@ markup tiles(const page_context& ctx, const work_history& history)
                                 text::marked(totals.pending, totals.estimated.pending),
                                 text::marked(totals.processing, totals.estimated.processing));
     return html(R"(<div class="tiles">{}{}</div><p class="remark">The charts show what workers )"
-                "have reported in the last hour, and are grey where none reported work. {}</p>",
-                backlog_tile(history, history.all_queues, backlog),
+                "have reported in the last hour, and are grey where reports are missing. {}</p>",
+                backlog_tile(history, total_backlog(history, ctx.latest()), backlog),
                 work_tiles(history, history.all_queues),
                 link("history?all=1&span=day", "Earlier history"));
 }
@@ -118,6 +123,55 @@ markup size_cell(std::uint64_t bytes)
                 bytes == 0 ? "" : "~", size_in_words(bytes));
 }
 
+/// Shows how full a bounded queue is, and what it has dropped.
+markup usage_lines(const inventory& snapshot, const std::string& name)
+{
+    const std::optional<queue_usage> usage = text::find_named(snapshot.bounded_queues, name);
+    const std::optional<queue_settings> limits = text::find_named(snapshot.configured_queues, name);
+    markup lines;
+    if (!usage || !limits) {
+        return lines;
+    }
+    const auto add_level = [&](std::int64_t level, std::optional<std::int64_t> limit,
+                               std::string (*format)(std::uint64_t), std::string_view unit) {
+        if (limit) {
+            lines += html(R"(<span class="later"><meter value="{}" max="{}" high="{}")"
+                          R"( optimum="0" aria-hidden="true"></meter>{} of {}{}</span>)",
+                          level, *limit, *limit - *limit / 10 - 1,
+                          format(static_cast<std::uint64_t>(level)),
+                          format(static_cast<std::uint64_t>(*limit)), unit);
+        }
+    };
+    const auto add_drops = [&](std::int64_t count, std::string_view noun) {
+        if (count > 0) {
+            lines += html(R"(<span class="later dropped">{} dropped</span>)",
+                          counted(static_cast<std::uint64_t>(count), noun));
+        }
+    };
+    add_level(usage->jobs, limits->max_jobs, grouped, " jobs");
+    add_level(usage->bytes, limits->max_bytes, size_in_words, "");
+    add_drops(usage->dropped_jobs, "job");
+    add_drops(usage->dropped_dead_letters, "dead letter");
+    return lines;
+}
+
+/// Returns a cell for each state, with a link to its jobs.
+markup state_cells(const std::string& name, const queue_counts& counts)
+{
+    markup cells;
+    for (const text::counted_state& entry : text::counted_states) {
+        const std::string state = to_string(entry.state);
+        const std::string count =
+            text::marked(counts.*entry.count, counts.estimated.*entry.is_estimated);
+        const std::string address = entry.state == job_state::dead
+                                        ? url("errors", {{"name", name}})
+                                        : url("queue", {{"name", name}, {"state", state}});
+        cells += count == "0" ? number_cell(0)
+                              : html(R"(<td class="n {}">{}</td>)", state, link(address, count));
+    }
+    return cells;
+}
+
 markup queue_row(const page_context& ctx, const work_history& history, const std::string& name,
                  const queue_counts& counts)
 {
@@ -128,19 +182,11 @@ markup queue_row(const page_context& ctx, const work_history& history, const std
                               ? markup()
                               : html(R"( <span class="badge warning">{} lapsed</span>)",
                                      text::marked(counts.lapsed, counts.estimated.processing));
-    const markup dead = counts.dead == 0
-                            ? number_cell(0)
-                            : html(R"(<td class="n dead">{}</td>)",
-                                   link(url("errors", {{"name", name}}),
-                                        text::marked(counts.dead, counts.estimated.dead)));
     const history_series& series = total_of(history.queues, name);
-    return html("<tr><th scope=\"row\">{}{}{}</th>{}{}{}{}{}"
-                "<td class=\"wide\">{}</td>{}{}{}</tr>\n",
-                queue_link(name), paused, lapsed, backlog_cell(history, series),
-                estimate_cell(counts.pending, counts.estimated.pending),
-                estimate_cell(counts.processing, counts.estimated.processing),
-                estimate_cell(counts.scheduled, counts.estimated.scheduled), dead,
-                time_element(counts.oldest_ready),
+    return html("<tr><th scope=\"row\">{}{}{}{}</th>{}{}<td class=\"n\">{}</td>{}{}{}</tr>\n",
+                queue_link(name), paused, lapsed, usage_lines(ctx.latest(), name),
+                backlog_cell(history, queue_backlog(history, series, counts)),
+                state_cells(name, counts), time_element(text::oldest_due(ctx.latest(), name)),
                 number_cell(text::queue_capacity(ctx.latest().workers, name).workers, "wide"),
                 size_cell(text::queue_vitals(ctx.latest(), name).payload_bytes),
                 throughput_cells(history, series));
@@ -155,10 +201,11 @@ markup name_filter(std::string_view search)
 
 markup queue_table(const page_context& ctx, const markup& rows)
 {
-    std::vector<column> columns{
-        {"Queue"},          {"Backlog", "wide"}, {"Pending", "n"},           {"Processing", "n"},
-        {"Scheduled", "n"}, {"Dead", "n"},       {"Oldest pending", "wide"}, {"Workers", "n wide"},
-        {"Size", "n wide"}};
+    std::vector<column> columns{{"Queue"}, {"Backlog", "wide"}};
+    for (const text::counted_state& entry : text::counted_states) {
+        columns.push_back({capitalized(to_string(entry.state)), "n"});
+    }
+    columns.insert(columns.end(), {{"Oldest due", "n"}, {"Workers", "n wide"}, {"Size", "n wide"}});
     return table("Queues", with_sort_links(ctx, with_throughput(std::move(columns))), rows);
 }
 
@@ -178,9 +225,10 @@ markup queues(const page_context& ctx, const work_history& history)
         result +=
             html("<p>These are the first {} of {}.</p>", max_shown_queues, grouped(names.size()));
     }
-    if (text::sum_of(by_name).estimated.any()) {
-        result += html(R"(<p class="remark">{}</p>)", std::string_view(text::estimate_legend));
-    }
+    const bool has_estimates = text::sum_of(by_name).estimated.any();
+    result +=
+        html(R"(<p class="remark"><q>Finished</q> counts the jobs that a queue keeps. {}</p>)",
+             has_estimates ? text::estimate_legend : "");
     return result;
 }
 
@@ -231,6 +279,7 @@ asio::awaitable<reply> show_overview(context_ptr ctx)
 {
     std::vector<std::string> shown = sorted_queue_names(*ctx);
     shown.resize(std::min(shown.size(), max_shown_queues));
+    std::ranges::move(fullest_queues(ctx->latest()), std::back_inserter(shown));
     std::vector<std::string> prefixes;
     for (const auto& [prefix, counts] : ctx->latest().transports) {
         prefixes.push_back(prefix);

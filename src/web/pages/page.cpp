@@ -1,5 +1,6 @@
 #include "web/pages/page.hpp"
 
+#include "text/excerpt.hpp"
 #include "web/assets.hpp"
 #include "web/frame.hpp"
 #include "web/html/values.hpp"
@@ -69,9 +70,8 @@ markup storage_text(const page_context& ctx)
 
 markup notice_text(const page_context& ctx)
 {
-    const std::vector<std::int64_t> numbers = ctx.request.query.numbers("notice");
-    const std::string text =
-        numbers.empty() || !ctx.may_change() ? "" : ctx.monitor->notice(numbers.front());
+    const std::optional<std::int64_t> number = text::parse_number(ctx.request.query["notice"]);
+    const std::string text = number && ctx.may_change() ? ctx.monitor->notice(*number) : "";
     return text.empty() ? markup() : html(R"(<p class="notice" role="status">{}</p>)", text);
 }
 
@@ -125,7 +125,9 @@ void log_change(const page_context& ctx, std::string_view action, std::string ta
 
 markup payload_line(const page_context& ctx, std::string_view payload)
 {
-    return ctx.sees_payloads() ? preview(payload) : html(R"(<span class="later">hidden</span>)");
+    constexpr std::size_t longest = 2000; // fills a preview even if every character is escaped
+    return ctx.sees_payloads() ? preview(text::readable_json(beginning(payload, longest)))
+                               : html(R"(<span class="later">hidden</span>)");
 }
 
 markup payload_section(const page_context& ctx, std::string_view heading, std::string_view payload)

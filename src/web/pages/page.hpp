@@ -97,7 +97,7 @@ void log_change(const page_context& ctx, std::string_view action, std::string ta
 
 /// A column of a table. Styles: "n" for numbers, "wide" for what a phone has no room for.
 struct column {
-    std::string_view name;
+    std::string name;
     std::string_view style = {};
     /// If the server sorts the table: the address that sorts by this column, and "ascending" or
     /// "descending" if the table is sorted by it now. The script sorts all other tables.

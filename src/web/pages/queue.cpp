@@ -1,6 +1,8 @@
 #include "text/estimates.hpp"
 #include "text/inventories.hpp"
+#include "text/losses.hpp"
 #include "web/html/values.hpp"
+#include "web/pages/fields.hpp"
 #include "web/pages/job_actions.hpp"
 #include "web/pages/selection.hpp"
 
@@ -17,15 +19,12 @@ namespace {
 constexpr std::size_t rows_on_a_page = 50;
 
 /// Most queues keep no finished jobs, so their number alone would suggest that nothing finishes.
-markup finished_label(const page_context& ctx, const queue_counts& counts)
+std::string finished_remark(const page_context& ctx, const queue_counts& counts)
 {
     const std::string name(ctx.request.query["name"]);
     const auto reported = static_cast<std::size_t>(
         text::find_named(ctx.latest().queue_totals, name).value_or(work_totals()).finished);
-    const std::string kept = text::marked(counts.finished, counts.estimated.finished);
-    return reported > counts.finished
-               ? html("Finished <b>{} ({} kept)</b>", grouped(reported), kept)
-               : html("Finished <b>({} kept)</b>", kept);
+    return reported > counts.finished ? " kept of " + grouped(reported) : " kept";
 }
 
 markup state_links(const page_context& ctx, const queue_counts& counts)
@@ -38,22 +37,19 @@ markup state_links(const page_context& ctx, const queue_counts& counts)
         links += html(R"(<li><a href="{}"{}>{}</a></li>)", address,
                       is_current ? html(R"( aria-current="true")") : markup(), label);
     };
-    const auto add_state = [&](std::string_view state, std::string_view label, std::size_t count,
-                               bool is_estimated) {
+    const auto add_state = [&](const std::string& state, const std::string& count) {
         add(url("queue", queue.with("state", state)),
             page == "queue" && !shows_retries && state == ctx.request.query["state"],
-            html("{} <b>{}</b>", label, text::marked(count, is_estimated)));
+            html("{} <b>{}</b>", state.empty() ? "All live" : capitalized(state), count));
     };
-    add_state("", "All live", counts.pending + counts.scheduled + counts.processing,
-              counts.estimated.live());
-    add_state("pending", "Pending", counts.pending, counts.estimated.pending);
-    add_state("scheduled", "Scheduled", counts.scheduled, counts.estimated.scheduled);
-    add_state("processing", "Processing", counts.processing, counts.estimated.processing);
-    add(url("queue", queue.with("retrying", "1")), shows_retries, html("Retrying"));
-    add_state("dead", "Dead", counts.dead, counts.estimated.dead);
+    add_state("", text::marked(counts.live(), counts.estimated.live()));
+    for (const text::counted_state& entry : text::counted_states) {
+        add_state(to_string(entry.state),
+                  text::marked(counts.*entry.count, counts.estimated.*entry.is_estimated) +
+                      (entry.state == job_state::finished ? finished_remark(ctx, counts) : ""));
+    }
     add(url("errors", queue), page == "errors", html("Dead by error"));
-    add(url("queue", queue.with("state", "finished")),
-        page == "queue" && ctx.request.query["state"] == "finished", finished_label(ctx, counts));
+    add(url("queue", queue.with("retrying", "1")), shows_retries, html("Retrying"));
     add(url("history", queue), page == "history", html("History"));
     add(url("settings", queue), page == "settings", html("Settings"));
     return html(R"(<ul class="tabs" aria-label="States">{}</ul>)", links);
@@ -83,10 +79,9 @@ markup time_of(const job_info& job)
         return time_element(job.finished_at);
     case job_state::processing:
         return html(R"(<span class="wide">until</span> {})", time_element(job.leased_until));
+    case job_state::suspended:
+        return html(R"(<span class="wide">enqueued</span> {})", time_element(job.created_at));
     default:
-        if (std::ranges::count(job.holds, hold_reason::other_jobs, &job_hold::reason) != 0) {
-            return html("after other jobs");
-        }
         return html(R"(<span class="wide">due</span> {})", time_element(job.run_at));
     }
 }
@@ -118,10 +113,10 @@ markup job_row(const page_context& ctx, const job_info& job)
     const std::string id = std::to_string(job.id);
     return html("<tr>{}<th scope=\"row\" class=\"n\">{}</th><td class=\"{}\">{}</td><td "
                 "class=\"when\">{}</td>"
-                "<td class=\"n wide\">{}/{}</td><td class=\"rest\">{}{}{}</td></tr>\n",
+                "<td class=\"n wide\">{}/{}</td><td class=\"rest\">{}{}{}{}</td></tr>\n",
                 pick_cell(ctx, "id", id, "Job " + id), job_link(job.id), state_column(ctx),
-                state_badge(job), time_of(job), job.attempts, job.max_attempts, error_line(job),
-                kind_badge(ctx, job), payload_line(ctx, job.payload));
+                state_badge(job), time_of(job), job.attempts, job.max_attempts, obstacle_line(job),
+                error_line(job), kind_badge(ctx, job), payload_line(ctx, job.payload));
 }
 
 markup command_bar(const page_context& ctx)
@@ -162,7 +157,7 @@ markup job_table(const page_context& ctx, const list_page<job_info>& jobs)
                             {"State", state_column(ctx)},
                             {"Time"},
                             {"Attempts", "n wide"},
-                            {"Payload"}},
+                            {"Details"}},
                            rows);
     if (!ctx.may_change() || commands_for(ctx.request.query["state"]).empty()) {
         return content;
@@ -233,16 +228,17 @@ std::string selection_of(const page_context& ctx)
     return target;
 }
 
+/// `key`: of the jobs that were counted, if the question is about all that match.
 reply question(const page_context& ctx, const job_command& command, std::size_t count,
-               std::string_view answer)
+               const removal_effects& effects, const std::string& key = {})
 {
     const bool is_for_all = ctx.request.body["which"] == "all";
     const bool is_one_word = command.text.find(' ') == std::string_view::npos;
     return confirmation(
         ctx, std::string(command.text) + (is_one_word ? " " : ": ") + counted(count, "job") + '?',
-        html("<p>They are in the queue {}.</p>{}", queue_link(ctx.request.query["name"]),
-             is_for_all ? conditions(ctx) : markup()),
-        command.text, command.is_destructive, answer);
+        html("<p>They are in the queue {}. {}</p>{}", queue_link(ctx.request.query["name"]),
+             text::describe_losses(effects), is_for_all ? conditions(ctx) : markup()),
+        command.text, command.is_destructive, answer_for_removal(effects) + ',' + key);
 }
 
 reply begin_task(const context_ptr& ctx, const job_command& command, const counted_ids& among)
@@ -262,18 +258,26 @@ reply begin_task(const context_ptr& ctx, const job_command& command, const count
     return see_other(url("task", {{"id", std::to_string(id)}}));
 }
 
-/// Acts on the jobs that the question has counted. Asks again if that question is no longer known.
+/// Acts on the jobs that the question has counted. Asks again if that question is no longer known,
+/// or if far more would be lost by now.
 asio::awaitable<reply> change_all_jobs(context_ptr ctx, const job_command* command)
 {
     require_known_conditions(*ctx);
     const std::string_view answer = ctx->request.body["sure"];
-    const counted_ids among = ctx->monitor->take_question(answer);
-    if (among || answer == plain_yes) {
-        co_return begin_task(ctx, *command, among);
+    if (answer == plain_yes) {
+        co_return begin_task(ctx, *command, nullptr);
+    }
+    const counted_ids among = ctx->monitor->take_question(answer.substr(answer.rfind(',') + 1));
+    if (among) {
+        const removal_effects effects = co_await effects_of(command, ctx->monitor->db, *among);
+        if (accepts_removal(*ctx, effects)) {
+            co_return begin_task(ctx, *command, among);
+        }
     }
     std::vector<std::int64_t> ids = co_await find_job_ids(ctx);
     const std::size_t count = ids.size();
-    co_return question(*ctx, *command, count, ctx->monitor->keep_question(std::move(ids)));
+    const removal_effects effects = co_await effects_of(command, ctx->monitor->db, ids);
+    co_return question(*ctx, *command, count, effects, ctx->monitor->keep_question(std::move(ids)));
 }
 
 asio::awaitable<reply> change_picked_jobs(context_ptr ctx, const job_command* command)
@@ -283,8 +287,9 @@ asio::awaitable<reply> change_picked_jobs(context_ptr ctx, const job_command* co
     if (ids.empty()) {
         co_return back(*ctx, "Nothing was selected.");
     }
-    if (command->is_destructive && !fields.find("sure")) {
-        co_return question(*ctx, *command, ids.size(), plain_yes);
+    const removal_effects effects = co_await effects_of(command, ctx->monitor->db, ids);
+    if (command->is_destructive && !accepts_removal(*ctx, effects)) {
+        co_return question(*ctx, *command, ids.size(), effects);
     }
     const skein::queue queue = ctx->monitor->db.queue(ctx->request.query["name"]);
     job_action act = action_of(*command, queue, fields);
@@ -300,6 +305,22 @@ asio::awaitable<reply> change_picked_jobs(context_ptr ctx, const job_command* co
     log_change(*ctx, command->name, selection_of(*ctx), changed);
     co_return back(*ctx,
                    done_text(changed, ids.size(), "job", command->done, "had changed meanwhile"));
+}
+
+/// Checks the form of a list of jobs, and returns the command of its button.
+const job_command* posted_command(const page_context& ctx)
+{
+    const form& fields = ctx.request.body;
+    expect_fields(fields, {"which", "to"}, "id");
+    static_cast<void>(requested_state(ctx.request.query));
+    if (fields.find("which") && fields["which"] != "all" && fields["which"] != "picked") {
+        throw error(errc::invalid_argument, "which: give all or picked");
+    }
+    const job_command* const command = find_command(fields["do"]);
+    if (command == nullptr || !command->applies_to(ctx.request.query["state"])) {
+        refuse_action();
+    }
+    return command;
 }
 
 } // namespace
@@ -336,19 +357,18 @@ asio::awaitable<reply> change_queue(context_ptr ctx)
     const std::string_view action = ctx->request.body["do"];
     const skein::queue queue = ctx->monitor->db.queue(ctx->request.query["name"]);
     if (action == "pause") {
+        expect_fields(ctx->request.body);
         const bool has_changed = co_await queue.pause();
         log_change(*ctx, action, "queue " + std::string(queue.name()), has_changed ? 1 : 0);
         co_return back(*ctx, "The queue is paused. Jobs that are processing continue.");
     }
     if (action == "resume") {
+        expect_fields(ctx->request.body);
         const bool has_changed = co_await queue.resume();
         log_change(*ctx, action, "queue " + std::string(queue.name()), has_changed ? 1 : 0);
         co_return back(*ctx, "The queue is resumed.");
     }
-    const job_command* const command = find_command(action);
-    if (command == nullptr) {
-        co_return message_page(*ctx, 400, "Unknown action", "This page has no such button.");
-    }
+    const job_command* const command = posted_command(*ctx);
     const auto change = ctx->request.body["which"] == "all" ? change_all_jobs : change_picked_jobs;
     const reply result = co_await change(ctx, command);
     co_return result;

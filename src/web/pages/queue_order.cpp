@@ -1,11 +1,12 @@
 #include "web/pages/queue_order.hpp"
 
 #include "text/inventories.hpp"
+#include "text/states.hpp"
+#include "web/html/values.hpp"
 
 #include <skein/error.hpp>
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <utility>
 
@@ -14,30 +15,30 @@ namespace skein::web {
 namespace {
 
 struct queue_sort_key {
-    std::string_view name;
-    std::string_view heading;
+    std::string name;
+    std::string heading;
     std::size_t queue_counts::* count = nullptr;
 };
 
-constexpr std::array<queue_sort_key, 8> queue_sort_keys{{
-    {"name", "Queue"},
-    {"pending", "Pending", &queue_counts::pending},
-    {"processing", "Processing", &queue_counts::processing},
-    {"scheduled", "Scheduled", &queue_counts::scheduled},
-    {"dead", "Dead", &queue_counts::dead},
-    {"oldest", "Oldest pending"},
-    {"workers", "Workers"},
-    {"size", "Size"},
-}};
+std::vector<queue_sort_key> queue_sort_keys()
+{
+    std::vector<queue_sort_key> keys{
+        {"name", "Queue"}, {"oldest", "Oldest due"}, {"workers", "Workers"}, {"size", "Size"}};
+    for (const text::counted_state& entry : text::counted_states) {
+        keys.push_back({to_string(entry.state), capitalized(to_string(entry.state)), entry.count});
+    }
+    return keys;
+}
 
-const queue_sort_key& requested_sort_key(const page_context& ctx)
+queue_sort_key requested_sort_key(const page_context& ctx)
 {
     const std::string_view name = ctx.request.query.find("sort").value_or(
         ctx.latest().queues.size() > max_shown_queues ? "pending" : "name");
-    const auto key = std::ranges::find(queue_sort_keys, name, &queue_sort_key::name);
-    if (key == queue_sort_keys.end()) {
-        throw error(errc::invalid_argument, "sort: name, pending, processing, scheduled, dead, "
-                                            "oldest, workers or size is accepted");
+    const std::vector<queue_sort_key> keys = queue_sort_keys();
+    const auto key = std::ranges::find(keys, name, &queue_sort_key::name);
+    if (key == keys.end()) {
+        throw error(errc::invalid_argument,
+                    "sort: name, a state, oldest, workers or size is accepted");
     }
     return *key;
 }
@@ -47,7 +48,10 @@ std::int64_t queue_rank(const inventory& snapshot, const queue_sort_key& key,
                         const std::string& name, const queue_counts& counts)
 {
     if (key.name == "oldest") {
-        return counts.oldest_ready.value_or(clock::wall_time::max()).time_since_epoch().count();
+        return text::oldest_due(snapshot, name)
+            .value_or(clock::wall_time::max())
+            .time_since_epoch()
+            .count();
     }
     if (key.name == "workers") {
         return -static_cast<std::int64_t>(text::queue_capacity(snapshot.workers, name).workers);
@@ -62,7 +66,7 @@ std::int64_t queue_rank(const inventory& snapshot, const queue_sort_key& key,
 
 std::vector<std::string> sorted_queue_names(const page_context& ctx)
 {
-    const queue_sort_key& key = requested_sort_key(ctx);
+    const queue_sort_key key = requested_sort_key(ctx);
     std::vector<std::pair<std::int64_t, std::string_view>> ranked;
     for (const auto& [name, counts] : ctx.latest().queues) {
         if (name.find(ctx.request.query["name"]) != std::string::npos) {
@@ -84,9 +88,10 @@ std::vector<std::string> sorted_queue_names(const page_context& ctx)
 std::vector<column> with_sort_links(const page_context& ctx, std::vector<column> columns)
 {
     const bool is_reversed = ctx.request.query.find("reverse").has_value();
+    const std::vector<queue_sort_key> keys = queue_sort_keys();
     for (column& head : columns) {
-        const auto key = std::ranges::find(queue_sort_keys, head.name, &queue_sort_key::heading);
-        if (key == queue_sort_keys.end()) {
+        const auto key = std::ranges::find(keys, head.name, &queue_sort_key::heading);
+        if (key == keys.end()) {
             continue;
         }
         const bool is_current = key->name == requested_sort_key(ctx).name;

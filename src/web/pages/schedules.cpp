@@ -53,10 +53,9 @@ markup outcome_of(const schedule& entry)
     if (!entry.last_job_id) {
         return html("none yet");
     }
-    const std::string_view state =
-        entry.last_job_end
-            ? text::name_of(entry.last_job_end->outcome)
-            : text::name_of(entry.is_last_job_running ? job_state::processing : job_state::pending);
+    const std::string_view state = entry.last_job_end ? text::name_of(entry.last_job_end->outcome)
+                                   : entry.is_last_job_running ? "processing"
+                                                               : "live";
     return html(R"({} <span class="badge {}">{}</span> {})", job_link(*entry.last_job_id), state,
                 state, time_element(entry.last_job_at));
 }
@@ -199,6 +198,7 @@ asio::awaitable<reply> show_schedules(context_ptr ctx)
 
 asio::awaitable<reply> change_schedules(context_ptr ctx)
 {
+    expect_selection(ctx->request.body, {"run", "pause", "resume"});
     std::string notice = co_await do_with_schedules(ctx);
     co_return back(*ctx, std::move(notice));
 }

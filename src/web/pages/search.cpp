@@ -45,7 +45,10 @@ job_search requested_search(const page_context& ctx)
         throw error(errc::invalid_argument, "in: payloads and headers are hidden from readers");
     }
     job_search wanted{.ignores_contents = !ctx.sees_payloads()};
-    wanted.*(field->condition) = text_ref(ctx.request.query["q"]);
+    wanted.*(field->condition) = ctx.request.query.find("q");
+    if (const text::counted_state* const entry = requested_state(ctx.request.query)) {
+        wanted.state = entry->state;
+    }
     return wanted;
 }
 
@@ -76,17 +79,27 @@ markup search_form(const page_context& ctx)
                             field.name == ctx.request.query["in"] ? " selected" : "", field.label);
         }
     }
+    markup states;
+    for (const text::counted_state& entry : text::counted_states) {
+        const std::string name = to_string(entry.state);
+        states += html("<option{}>{}</option>",
+                       name == ctx.request.query["state"] ? " selected" : "", name);
+    }
     return html(R"(<h1>Search</h1><form class="filter" role="search"><label>Id or text )"
-                R"(<input type="search" name="q" size="40" value="{}" required></label> )"
-                R"(<label>Where <select name="in">{}</select></label> <button>Search</button>)"
-                R"(</form><p class="later">All queues and states, the newest jobs first. )"
-                "Case matters.{}</p>",
-                ctx.request.query["q"], choices,
+                R"(<input type="search" name="q" size="40" value="{}"></label> )"
+                R"(<label>Where <select name="in">{}</select></label> <label>State )"
+                R"(<select name="state"><option value="">Any</option>{}</select></label> )"
+                R"(<button>Search</button></form><p class="later">All queues, the newest jobs )"
+                "first. Case matters.{}</p>",
+                ctx.request.query["q"], choices, states,
                 ctx.sees_payloads() ? "" : " Payloads and headers are hidden, and not searched.");
 }
 
 markup match_table(const page_context& ctx, const search_page& found)
 {
+    if (found.empty() && found.next) {
+        return nothing("No match so far.");
+    }
     if (found.empty()) {
         return nothing(ctx.request.query.find("after") ? "Nothing more was found."
                                                        : "Nothing was found.");
@@ -97,12 +110,12 @@ markup match_table(const page_context& ctx, const search_page& found)
             job.kind.empty() ? markup()
                              : html(R"(<span class="badge">{}</span> )", beginning(job.kind, 40));
         rows += html(R"(<tr><th scope="row" class="n">{}</th><td>{}</td><td>{}</td>)"
-                     R"(<td class="wide">{}</td><td class="rest">{}{}{}</td></tr>)",
+                     R"(<td class="wide">{}</td><td class="rest">{}{}{}{}</td></tr>)",
                      job_link(job.id), queue_link(job.queue), state_badge(job),
-                     time_element(job.created_at), error_line(job), kind,
+                     time_element(job.created_at), obstacle_line(job), error_line(job), kind,
                      payload_line(ctx, job.payload));
     }
-    return table("Matches", {{"Job", "n"}, {"Queue"}, {"State"}, {"Enqueued", "wide"}, {"Payload"}},
+    return table("Matches", {{"Job", "n"}, {"Queue"}, {"State"}, {"Enqueued", "wide"}, {"Details"}},
                  rows);
 }
 
@@ -126,7 +139,7 @@ markup missing_job_note(const page_context& ctx, const search_page& found)
 {
     const form& query = ctx.request.query;
     const std::optional<std::int64_t> id = text::parse_number(query["q"]);
-    if (!id || query.find("in") || query.find("after") ||
+    if (!id || query.find("in") || query.find("state") || query.find("after") ||
         (!found.empty() && found.front().id == *id)) {
         return {};
     }
@@ -138,7 +151,7 @@ markup missing_job_note(const page_context& ctx, const search_page& found)
 asio::awaitable<reply> show_search(context_ptr ctx)
 {
     markup content = search_form(*ctx);
-    if (ctx->request.query.find("q")) {
+    if (ctx->request.query.find("q") || ctx->request.query.find("state")) {
         const search_page found = co_await search_for_a_page(ctx);
         content += html(R"({}<div id="matches">{}{}</div>)", missing_job_note(*ctx, found),
                         match_table(*ctx, found), search_extent(*ctx, found));

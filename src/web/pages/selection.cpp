@@ -2,6 +2,9 @@
 
 #include "text/percent_codes.hpp"
 #include "web/html/values.hpp"
+#include "web/pages/fields.hpp"
+
+#include <algorithm>
 
 namespace skein::web {
 
@@ -22,6 +25,20 @@ markup row_button(std::string_view command, std::string_view name, std::string_v
 markup selection_bar(std::string_view label, const markup& buttons)
 {
     return html(R"(<p class="bar">{} {}</p>)", label, buttons);
+}
+
+void expect_selection(const form& fields, std::initializer_list<std::string_view> commands)
+{
+    expect_fields(fields, commands, "picked");
+    std::vector<std::string> pressed = fields.values("do");
+    for (const std::string_view command : commands) {
+        if (!fields.values(command).empty()) {
+            pressed.emplace_back(command);
+        }
+    }
+    if (pressed.size() != 1 || std::ranges::count(commands, pressed.front()) == 0) {
+        refuse_action();
+    }
 }
 
 std::vector<std::string> names_for(std::string_view command, const form& fields)
@@ -45,6 +62,40 @@ reply confirmation(const page_context& ctx, std::string_view question, const mar
                          R"(<button class="{}">{}</button> <a href="{}">Back</a></form>)",
                          question, details, ctx.address(), fields, answer,
                          is_destructive ? "danger" : "", command, ctx.address()));
+}
+
+std::string answer_for(std::initializer_list<std::size_t> counts)
+{
+    std::string answer;
+    for (const std::size_t count : counts) {
+        answer += (answer.empty() ? "" : ",") + std::to_string(count);
+    }
+    return answer;
+}
+
+bool accepts_loss(const page_context& ctx, std::initializer_list<std::size_t> counts)
+{
+    std::string_view answer = ctx.request.body["sure"];
+    for (const std::size_t count : counts) {
+        const std::string_view digits = answer.substr(0, answer.find(','));
+        const std::size_t agreed = text::parse_number<std::size_t>(digits).value_or(0);
+        const std::size_t margin = std::max(agreed / 10, std::min<std::size_t>(agreed, 10));
+        if (count > agreed + margin) {
+            return false;
+        }
+        answer.remove_prefix(std::min(answer.size(), digits.size() + 1));
+    }
+    return true;
+}
+
+std::string answer_for_removal(const removal_effects& effects)
+{
+    return answer_for({1, effects.descendants.size(), effects.steps, effects.dependents});
+}
+
+bool accepts_removal(const page_context& ctx, const removal_effects& effects)
+{
+    return accepts_loss(ctx, {1, effects.descendants.size(), effects.steps, effects.dependents});
 }
 
 std::string done_text(std::size_t changed, std::size_t tried, std::string_view noun,

@@ -2,7 +2,10 @@
 
 #include "web/pages/page.hpp"
 
+#include <skein/inspection/workflow_info.hpp>
+
 #include <cstddef>
+#include <initializer_list>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,6 +25,9 @@ namespace skein::web {
 [[nodiscard]] markup selection_bar(std::string_view label, const markup& buttons);
 inline constexpr std::string_view picked_names = "picked*";
 
+/// Throws `errc::invalid_argument` unless such a form was sent by one button of these commands.
+void expect_selection(const form& fields, std::initializer_list<std::string_view> commands);
+
 /// Returns the names that such a form gives to a command; none if another button was pressed.
 [[nodiscard]] std::vector<std::string> names_for(std::string_view command, const form& fields);
 
@@ -34,6 +40,17 @@ inline constexpr std::string_view plain_yes = "1";
 [[nodiscard]] reply confirmation(const page_context& ctx, std::string_view question,
                                  const markup& details, std::string_view command,
                                  bool is_destructive, std::string_view answer = plain_yes);
+
+/// Returns the answer to a question that names these counts of what would be lost.
+[[nodiscard]] std::string answer_for(std::initializer_list<std::size_t> counts);
+
+/// Returns whether nothing would be lost, or the request agrees to about these counts. They may
+/// have grown a little, because a busy queue would otherwise ask again and again.
+[[nodiscard]] bool accepts_loss(const page_context& ctx, std::initializer_list<std::size_t> counts);
+
+/// Do the same for a removal of jobs, which needs an answer even if nothing else is lost.
+[[nodiscard]] std::string answer_for_removal(const removal_effects& effects);
+[[nodiscard]] bool accepts_removal(const page_context& ctx, const removal_effects& effects);
 
 /// Says what was done: "3 jobs cancelled; 1 had changed meanwhile."
 ///

@@ -1,18 +1,18 @@
 // The tab of a queue with its stored settings, and those of its concurrency keys.
 
 #include "text/capacity.hpp"
+#include "text/durations.hpp"
 #include "text/percent_codes.hpp"
 #include "text/rates.hpp"
 #include "web/html/values.hpp"
-#include "web/pages/page.hpp"
+#include "web/pages/fields.hpp"
+#include "web/pages/selection.hpp"
 
 #include <skein/error.hpp>
 #include <skein/queue_settings.hpp>
 
 #include <cstdint>
-#include <locale>
 #include <optional>
-#include <sstream>
 #include <string>
 #include <vector>
 
@@ -37,56 +37,51 @@ std::string setting_text(const std::optional<duration>& length)
     return length ? text::in_seconds(*length) + " s" : "none";
 }
 
-markup seconds_field(std::string_view name, std::string_view label,
-                     const std::optional<duration>& length)
-{
-    return html(R"(<label>{} <input name="{}" value="{}" size="8" inputmode="decimal"></label>)",
-                label, name, length ? text::in_seconds(*length) : "");
-}
-
-duration seconds_in(const form& fields, const std::string& name)
-{
-    std::istringstream digits{std::string(fields[name])};
-    digits.imbue(std::locale::classic());
-    double seconds = 0;
-    if (!(digits >> seconds) || !digits.eof()) {
-        throw error(errc::invalid_argument,
-                    name + ": give a number of seconds, such as 60 or 0.25");
-    }
-    return duration(seconds);
-}
-
 markup limit_field(std::string_view name, std::string_view label,
                    const std::optional<std::int64_t>& limit)
 {
-    return html(R"(<label>{} <input name="{}" value="{}" size="8" inputmode="numeric"></label>)",
-                label, name, limit ? std::to_string(*limit) : "");
+    return edit_field(name, label, limit ? std::to_string(*limit) : "");
+}
+
+void edit_limit(const form& fields, std::string_view name, std::optional<std::int64_t>& limit)
+{
+    if (is_edited(fields, name)) {
+        limit = fields.number(name);
+    }
 }
 
 markup rate_fields(const std::optional<paced>& rate)
 {
-    const paced shown = rate.value_or(paced(1, std::chrono::seconds{1}));
-    return html(
-        "{}{}{}",
-        limit_field("permits", "Rate: jobs", rate ? std::optional(rate->permits) : std::nullopt),
-        seconds_field("per", "In seconds", shown.per), limit_field("burst", "Burst", shown.burst));
+    const std::string shown =
+        rate ? std::to_string(rate->permits) + '/' + text::in_seconds(rate->per) + 's' : "";
+    return html("{}{}", edit_field("rate", "Rate", shown, "e.g. 5/min"),
+                edit_field("burst", "Burst", rate ? std::to_string(rate->burst) : ""));
 }
 
-/// Reads the fields of `rate_fields`.
-std::optional<paced> rate_in(const form& fields)
+/// Applies the edits of `rate_fields`.
+void edit_rate(const form& fields, std::optional<paced>& rate)
 {
-    const std::optional<std::int64_t> permits = fields.number("permits");
-    if (!permits) {
-        return std::nullopt;
+    std::optional<std::int64_t> burst = rate ? rate->burst : 1;
+    edit_limit(fields, "burst", burst);
+    if (is_edited(fields, "rate")) {
+        rate = text::parse_rate(fields["rate"]);
+        if (!rate && fields.find("rate")) {
+            throw error(errc::invalid_argument,
+                        "rate: give jobs per time, such as 100/s or 5/10min");
+        }
     }
-    return paced(*permits, seconds_in(fields, "per"), fields.number("burst").value_or(1));
+    if (rate) {
+        rate->burst = burst.value_or(1);
+    } else if (burst && is_edited(fields, "burst")) {
+        throw error(errc::invalid_argument, "burst: it needs a rate");
+    }
 }
 
 markup settings_form(const page_context& ctx, const markup& fields, const markup& save)
 {
-    return html(R"(<form method="post" action="{}" class="change">{}<p>{}</p></form>)"
-                R"(<p class="remark">An empty limit or number of jobs lifts that setting.</p>)",
-                ctx.address(), fields, save);
+    return html(R"({}<p class="remark">Only the fields that you edit are saved. )"
+                "To lift a setting, clear its field.</p>",
+                edit_form(ctx, fields, save));
 }
 
 markup capacity_facts(const queue_settings& settings, const queue_usage& usage)
@@ -111,39 +106,57 @@ markup capacity_fields(const queue_settings& settings)
                          policy == settings.when_full ? html(" selected") : markup(),
                          text::name_of(policy));
     }
-    return html(R"({}{}<label>When full <select name="when_full">{}</select></label>{})",
+    return html(R"({}{}<label>When full <select name="when_full">{}</select></label>{}{})",
                 limit_field("max_jobs", "Capacity: jobs", settings.max_jobs),
                 limit_field("max_bytes", "Bytes", settings.max_bytes), policies,
+                digest_field("when_full", text::name_of(settings.when_full)),
                 limit_field("max_dead_letters", "Dead letters", settings.max_dead_letters));
 }
 
-/// Reads the form of a queue. The policy is lifted together with the last limit that it applies to.
-queue_settings queue_settings_in(const form& fields)
+/// Applies the edits of a queue's form. The policy is lifted with the last limit that it applies
+/// to.
+queue_settings with_edits(queue_settings settings, const form& fields)
 {
-    queue_settings settings{.concurrency = fields.number("concurrency"),
-                            .key_concurrency = fields.number("key_concurrency"),
-                            .rate = rate_in(fields),
-                            .max_jobs = fields.number("max_jobs"),
-                            .max_bytes = fields.number("max_bytes"),
-                            .max_dead_letters = fields.number("max_dead_letters")};
-    if (!fields["keep_finished"].empty()) {
-        settings.keep_finished = seconds_in(fields, "keep_finished");
+    expect_fields(fields, {"concurrency", "key_concurrency", "rate", "burst", "max_jobs",
+                           "max_bytes", "when_full", "max_dead_letters", "keep_finished"});
+    edit_limit(fields, "concurrency", settings.concurrency);
+    edit_limit(fields, "key_concurrency", settings.key_concurrency);
+    edit_rate(fields, settings.rate);
+    edit_limit(fields, "max_jobs", settings.max_jobs);
+    edit_limit(fields, "max_bytes", settings.max_bytes);
+    edit_limit(fields, "max_dead_letters", settings.max_dead_letters);
+    if (is_edited(fields, "keep_finished")) {
+        settings.keep_finished = duration_in(fields, "keep_finished");
     }
-    if (settings.max_jobs || settings.max_bytes) {
+    if (is_edited(fields, "when_full")) {
         const std::optional<overflow_policy> policy =
             text::parse_overflow_policy(fields["when_full"]);
         if (!policy) {
-            throw error(errc::invalid_argument, "when_full: give wait, refuse or drop_oldest");
+            throw error(errc::invalid_argument, "when_full: choose one of the listed policies");
         }
         settings.when_full = *policy;
+    } else if (!settings.max_jobs && !settings.max_bytes) {
+        settings.when_full = overflow_policy::wait;
     }
+    return settings;
+}
+
+key_settings with_edits(key_settings settings, const form& fields)
+{
+    expect_fields(fields, {"key", "concurrency", "rate", "burst"});
+    if (fields.values("key").empty()) {
+        throw error(errc::invalid_argument, "key: it is missing");
+    }
+    edit_limit(fields, "concurrency", settings.concurrency);
+    edit_rate(fields, settings.rate);
     return settings;
 }
 
 markup queue_section(const page_context& ctx, const queue_settings& settings,
                      const queue_usage& usage)
 {
-    markup section = html(R"(<dl class="facts"><div><dt>Concurrency</dt><dd>{}</dd></div>)"
+    markup section = html(R"(<dl id="stored" class="facts" data-live>)"
+                          R"(<div><dt>Concurrency</dt><dd>{}</dd></div>)"
                           R"(<div><dt>Concurrency of each key</dt><dd>{}</dd></div>)"
                           R"(<div><dt>Rate</dt><dd>{}</dd></div>{})"
                           R"(<div><dt>Keep finished jobs</dt><dd>{}</dd></div></dl>)",
@@ -155,7 +168,10 @@ markup queue_section(const page_context& ctx, const queue_settings& settings,
         fields += limit_field("key_concurrency", "Concurrency per key", settings.key_concurrency);
         fields += rate_fields(settings.rate);
         fields += capacity_fields(settings);
-        fields += seconds_field("keep_finished", "Keep finished: seconds", settings.keep_finished);
+        fields += edit_field(
+            "keep_finished", "Keep finished",
+            settings.keep_finished ? text::in_seconds(*settings.keep_finished) + 's' : "",
+            "e.g. 7d");
         section += settings_form(ctx, fields, button("do", "configure", "Save"));
     }
     return section;
@@ -200,12 +216,45 @@ markup key_form(const page_context& ctx, const std::optional<configured_key>& ch
     return settings_form(ctx, fields, button("do", "configure key", "Save the key"));
 }
 
-/// Returns the settings that queues and keys have in common, for the audit log.
-template <class Settings>
-std::string audit_text(const Settings& settings)
+/// Logs the edited fields, and returns to the page.
+reply report_settings(const page_context& ctx, bool has_changed)
 {
-    return "concurrency=" + setting_text(settings.concurrency) +
-           " rate=" + setting_text(settings.rate);
+    const form& fields = ctx.request.body;
+    std::string target = "queue " + std::string(ctx.request.query["name"]) + ':';
+    for (const std::string& key : fields.values("key")) {
+        target += " key " + key + ':';
+    }
+    for (const auto& [name, value] : fields.fields()) {
+        if (name != "key" && !is_control_field(name) && is_edited(fields, name)) {
+            target += ' ' + name + '=' + (value.empty() ? "none" : value);
+        }
+    }
+    log_change(ctx, fields["do"], target, has_changed ? 1 : 0);
+    return back(ctx, has_changed ? "The settings are saved. Jobs that are processing continue."
+                                 : "Nothing was changed.");
+}
+
+bool edits_capacity(const form& fields)
+{
+    return is_edited(fields, "max_jobs") || is_edited(fields, "max_bytes") ||
+           is_edited(fields, "when_full") || is_edited(fields, "max_dead_letters");
+}
+
+/// Returns a question if more would be dropped than the request has agreed to.
+std::optional<reply> excess_question(const page_context& ctx, const queue_excess& excess)
+{
+    if (accepts_loss(ctx, {excess.jobs, excess.dead_letters})) {
+        return std::nullopt;
+    }
+    std::string loss = excess.jobs == 0 ? "" : counted(excess.jobs, "job");
+    if (excess.dead_letters != 0) {
+        loss += (loss.empty() ? "" : " and ") + counted(excess.dead_letters, "dead letter");
+    }
+    return confirmation(ctx, "Drop " + loss + '?',
+                        html("<p>The queue {} holds more than these settings allow. The oldest "
+                             "are dropped as new ones arrive, and cannot be restored.</p>",
+                             queue_link(ctx.request.query["name"])),
+                        "Save and drop", true, answer_for({excess.jobs, excess.dead_letters}));
 }
 
 } // namespace
@@ -235,32 +284,29 @@ asio::awaitable<reply> change_settings(context_ptr ctx)
     const form& fields = ctx->request.body;
     const std::string_view action = fields["do"];
     const skein::queue queue = ctx->monitor->db.queue(ctx->request.query["name"]);
-    std::string target = "queue " + std::string(queue.name()) + ": ";
-    bool has_changed = false;
-    if (action == "configure") {
-        const queue_settings settings = queue_settings_in(fields);
-        has_changed = co_await queue.replace_settings(settings);
-        target += "key_concurrency=" + setting_text(settings.key_concurrency) + ' ' +
-                  audit_text(settings);
-        if (text::has_capacity(settings)) {
-            target += " max_jobs=" + setting_text(settings.max_jobs) +
-                      " max_bytes=" + setting_text(settings.max_bytes) +
-                      " when_full=" + std::string(text::name_of(settings.when_full)) +
-                      " max_dead_letters=" + setting_text(settings.max_dead_letters);
-        }
-        if (settings.keep_finished) {
-            target += " keep_finished=" + setting_text(settings.keep_finished);
-        }
-    } else if (action == "configure key") {
-        const key_settings settings{.concurrency = fields.number("concurrency"),
-                                    .rate = rate_in(fields)};
-        has_changed = co_await queue.replace_settings(fields["key"], settings);
-        target += "key " + std::string(fields["key"]) + ": " + audit_text(settings);
-    } else {
-        co_return message_page(*ctx, 400, "Unknown action", "This page has no such button.");
+    if (action == "configure key") {
+        const key_settings stored = co_await queue.settings(fields["key"]);
+        const key_settings edited = with_edits(stored, fields);
+        const bool has_changed = co_await queue.replace_settings(fields["key"], edited);
+        co_return report_settings(*ctx, has_changed);
     }
-    log_change(*ctx, action, target, has_changed ? 1 : 0);
-    co_return back(*ctx, "The settings are saved. Jobs that are processing continue.");
+    if (action != "configure") {
+        refuse_action();
+    }
+    queue_settings stored = co_await queue.settings();
+    queue_settings edited = with_edits(stored, fields);
+    // Counting can take a while. If somebody changes the settings meanwhile, start from theirs.
+    for (std::optional<queue_settings> checked; edits_capacity(fields) && checked != edited;) {
+        const queue_excess excess = co_await queue.count_excess(edited);
+        if (std::optional<reply> question = excess_question(*ctx, excess)) {
+            co_return std::move(*question);
+        }
+        checked = edited;
+        stored = co_await queue.settings();
+        edited = with_edits(stored, fields);
+    }
+    const bool has_changed = co_await queue.replace_settings(edited);
+    co_return report_settings(*ctx, has_changed);
 }
 
 } // namespace skein::web

@@ -1,4 +1,5 @@
 #include "web/html/values.hpp"
+#include "web/pages/fields.hpp"
 #include "web/pages/page.hpp"
 
 #include <algorithm>
@@ -66,6 +67,10 @@ asio::awaitable<reply> show_task(context_ptr ctx)
 
 asio::awaitable<reply> change_task(context_ptr ctx)
 {
+    expect_fields(ctx->request.body);
+    if (ctx->request.body["do"] != "stop") {
+        refuse_action();
+    }
     bulk_task* const task = ctx->monitor->find_task(ctx->request.query.number("id").value_or(0));
     if (task != nullptr) {
         log_change(*ctx, "stop " + task->audit.action, task->audit.target, is_open(*task) ? 1 : 0);

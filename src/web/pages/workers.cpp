@@ -40,10 +40,13 @@ markup jobs_of(const worker_info& worker)
 
 markup worker_row(const worker_info& worker)
 {
-    return html(R"(<tr><th scope="row">{}<span class="later">{}, pid {}, skein {}</span></th>)"
+    const markup outage =
+        worker.outage ? html(R"(<span class="badge warning">outage</span> {})", *worker.outage)
+                      : markup();
+    return html(R"(<tr><th scope="row">{}<span class="later">{}, pid {}, skein {}</span>{}</th>)"
                 R"(<td><span class="badge {}">{}</span></td><td>{}</td><td class="n">{} of {}</td>)"
                 R"(<td>{}</td>{}{}<td class="wide">{}</td><td>{}</td></tr>)",
-                preview(worker.name), worker.host, worker.pid, worker.version,
+                preview(worker.name), worker.host, worker.pid, worker.version, outage,
                 text::state_of(worker), text::state_of(worker), sources_of(worker),
                 worker.busy_slots, worker.slots, jobs_of(worker),
                 number_cell(static_cast<std::size_t>(worker.finished), "wide"),

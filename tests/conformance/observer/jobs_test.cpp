@@ -1,6 +1,9 @@
 #include "conformance/observer/observer_fixture.hpp"
 #include "support/gate.hpp"
 
+#include <skein/json.hpp>
+#include <skein/testing/drain.hpp>
+#include <skein/throttled.hpp>
 #include <skein/worker.hpp>
 
 #include <array>
@@ -269,6 +272,24 @@ TEST_F(ObservedJobs, AreNotReportedWhenTheirTransactionFails)
     EXPECT_TRUE(bad.has_failed());
     const std::string id = std::to_string(before.result().id); // a server works in any order
     EXPECT_THAT(take_deeds(), ElementsAre("enqueued q#" + id + " by program"));
+}
+
+TEST_F(ObservedJobs, AreSuspendedByWaitsAndHeldByRateLimits)
+{
+    const auto waits = [](job& held) -> asio::awaitable<void> {
+        if (held.id() == 1) {
+            co_await held.sleep("nap", 1min);
+        }
+        co_await held.wait_for<int>("go", forever);
+    };
+    db_.run(queue_.enqueue_many(std::vector<std::string>(3, "null")));
+    const rate_limit limit = db_.database().rate_limit("api", paced(1, 1h, 2));
+    EXPECT_EQ(db_.run(skein::testing::drain(queue_, throttled(limit, waits))),
+              (skein::testing::drain_counts{.held = 1, .suspended = 2}));
+    EXPECT_THAT(take_deeds(),
+                ::testing::IsSupersetOf({"suspended q#1 attempt 1 held 0 ms in sleep nap for 60 s",
+                                         "suspended q#2 attempt 1 held 0 ms in signal go",
+                                         "held q#3 attempt 1 held 0 ms by api"}));
 }
 
 } // namespace

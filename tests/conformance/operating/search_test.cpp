@@ -60,6 +60,17 @@ TEST_F(JobSearch, CoversEveryQueueAndStateNewestFirst)
     EXPECT_THAT(found({.text = "ann"}), ElementsAre(6, 4, 3, 2, 1));
     EXPECT_THAT(found({.queue = "q", .payload_contains = "ann"}), ElementsAre(4, 3, 2, 1));
     EXPECT_EQ(step({.error_contains = "no"}).at(0).state, job_state::dead);
+
+    const std::vector<std::int64_t> delayed{4};
+    enqueue("7", {.after = delayed});
+    db_.run(db_.database().queue("other").pause());
+    using enum job_state;
+    std::int64_t id = 0;
+    for (const job_state state :
+         {finished, dead, processing, scheduled, pending, held, suspended}) {
+        EXPECT_THAT(found({.state = state}), ElementsAre(++id));
+    }
+    EXPECT_THAT(found({.text = "4", .state = dead}), IsEmpty());
 }
 
 TEST_F(JobSearch, MatchesEachFieldAloneOrAllAtOnce)
@@ -133,6 +144,26 @@ TEST_F(JobSearch, RefusesWrongArguments)
     support::expect_refused("after", [&] { step({}, {.after = "x"}); });
     support::expect_refused("ignores_contents",
                             [&] { step({.ignores_contents = true, .payload_contains = "x"}); });
+}
+
+TEST_F(JobSearch, AndEveryFilterMatchPayloadsAsStoredAndDecoded)
+{
+    const dead_letters letters = queue_.dead_letters();
+    enqueue(R"("M\u00f6ller a\\/b")", {.due = 1h});
+    for (const char* part : {"Müller", R"(M\u00fc)", "a/b", R"(€ "x")", R"(€ \"x)", "😀", "Ann"}) {
+        SCOPED_TRACE(part);
+        const std::int64_t id = enqueue(R"("M\u00fcller a\/b \u20AC \"x\" \ud83d\ude00 \u0041nn")");
+        EXPECT_THAT(found({.text = part}), ElementsAre(id));
+        EXPECT_THAT(found({.payload_contains = part}), ElementsAre(id));
+        EXPECT_THAT(ids_of(db_.run(queue_.list({.payload_contains = part}))), ElementsAre(id));
+        EXPECT_EQ(db_.run(queue_.change_many({.payload_contains = part}, {.priority = 1})), 1U);
+        EXPECT_TRUE(db_.run(claim().fail("no")));
+        EXPECT_EQ(db_.run(letters.count({.payload_contains = part})), 1U);
+        EXPECT_EQ(db_.run(letters.purge_many({.payload_contains = "Möller"})), 0U);
+        EXPECT_EQ(db_.run(letters.redrive_many({.payload_contains = part})), 1U);
+        EXPECT_EQ(db_.run(queue_.cancel_many({.payload_contains = part})), 1U);
+    }
+    EXPECT_EQ(db_.run(queue_.count({.payload_contains = R"(Möller a\/b)"})), 1U);
 }
 
 } // namespace

@@ -257,9 +257,10 @@ TEST_F(Thresholds, LowerTheSeverityOfABacklogCausedByASetting)
     const auto handler = [this](job&) { return gate_.pass(); };
     auto run = db_.launch(skein::run(queue_, handler, {.concurrency = 4}));
     db_.pass(10s, 1s);
-    EXPECT_THAT(check({.max_job_age = 5s}),
-                ElementsAre("info: the queue \"q\" has a backlog of 1 job behind its limit of 1: a "
-                            "job has waited for 10 s"));
+    EXPECT_THAT(
+        check({.max_job_age = 5s}),
+        ElementsAre("warning: the queue \"q\" has a backlog of 1 job behind its limit of 1: a "
+                    "job has waited for 10 s"));
     db_.run(queue_.replace_settings({.rate = paced(1, 1h)}));
     enqueue();
     db_.pass(11s, 1s);

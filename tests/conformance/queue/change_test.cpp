@@ -97,7 +97,7 @@ TEST_F(Changing, AJobOfAPausedQueueIsChangedAndStaysHeld)
     EXPECT_TRUE(db_.run(queue_.change(id, {.payload = "2", .priority = 5, .due = 10s})));
     const std::optional<job_info> info = db_.run(queue_.find(id));
     ASSERT_TRUE(info);
-    EXPECT_TRUE(info->is_held);
+    EXPECT_EQ(info->state, job_state::held);
     EXPECT_EQ(info->run_at, clock::wall_time{110s});
     EXPECT_FALSE(db_.run(queue_.try_claim()));
 

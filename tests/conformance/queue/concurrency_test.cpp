@@ -208,17 +208,16 @@ TEST_F(Concurrency, HeldJobIsReportedAsScheduledAndHeld)
 
     const std::optional<job_info> info = db_.run(queue_.find(held));
     ASSERT_TRUE(info);
-    EXPECT_TRUE(info->is_held);
-    EXPECT_EQ(info->state, job_state::scheduled);
+    EXPECT_EQ(info->state, job_state::held);
     EXPECT_EQ(info->run_at, clock::wall_time{100s});
     const queue_counts counts = db_.run(queue_.counts());
     EXPECT_EQ(counts.pending, 1U);
-    EXPECT_EQ(counts.scheduled, 1U);
+    EXPECT_EQ(counts.scheduled, 0U);
     EXPECT_EQ(counts.held, 1U);
     EXPECT_FALSE(counts.next_due);
-    const auto listed = db_.run(queue_.list({.state = live_state::scheduled}));
+    const auto listed = db_.run(queue_.list({.state = live_state::held}));
     ASSERT_EQ(listed.size(), 1U);
-    EXPECT_TRUE(listed.front().is_held);
+    EXPECT_EQ(listed.front().state, job_state::held);
 }
 
 TEST_F(Concurrency, LimitsMustBePositive)

@@ -153,7 +153,7 @@ TEST_F(QueueInspection, CountsNothingInAnEmptyQueue)
 {
     db_.run(db_.database().queue("another").enqueue("1"));
     const queue_counts all = counts();
-    EXPECT_EQ(all.pending + all.scheduled + all.processing + all.lapsed + all.dead, 0U);
+    EXPECT_EQ(all.live() + all.lapsed + all.dead, 0U);
     EXPECT_EQ(all.oldest_ready, std::nullopt);
     EXPECT_EQ(all.next_due, std::nullopt);
 }

@@ -126,7 +126,8 @@ TEST_F(QueueList, ListsTheJobsThatAFilterSelects)
     const std::int64_t unique = enqueue("[\"carl\"]", {.due = 1h, .unique = {.key = "carl"}});
     const auto listed = [&](job_filter filter) { return ids_of(db_.run(queue_.list(filter))); };
     EXPECT_THAT(listed({}), ElementsAre(unique, held, old, limited));
-    EXPECT_THAT(listed({.state = live_state::scheduled}), ElementsAre(unique, held));
+    EXPECT_THAT(listed({.state = live_state::scheduled}), ElementsAre(unique));
+    EXPECT_THAT(listed({.state = live_state::held}), ElementsAre(held));
     EXPECT_THAT(listed({.unique_key = "carl"}), ElementsAre(unique));
     EXPECT_THAT(listed({.concurrency_key = "bob"}), ElementsAre(held, limited));
     EXPECT_THAT(listed({.state = live_state::pending, .concurrency_key = "bob"}),

@@ -103,7 +103,7 @@ TEST_F(Pausing, ALapsedLeaseIsNotClaimed)
     db_.advance(1h);
 
     EXPECT_FALSE(waiting.is_done());
-    EXPECT_EQ(state_of(id), "scheduled");
+    EXPECT_EQ(state_of(id), "held");
     EXPECT_FALSE(db_.run(first.ack()));
 
     EXPECT_TRUE(db_.run(queue_.resume()));
@@ -118,7 +118,7 @@ TEST_F(Pausing, DelaysGoOnMeanwhile)
     EXPECT_TRUE(db_.run(queue_.pause()));
     const std::optional<job_info> info = db_.run(queue_.find(1));
     ASSERT_TRUE(info);
-    EXPECT_TRUE(info->is_held);
+    EXPECT_EQ(info->state, job_state::held);
     EXPECT_EQ(info->run_at, clock::wall_time{110s});
     EXPECT_FALSE(db_.run(queue_.next_due()));
     db_.advance(10s);
@@ -173,7 +173,7 @@ TEST_F(Pausing, PausesAQueue)
     EXPECT_TRUE(db_.run(queue_.is_paused()));
     const std::int64_t added = enqueue("3");
     EXPECT_EQ(db_.run(queue_.counts()).held, 3U);
-    EXPECT_TRUE(info_of(due).is_held);
+    EXPECT_EQ(info_of(due).state, job_state::held);
     EXPECT_EQ(info_of(later).run_at, db_.now() + 5s);
     auto waiting = db_.launch(queue_.claim());
     db_.advance(10s);
@@ -181,7 +181,7 @@ TEST_F(Pausing, PausesAQueue)
     EXPECT_TRUE(db_.run(queue_.resume()));
     EXPECT_FALSE(db_.run(queue_.resume()));
     EXPECT_EQ(waiting.result().id(), due);
-    EXPECT_FALSE(info_of(added).is_held);
+    EXPECT_NE(info_of(added).state, job_state::held);
 }
 
 } // namespace

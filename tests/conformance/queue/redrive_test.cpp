@@ -1,4 +1,5 @@
 #include "conformance/queue/dead_letter_fixture.hpp"
+#include "support/refusal.hpp"
 
 #include <skein/dead_letters.hpp>
 #include <skein/results.hpp>
@@ -213,6 +214,37 @@ TEST_F(RedrivenJobs, KeepTheScopeOfAKeyThatAnotherJobHadMeanwhile)
     EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(id)));
     const job running = claim();
     EXPECT_FALSE(db_.run(queue_.enqueue("3", unique)).is_created());
+}
+
+TEST_F(RedrivenJobs, TakeANewPayloadAndKeepTheirCheckpointOnlyWithSteps)
+{
+    for (const bool has_step : {false, true}) {
+        const std::int64_t id = enqueue("1");
+        job first = claim();
+        if (has_step) {
+            db_.run(first.step("charge", [] {}));
+        }
+        EXPECT_TRUE(db_.run(first.save_checkpoint("7")));
+        EXPECT_TRUE(db_.run(first.fail("no")));
+        EXPECT_TRUE(db_.run(letters_.redrive(id, "2")));
+        EXPECT_FALSE(db_.run(letters_.redrive(id, "3")));
+        job again = claim();
+        EXPECT_EQ(again.payload(), "2");
+        EXPECT_EQ(again.checkpoint().has_value(), has_step);
+        EXPECT_EQ(db_.run(db_.database().find_workflow(id)).steps.size(), has_step ? 1U : 0U);
+        EXPECT_TRUE(db_.run(again.ack()));
+    }
+}
+
+TEST_F(RedrivenJobs, StayAsTheyWereIfTheNewPayloadIsRefused)
+{
+    const std::int64_t id = die();
+    db_.run(queue_.replace_settings({.max_bytes = 4}));
+    support::expect_refused(errc::invalid_payload, "JSON",
+                            [&] { db_.run(letters_.redrive(id, "{")); });
+    support::expect_refused(errc::queue_full, "'q'",
+                            [&] { db_.run(letters_.redrive(id, "12345")); });
+    EXPECT_EQ(db_.run(letters_.find(id)).value().payload, "[1]");
 }
 
 } // namespace

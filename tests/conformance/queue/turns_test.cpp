@@ -94,7 +94,7 @@ TEST_F(KeysTakeTurns, ReleasedJobShowsItsRealDueTime)
 
     const job_info released = info_of(ids_["a2"]);
     EXPECT_EQ(released.state, job_state::pending);
-    EXPECT_FALSE(released.is_held);
+    EXPECT_NE(released.state, job_state::held);
     EXPECT_EQ(released.run_at, support::at(100));
     EXPECT_EQ(counts().pending, 1U);
     EXPECT_EQ(counts().oldest_ready, support::at(100));

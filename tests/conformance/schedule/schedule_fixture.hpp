@@ -41,7 +41,7 @@ protected:
     {
         std::size_t count = 0;
         for (const auto& [name, queue_state] : db_.run(db_.database().queues())) {
-            count += queue_state.pending + queue_state.scheduled + queue_state.processing;
+            count += queue_state.live();
         }
         return count;
     }

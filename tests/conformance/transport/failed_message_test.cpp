@@ -80,6 +80,15 @@ TEST_F(FailedMessage, IsRedrivenToTheEndOfItsGroupAsItWas)
     EXPECT_EQ(claim_payload(), "2");
 }
 
+TEST_F(FailedMessage, CanBeRedrivenWithANewPayload)
+{
+    publish("g", "not JSON");
+    EXPECT_TRUE(db_.run(claim().fail("no", to_dead_letters{"q"})));
+    const std::int64_t id = db_.run(queue_.dead_letters().list()).at(0).id;
+    EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(id, "[2]")));
+    EXPECT_EQ(claim().payload(), "[2]");
+}
+
 TEST_F(FailedMessage, RecreatesItsGroupIfAndWhenItsRedriveCommits)
 {
     db_.run(transport_.publish("g", "1", {.priority = 3, .routing_key = "eu"}));

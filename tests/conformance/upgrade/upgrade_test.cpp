@@ -58,7 +58,7 @@ TEST_P(StoredDatabase, IsReadWithoutAChange)
     EXPECT_EQ(db_.run(database_.queue("limited").settings()), queue_settings());
     EXPECT_THAT(db_.run(database_.queue("limited").configured_keys()), IsEmpty());
     const job_info held =
-        db_.run(database_.queue("limited").list({.state = live_state::scheduled})).at(0);
+        db_.run(database_.queue("limited").list({.state = live_state::held})).at(0);
     EXPECT_FALSE(db_.run(database_.explain_job(held.id)).reasons.empty());
     static_cast<void>(db_.run(database_.check()));
 
@@ -408,7 +408,7 @@ TEST_P(StoredWorkers, ThrottledJobsStillRunAtTheirRate)
     auto worker = db_.launch(skein::run(jobs, handler));
     for (const std::size_t waiting : {2U, 1U, 0U}) {
         const queue_counts counts = db_.run(jobs.counts());
-        EXPECT_EQ(counts.pending + counts.scheduled, waiting);
+        EXPECT_EQ(counts.live() - counts.processing, waiting);
         db_.pass(1h, 5min);
     }
     worker.cancel();

@@ -217,7 +217,7 @@ TEST_F(BatchWorker, SuspendsOnlyTheJobThatWaits)
             }
         }
     };
-    EXPECT_EQ(drain_batches(), (skein::testing::drain_counts{.finished = 2, .snoozed = 2}));
+    EXPECT_EQ(drain_batches(), (skein::testing::drain_counts{.finished = 2, .suspended = 2}));
     EXPECT_THAT(batches_, ElementsAre("1 2 3 4", "2 3 4"));
     EXPECT_THAT(db_.warnings(), IsEmpty());
 }
@@ -234,7 +234,7 @@ TEST_F(BatchWorker, SuspensionThatEscapesCostsTheOtherJobsNoClaim)
         }
         co_await jobs[0].job().sleep("nap", 1h);
     };
-    EXPECT_EQ(drain_batches().snoozed, 4U);
+    EXPECT_EQ(drain_batches().suspended, 4U);
     EXPECT_THAT(batches_, ElementsAre("1 2 3 4", "2 3 4", "3", "4"));
     EXPECT_EQ(effects, 4);
 }

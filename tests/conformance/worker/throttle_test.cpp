@@ -112,7 +112,7 @@ TEST_F(Throttle, DelaysNoOtherKeyAndUsesNeitherAttemptsNorTheTimeLimit)
     auto run = start(limited(paced(1, 2s)), {.time_limit = 1s});
     EXPECT_THAT(hosts_["a"].times, ElementsAre(0));
     EXPECT_THAT(hosts_["b"].times, ElementsAre(0));
-    EXPECT_EQ(counts().scheduled, 39);
+    EXPECT_EQ(counts().held, 39);
     db_.pass(78s, 1s);
     EXPECT_THAT(hosts_["a"].times, SizeIs(40));
     EXPECT_EQ(shortest_gap("a"), 2000);
@@ -252,7 +252,7 @@ TEST_F(Throttle, AllJobsShareOneLimitIfThereIsNoKey)
     add("b", 1);
     const rate_limit limit = db_.database().rate_limit("all", paced(1, 2s));
     const auto handler = throttled(limit, fetch());
-    EXPECT_EQ(db_.run(drain(queue_, handler)), (drain_counts{.finished = 1, .snoozed = 1}));
+    EXPECT_EQ(db_.run(drain(queue_, handler)), (drain_counts{.finished = 1, .held = 1}));
     EXPECT_FALSE(db_.run(limit.try_take()));
 }
 
@@ -301,7 +301,7 @@ TEST_F(Throttle, SpeedsUpJobsThatASlowerWorkerHasLeftWaiting)
         start(throttled(db_.database().rate_limit("hosts", paced(1, 1s)), host, wait_at_gate),
               {.concurrency = 1});
     add("a", 2);
-    EXPECT_EQ(db_.run(drain(queue_, limited(paced(1, 1h)))).snoozed, 1);
+    EXPECT_EQ(db_.run(drain(queue_, limited(paced(1, 1h)))).held, 1);
     gate_.open();
     db_.pass(30s, 10s);
     EXPECT_EQ(live_jobs(), 0);
@@ -384,8 +384,8 @@ TEST_F(Throttle, LetsWaitingJobsBeChangedAndExpire)
     db_.run(drain(queue_, handler));
     EXPECT_TRUE(db_.run(queue_.change(delayed, {.due = 1h})));
     EXPECT_TRUE(db_.run(queue_.change(changed, {.priority = 5})));
-    EXPECT_FALSE(info_of(delayed).is_held);
-    EXPECT_TRUE(info_of(changed).is_held);
+    EXPECT_NE(info_of(delayed).state, job_state::held);
+    EXPECT_EQ(info_of(changed).state, job_state::held);
 
     db_.advance(20s);
     EXPECT_EQ(db_.run(drain(queue_, handler)), drain_counts{.finished = 1});
@@ -455,11 +455,10 @@ TEST_F(Throttle, TakesItsKeyFromABaseOfThePayloadOrFromAMemberFunction)
         return db_.run(drain(queue_, handlers(throttled(limit, key, answer))));
     };
     const auto host_of = [](const addressed& target) { return target.host; };
-    EXPECT_EQ(drain_with("member", &ping_call::host), (drain_counts{.finished = 3, .snoozed = 1}));
-    EXPECT_EQ(drain_with("function", host_of), (drain_counts{.finished = 3, .snoozed = 1}));
-    EXPECT_EQ(drain_with("method", &ping_call::domain),
-              (drain_counts{.finished = 2, .snoozed = 2}));
-    EXPECT_EQ(drain_with("of_job", &job::queue), (drain_counts{.finished = 1, .snoozed = 3}));
+    EXPECT_EQ(drain_with("member", &ping_call::host), (drain_counts{.finished = 3, .held = 1}));
+    EXPECT_EQ(drain_with("function", host_of), (drain_counts{.finished = 3, .held = 1}));
+    EXPECT_EQ(drain_with("method", &ping_call::domain), (drain_counts{.finished = 2, .held = 2}));
+    EXPECT_EQ(drain_with("of_job", &job::queue), (drain_counts{.finished = 1, .held = 3}));
 }
 
 TEST_F(Throttle, TakesLongKeysOfAnyBytes)
@@ -478,10 +477,10 @@ TEST_F(Throttle, SurvivesTheLongestPeriods)
     add("a", 8);
     add("b", 8);
     EXPECT_EQ(db_.run(drain(queue_, limited(paced(1, duration::max())))),
-              (drain_counts{.finished = 2, .snoozed = 14}));
+              (drain_counts{.finished = 2, .held = 14}));
     add("c", 8);
     EXPECT_EQ(db_.run(drain(queue_, limited(fixed_window(1, 1e12s)))),
-              (drain_counts{.finished = 1, .snoozed = 7}));
+              (drain_counts{.finished = 1, .held = 7}));
 }
 
 TEST_F(Throttle, MakesADeadLetterOfAPayloadWithoutAKey)
@@ -512,7 +511,7 @@ TEST_F(Throttle, WorksForOneKindAmongOthers)
     }
     const auto unlimited = fetch();
     const auto handler = handlers(on("limited", limited(paced(1, 2s))), on("free", unlimited));
-    EXPECT_EQ(db_.run(drain(queue_, handler)), (drain_counts{.finished = 3, .snoozed = 1}));
+    EXPECT_EQ(db_.run(drain(queue_, handler)), (drain_counts{.finished = 3, .held = 1}));
 }
 
 TEST_F(Throttle, TakesItsKindFromATypedHandlerWhichMayBeAPlainFunction)

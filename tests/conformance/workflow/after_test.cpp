@@ -28,7 +28,7 @@ protected:
 TEST_F(AfterOtherJobs, AJobIsHeldUntilAllHaveFinished)
 {
     const std::int64_t id = enqueue("1", {.after = both_});
-    EXPECT_TRUE(info_of(id).is_held);
+    EXPECT_EQ(info_of(id).state, job_state::suspended);
     EXPECT_EQ(info_of(id).run_at, db_.now());
     EXPECT_THAT(reason_of(id, reason_kind::awaits_jobs), HasSubstr("the end of 2 jobs"));
     EXPECT_THAT(findings(), HasSubstr("1 job waits for other jobs"));
@@ -155,7 +155,7 @@ TEST_F(AfterOtherJobs, ARedrivenJobWaitsAgainOrDiesAgain)
     EXPECT_TRUE(db_.run(others_.dead_letters().redrive(both_[0])));
     EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(id)));
     EXPECT_TRUE(is_empty());
-    EXPECT_EQ(state_of(id), "scheduled");
+    EXPECT_EQ(state_of(id), "suspended");
     finish_other();
     EXPECT_THAT(serve(), ElementsAre("1"));
 }

@@ -46,8 +46,8 @@ TEST_F(Children, AreEnqueuedOnceAndWakeTheirParentOnceWithTheirResults)
 {
     const std::int64_t parent = enqueue("1", {.max_attempts = 1});
     EXPECT_EQ(work(), one_suspended);
-    EXPECT_THAT(info_of(parent).holds, ElementsAre(job_hold{hold_reason::other_jobs}));
-    EXPECT_EQ(counts().held, 1U);
+    EXPECT_EQ(info_of(parent).wait.value().kind, step_kind::jobs);
+    EXPECT_EQ(counts().suspended, 1U);
     finish_other();
     EXPECT_EQ(work_after(1h), nothing);
     const auto tenfold = [](int number) -> asio::awaitable<int> { co_return 10 * number; };
@@ -167,7 +167,7 @@ TEST_F(Children, AreSharedThroughAUniqueKey)
 {
     children_ = {{"1", {.unique = {.key = "logo"}}}};
     const job_ids parents{enqueue(), enqueue()};
-    EXPECT_EQ(work().snoozed, 2U);
+    EXPECT_EQ(work().suspended, 2U);
     EXPECT_EQ(workflow_of(ids_[0]).parent, parents[0]);
     EXPECT_THAT(workflow_of(ids_[0]).dependents, ElementsAre(parents[1]));
     finish_other();
@@ -271,7 +271,7 @@ TEST_F(Children, AreEnqueuedAgainOnlyIfTheParentStartsOver)
 {
     const std::int64_t parent = enqueue("1");
     EXPECT_EQ(work(), one_suspended);
-    EXPECT_TRUE(db_.run(queue_.change(parent, {.payload = "2", .priority = 1, .due = 0s})));
+    EXPECT_TRUE(db_.run(queue_.change(parent, {.payload = "2", .priority = 1})));
     EXPECT_EQ(work(), nothing);
     EXPECT_TRUE(db_.run(queue_.change(parent, {.starts_over = true})));
     EXPECT_EQ(work(), one_suspended);

@@ -51,7 +51,7 @@ TEST_F(Signals, WakeAllWhoWaitForThemInAnyQueueAndNobodyElse)
     enqueue();
     enqueue("1", {.concurrency = {.key = "tenant"}});
     enqueue("2", {.concurrency = {.key = "tenant"}});
-    EXPECT_EQ(work().snoozed, 3U);
+    EXPECT_EQ(work().suspended, 3U);
     enqueue_other();
     EXPECT_EQ(db_.run(skein::testing::drain(others_, workflow_)), one_suspended);
     EXPECT_TRUE(signal("another"));
@@ -200,7 +200,7 @@ TEST_F(Signals, DoNotReviveACancelledJobAndReachARedrivenOne)
 {
     const std::int64_t cancelled = enqueue();
     const std::int64_t dead = enqueue();
-    EXPECT_EQ(work().snoozed, 2U);
+    EXPECT_EQ(work().suspended, 2U);
     EXPECT_TRUE(db_.run(queue_.cancel(cancelled)));
     kill_suspended(dead);
     EXPECT_TRUE(signal("approval", "7"));

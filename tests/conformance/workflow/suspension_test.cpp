@@ -29,7 +29,7 @@ TEST_F(Sleeps, EndExactlyAtTheirTimeAndUseNoAttempt)
 {
     const std::int64_t id = enqueue("1", {.max_attempts = 1});
     EXPECT_EQ(work(), one_suspended);
-    EXPECT_EQ(state_of(id), "scheduled");
+    EXPECT_EQ(state_of(id), "suspended");
     EXPECT_EQ(info_of(id).attempts, 0);
     EXPECT_EQ(info_of(id).run_at, db_.now() + 1h);
     EXPECT_EQ(reason_of(id, reason_kind::sleeping), "it sleeps in \"cool off\" for another 60 min");
@@ -74,7 +74,7 @@ TEST_F(Sleeps, KeepTheirEndWhenTheJobIsMadeDueOrTheLengthChanges)
     EXPECT_EQ(work(), one_suspended);
     db_.advance(40min);
     workflow_ = [](job& held) { return held.sleep("cool off", 5h); };
-    EXPECT_TRUE(db_.run(queue_.change(id, {.due = 0s})));
+    wake_early(id);
     EXPECT_EQ(work(), one_suspended);
     EXPECT_EQ(work_after(20min), one_finished);
 }
@@ -145,7 +145,7 @@ TEST_F(Sleeps, DoNotCountTowardTheTimeLimitAndEndUnderARunningWorker)
 {
     const std::int64_t id = enqueue();
     auto run = start(workflow_, {.concurrency = 1, .time_limit = 1s});
-    EXPECT_EQ(state_of(id), "scheduled");
+    EXPECT_EQ(state_of(id), "suspended");
     db_.advance(1h);
     EXPECT_EQ(state_of(id), "gone");
     stop(run);
@@ -155,7 +155,7 @@ TEST_F(Sleeps, LaterRetryDelayIsNotExplainedAsASleep)
 {
     const std::int64_t id = enqueue();
     EXPECT_EQ(work(), one_suspended);
-    EXPECT_TRUE(db_.run(queue_.change(id, {.due = 0s})));
+    wake_early(id);
     job held = claim();
     EXPECT_EQ(db_.run(held.retry(1min)), retry_outcome::waiting);
     EXPECT_EQ(reason_of(id, reason_kind::sleeping), "");
@@ -163,6 +163,35 @@ TEST_F(Sleeps, LaterRetryDelayIsNotExplainedAsASleep)
 }
 
 class Suspensions : public conformance::workflow_fixture {};
+
+TEST_F(Suspensions, RefuseAnotherDueTimeUntilTheWaitIsOver)
+{
+    const job_ids other{enqueue_other()};
+    workflow_ = [&](job& held) -> asio::awaitable<void> {
+        if (held.payload() == "1") {
+            co_await held.sleep("nap", 1h);
+        } else if (held.payload() == "2") {
+            co_await held.wait_for<int>("go", 1h);
+        } else {
+            co_await held.wait_all(other);
+        }
+    };
+    const job_ids waiting{enqueue("1"), enqueue("2"), enqueue("3")};
+    enqueue("4", {.due = 1h});
+    EXPECT_EQ(work().suspended, 3U);
+    EXPECT_EQ(db_.run(queue_.change_many({.all = true}, {.due = 2h})), 1U);
+    for (const std::int64_t id : waiting) {
+        EXPECT_FALSE(db_.run(queue_.change(id, {.priority = 5, .due = 0s})));
+        EXPECT_EQ(db_.run(queue_.find(id))->priority, 0);
+        EXPECT_TRUE(db_.run(queue_.change(id, {.priority = 5})));
+    }
+    EXPECT_EQ(work(), nothing);
+    EXPECT_TRUE(db_.run(db_.database().end_wait(waiting[0])));
+    EXPECT_TRUE(db_.run(queue_.change(waiting[0], {.due = 0s})));
+    EXPECT_EQ(work(), one_finished);
+    EXPECT_TRUE(db_.run(queue_.change(waiting[1], {.due = 0s, .starts_over = true})));
+    EXPECT_EQ(work(), one_suspended);
+}
 
 TEST_F(Suspensions, AreNotCaughtAsStandardExceptions)
 {
@@ -202,7 +231,7 @@ TEST_F(Suspensions, CaughtSuspensionRunsNoStepAndIsNeverASuccess)
     for (const char* reaction : {"1", "2", "3", "4", "5", "6"}) {
         enqueue(reaction, {.max_attempts = 1});
     }
-    EXPECT_EQ(work(), (skein::testing::drain_counts{.snoozed = 4, .settled = 2}));
+    EXPECT_EQ(work(), (skein::testing::drain_counts{.suspended = 4, .settled = 2}));
     EXPECT_THAT(db_.warnings(), Contains(HasSubstr("has caught its suspension")));
     EXPECT_EQ(work_after(1s).finished, 6U);
     EXPECT_EQ(refunds, 0);
@@ -257,7 +286,7 @@ TEST_F(Suspensions, ManuallyClaimedJobIsSuspendedWhenItIsDropped)
     EXPECT_EQ(state_of(id), "processing");
     held.clear();
     db_.settle();
-    EXPECT_EQ(state_of(id), "scheduled");
+    EXPECT_EQ(state_of(id), "suspended");
     EXPECT_EQ(info_of(id).run_at, db_.now() + 1min);
 }
 

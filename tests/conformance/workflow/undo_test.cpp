@@ -117,7 +117,7 @@ TEST_F(LimitedWait, EndsAtItsLimitAndKeepsThatAnswer)
 TEST_F(LimitedWait, KeepsItsLimitThroughARedrive)
 {
     EXPECT_EQ(work(), one_suspended);
-    EXPECT_TRUE(db_.run(queue_.change(id_, {.due = 0s})));
+    wake_early(id_);
     job held = claim();
     EXPECT_TRUE(db_.run(held.fail("broken")));
     EXPECT_FALSE(end_wait());
@@ -147,6 +147,17 @@ TEST_F(LimitedWait, OperatorEndsEachKindOfWaitEvenInAPausedQueue)
     EXPECT_FALSE(end_wait());
 }
 
+class KeptSignal : public conformance::workflow_fixture {};
+
+TEST_F(KeptSignal, IsFoundUntilItExpires)
+{
+    EXPECT_FALSE(db_.run(db_.database().find_signal("50%25")));
+    signal("50%25", R"("é%41")", 1h);
+    EXPECT_EQ(db_.run(db_.database().find_signal("50%25")), R"("é%41")");
+    db_.advance(2h);
+    EXPECT_FALSE(db_.run(db_.database().find_signal("50%25")));
+}
+
 class Descendants : public conformance::workflow_fixture {
 protected:
     job_ids add_children(job& parent, std::size_t count, const enqueue_options& options = {})
@@ -163,6 +174,32 @@ protected:
     const std::int64_t root_id_ = enqueue();
     job root_ = claim();
 };
+
+TEST_F(Descendants, AreCountedWithStepsAndDependentsBeforeARemoval)
+{
+    const job_ids children = add_children(root_, 502); // more than one slice
+    job dead_child = claim_other();
+    const job_ids grandchildren = add_children(dead_child, 1);
+    EXPECT_TRUE(db_.run(dead_child.fail("broken")));
+    const job_ids causes{children.back(), grandchildren.front()};
+    const job_ids dependents{enqueue_other({.after = causes})};
+    enqueue_other({.after = dependents});
+    enqueue_other({.after = causes, .even_if_failed = true});
+
+    const job_ids roots{root_id_, root_id_};
+    const removal_effects tree =
+        db_.run(db_.database().preview_removal(roots, removal_scope::with_descendants));
+    EXPECT_EQ(tree.descendants.size(), 502U);
+    EXPECT_EQ(tree.steps, 1U) << "the dead letter keeps its step";
+    EXPECT_EQ(tree.dependents, 2U);
+
+    const job_ids ids{root_id_, children.front(), dependents.front(), 99'999};
+    const removal_effects plain = db_.run(db_.database().preview_removal(ids));
+    EXPECT_TRUE(plain.descendants.empty());
+    EXPECT_EQ(plain.steps, 2U);
+    EXPECT_EQ(plain.dependents, 1U);
+    EXPECT_EQ(cancel_tree(root_id_), 1 + tree.descendants.size());
+}
 
 TEST_F(Descendants, AreFoundAfterTheirAncestorsHaveEnded)
 {

@@ -54,10 +54,17 @@ protected:
         EXPECT_TRUE(db_.run(other.fail(error)));
     }
 
+    /// Makes a suspended job due although its wait is not over, as another payload does.
+    void wake_early(std::int64_t id)
+    {
+        const std::string payload = db_.run(queue_.find(id)).value().payload + ' ';
+        EXPECT_TRUE(db_.run(queue_.change(id, {.payload = payload})));
+    }
+
     /// Makes a dead letter of a job that sleeps or waits for a signal.
     void kill_suspended(std::int64_t id)
     {
-        EXPECT_TRUE(db_.run(queue_.change(id, {.due = duration::zero()})));
+        wake_early(id);
         job held = claim();
         EXPECT_TRUE(db_.run(held.fail("broken")));
     }
@@ -101,7 +108,7 @@ protected:
     }
 
     static constexpr testing::drain_counts nothing{};
-    static constexpr testing::drain_counts one_suspended{.snoozed = 1};
+    static constexpr testing::drain_counts one_suspended{.suspended = 1};
     static constexpr testing::drain_counts one_finished{.finished = 1};
 
     skein::queue others_ = db_.database().queue("others");

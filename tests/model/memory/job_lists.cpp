@@ -124,9 +124,11 @@ backend::job_cursor kept_jobs::place_of(const kept_job& live) const
 
 job_state kept_jobs::shown_state(const kept_job& live, std::int64_t now) const
 {
-    const bool is_due =
-        live.state == job_state::scheduled && live.due_time(exact_now()) <= now && !is_held(live);
-    return is_due ? job_state::pending : place_of(live).state;
+    if (is_held(live)) {
+        return job_state::held;
+    }
+    const bool is_due = live.state == job_state::scheduled && live.due_time(exact_now()) <= now;
+    return is_due ? job_state::pending : live.state;
 }
 
 job_info kept_jobs::shown_live(const kept_job& job, std::int64_t now) const
@@ -135,9 +137,8 @@ job_info kept_jobs::shown_live(const kept_job& job, std::int64_t now) const
     const backend::job_cursor place = place_of(job);
     info.cursor = place.text();
     info.state = shown_state(job, now);
-    info.is_held = is_held(job);
     info.run_at = runtime::from_exact_time(job.due_time(exact_now()));
-    if (info.is_held) {
+    if (is_held(job)) {
         info.holds = backend::holds_of(
             is_paused(job.queue), is_blocked(job) ? std::optional(job.limit->key) : std::nullopt,
             std::nullopt);
@@ -158,12 +159,8 @@ job_info kept_jobs::shown_live(const kept_job& job, std::int64_t now) const
 bool kept_jobs::meets(const kept_job& job, const core::job_filter& filter, std::int64_t now) const
 {
     const job_state state = shown_state(job, now);
-    const auto is_state = [&](live_state expected) {
-        return expected == live_state::pending     ? state == job_state::pending
-               : expected == live_state::scheduled ? state == job_state::scheduled
-                                                   : state == job_state::processing;
-    };
-    return (!filter.state || is_state(*filter.state)) && filter.ids.accepts(job.id) &&
+    return (!filter.state || core::to_job_state(*filter.state) == state) &&
+           filter.ids.accepts(job.id) &&
            (!filter.unique_key || job.unique_key == *filter.unique_key) &&
            (!filter.concurrency_key || (job.limit && job.limit->key == *filter.concurrency_key)) &&
            (!filter.min_priority || job.priority >= *filter.min_priority) &&
@@ -196,7 +193,7 @@ list_page<job_info> kept_jobs::list(std::string_view queue, const core::job_filt
         all.push_back(shown_live(live_.at(id), now));
     }
     if (after && filter.state && filter.state != live_state::pending && !all.empty()) {
-        after->state = all.front().state; // a list of one state ignores it
+        after->state = place_of(live_.at(all.front().id)).state; // a list of one state ignores it
     }
     return page_of(std::move(all), after, limit, comes_first);
 }
@@ -281,7 +278,6 @@ queue_counts kept_jobs::counts(std::string_view queue, std::int64_t now) const
             ++counts.pending;
             keep_earlier(counts.oldest_ready, job.due_time(exact_now()));
         } else if (is_held(job)) {
-            ++counts.scheduled;
             ++counts.held;
         } else {
             ++counts.scheduled;

@@ -78,7 +78,8 @@ public:
         refuse();
     }
     runtime::request<std::vector<backend::job_texts>>
-    read_job_texts(std::int64_t /*highest_id*/, std::int64_t /*limit*/) const override
+    read_job_texts(std::int64_t /*highest_id*/, std::int64_t /*limit*/,
+                   std::optional<job_state> /*state*/) const override
     {
         refuse();
     }
@@ -88,6 +89,7 @@ public:
     {
         return memory::make_step([] { return true; }); // a step needs a result
     }
+    asio::awaitable<bool> has_any_tables() const override { refuse(); }
     asio::awaitable<inventory> inspect() const override { refuse(); }
     asio::awaitable<backend::storage_check> check() const override { refuse(); }
     std::shared_ptr<const backend::worker_registry> make_registry() const override { refuse(); }

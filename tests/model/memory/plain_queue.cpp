@@ -223,8 +223,12 @@ plain_queue::list_dead_letters(core::dead_letter_filter filter,
     });
 }
 
-runtime::request<bool> plain_queue::redrive(std::int64_t id) const
+runtime::request<bool> plain_queue::redrive(std::int64_t id,
+                                            std::optional<std::string> new_payload) const
 {
+    if (new_payload) {
+        throw std::logic_error("the model redrives only unchanged payloads");
+    }
     return make_step([of = self(), id] { return of->jobs().redrive(of->name(), id, of->now()); });
 }
 

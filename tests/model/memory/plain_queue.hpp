@@ -85,6 +85,10 @@ public:
     runtime::request<bool> replace_key_settings(std::string key,
                                                 key_settings stored) const override;
     runtime::request<queue_settings> find_settings() const override { refuse_settings(); }
+    runtime::request<queue_excess> count_excess(core::capacity /*limits*/) const override
+    {
+        refuse_settings();
+    }
     backend::bulk_operation count_earlier_jobs() const override { refuse_settings(); }
     runtime::request<queue_usage> usage() const override { refuse_settings(); }
     runtime::request<std::optional<backend::capacity_status>>
@@ -108,7 +112,8 @@ public:
     list_dead_letters(core::dead_letter_filter filter,
                       const std::optional<backend::job_cursor>& after,
                       std::int64_t limit) const override;
-    runtime::request<bool> redrive(std::int64_t id) const override;
+    runtime::request<bool> redrive(std::int64_t id,
+                                   std::optional<std::string> new_payload) const override;
     backend::bulk_operation redrive_many(core::dead_letter_filter filter) const override;
     runtime::request<bool> remove_dead_letter(std::int64_t id) const override;
     backend::bulk_operation remove_dead_letters(core::dead_letter_filter filter,

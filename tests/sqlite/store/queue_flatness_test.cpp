@@ -159,7 +159,7 @@ private:
                                           std::pair("processing", live_state::processing)}) {
             const job_filter filter{.state = state};
             count(std::string("first page of ") + name,
-                  [&] { return list_jobs(client_.db(), "q", filter, {}, 10); });
+                  [&] { return list_jobs(client_.db(), "q", filter, {}, 10, now); });
             const auto middle =
                 client_.file().sql("SELECT id FROM _honker_live WHERE queue = 'q' AND state = '" +
                                    std::string(name) + "'" + half_);
@@ -169,9 +169,12 @@ private:
                 const job_position after{
                     state, job.priority, {job.claim_expires_at.value_or(job.run_at), 0, job.id}};
                 count(std::string("page of ") + name,
-                      [&] { return list_jobs(client_.db(), "q", filter, after, 10); });
+                      [&] { return list_jobs(client_.db(), "q", filter, after, 10, now); });
             }
         }
+        count("first page of suspended", [&] {
+            return list_jobs(client_.db(), "q", {.state = live_state::suspended}, {}, 10, now);
+        });
         const std::int64_t id = client_.enqueue("1", now);
         count("find", [&] { return find_job(client_.db(), id).index(); });
         count("step of a search", [&] {

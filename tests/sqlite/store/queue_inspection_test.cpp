@@ -27,7 +27,7 @@ protected:
         std::vector<std::string> payloads;
         std::optional<job_position> next = job_position();
         while (next) {
-            const job_positions page = list_jobs(client_.db(), "q", filter, *next, page_size);
+            const job_positions page = list_jobs(client_.db(), "q", filter, *next, page_size, now);
             EXPECT_LE(page.jobs.size(), static_cast<std::size_t>(page_size));
             for (const job_position& job : page.jobs) {
                 payloads.push_back(find_live_job(client_.db(), job.at.id).value().payload);
@@ -70,7 +70,7 @@ TEST_F(QueueInspection, ListsJobsWithIrregularTimesOnceEach)
         " ('q', 'a', 'scheduled', -9e999), ('q', 'i', 'scheduled', 9e999),"
         " ('q', 'j', 'scheduled', 9223372036854775807), ('q', 'k', 'scheduled', x'01')");
     for (const std::int64_t page_size : {1, 2, 3, 100}) {
-        EXPECT_THAT(listed(live_state::scheduled, page_size),
+        EXPECT_THAT(listed(job_filter(), page_size),
                     ElementsAre("a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k"));
     }
     client_.file().sql("UPDATE _honker_live SET state = 'pending'");
@@ -84,12 +84,12 @@ TEST_F(QueueInspection, PageEndsAfterAThousandSkippedJobs)
                        " INSERT INTO _honker_live (queue, payload, run_at)"
                        " SELECT 'q', iif(i = 2200, 'rare', 'often'), 1 FROM n");
     const job_filter rare{.payload_part = "rare"};
-    const job_positions first = list_jobs(client_.db(), "q", rare, {}, 10);
+    const job_positions first = list_jobs(client_.db(), "q", rare, {}, 10, now);
     EXPECT_TRUE(first.jobs.empty());
     EXPECT_EQ(first.next.value().at.id, 1000);
     const job_positions third =
         list_jobs(client_.db(), "q", rare,
-                  {.state = live_state::pending, .priority = 0, .at = {1, 0, 2000}}, 10);
+                  {.state = live_state::pending, .priority = 0, .at = {1, 0, 2000}}, 10, now);
     ASSERT_EQ(third.jobs.size(), 1U);
     EXPECT_EQ(third.jobs[0].at.id, 2200);
     EXPECT_FALSE(third.next);

@@ -28,6 +28,7 @@ void create_every_table(const skein::support::plain_connection& file)
     using skein::schema::tables;
     skein::support::create(file, {tables::main, tables::transport});
     file.sql(std::string(skein::sqlite::sql::event_log::create_table));
+    file.sql(std::string(skein::sqlite::sql::event_log::create_drops));
     file.sql("ANALYZE");
 }
 
@@ -88,6 +89,7 @@ void expect_looks_to_be_valid(const skein::support::plain_connection& file)
     const skein::support::plain_connection complete(":memory:");
     create_every_table(complete);
     file.sql(std::string(skein::sqlite::sql::event_log::create_table));
+    file.sql(std::string(skein::sqlite::sql::event_log::create_drops));
     store::file_tables tables{skein::sqlite::connection(file.handle())};
     const store::schema transport = store::transport_schema("harel");
     std::vector<declared_query> queries;

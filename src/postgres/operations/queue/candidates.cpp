@@ -1,18 +1,16 @@
 #include "postgres/operations/queue/candidates.hpp"
 
-#include "core/envelope.hpp"
-
 #include <string_view>
 
 namespace skein::postgres {
 
 candidate_test test_of(const core::job_filter& filter)
 {
-    if (!filter.kind && !filter.ids.is_set()) {
+    if (!filter.needs_contents() && !filter.ids.is_set()) {
         return {};
     }
     return [filter](std::int64_t id, std::string_view payload, std::string_view /*error*/) {
-        return filter.ids.accepts(id) && (!filter.kind || core::kind_of(payload) == *filter.kind);
+        return filter.ids.accepts(id) && filter.accepts(payload);
     };
 }
 

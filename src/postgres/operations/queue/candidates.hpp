@@ -12,10 +12,10 @@
 #include <utility>
 #include <vector>
 
-// The server cannot tell the kind of a job: its JSON functions fail on a payload that is not JSON,
-// and on some that are. Nor does it know the pattern of an error. So statements only narrow the
-// jobs down to candidates, and the rules in `core` decide among those. They also apply
-// the ids of a filter, which may be too many to send with every slice.
+// The server cannot tell the kind of a job, or decode its payload: its JSON functions fail on a
+// payload that is not JSON, and on some that are. Nor does it know the pattern of an error. So
+// statements only narrow the jobs down to candidates, and the rules in `core` decide among those.
+// They also apply the ids of a filter, which may be too many to send with every slice.
 
 namespace skein::postgres {
 
@@ -85,8 +85,8 @@ template <class Row>
 /// Returns the `bulk_step::run_slice` for the jobs that pass a test.
 ///
 /// With a test, two sorts of slice take turns. One reads candidates. The next runs on those that
-/// have matched. If the filter names a kind, a live job must also still have one of the matching
-/// payloads, so that a job which has got another kind in between is left alone.
+/// have matched. If the filter tests payloads, a live job must also still have one of the matching
+/// payloads, so that a job which has got another payload in between is left alone.
 ///
 /// `find_candidates` takes a `slice_scope`, and returns the call that reads the next candidates.
 template <class Finder>

@@ -67,6 +67,23 @@ backend::bulk_operation server_queue::count_earlier_jobs() const
     }}};
 }
 
+runtime::request<queue_excess> server_queue::count_excess(core::capacity limits) const
+{
+    const auto to_excess = [](const std::optional<capacity_sql::count_excess_row>& row) {
+        return queue_excess{static_cast<std::size_t>(row.value().jobs),
+                            static_cast<std::size_t>(row.value().dead_letters)};
+    };
+    return make_read(
+        queue_schema(),
+        capacity_sql::count_excess({.queue = name_,
+                                    .drops_jobs = limits.when_full == overflow_policy::drop_oldest,
+                                    .max_jobs = limits.max_jobs,
+                                    .max_bytes = limits.max_bytes,
+                                    .max_dead_letters = limits.max_dead_letters,
+                                    .clock = clock_argument()}),
+        to_excess);
+}
+
 runtime::request<queue_usage> server_queue::usage() const
 {
     const auto reader =

@@ -44,7 +44,7 @@ Parameters job_slice_arguments(const server_queue& queue, const core::job_filter
                                const slice_scope& scope)
 {
     auto arguments = live_filter_arguments<Parameters>(queue.name(), filter);
-    if (filter.kind) {
+    if (filter.needs_contents()) {
         arguments.payloads = scope.payloads;
     }
     arguments.ids = scope.ids;

@@ -162,7 +162,8 @@ backend::bulk_operation server_queue::sweep() const
     }}};
 }
 
-runtime::request<bool> server_queue::redrive(std::int64_t id) const
+runtime::request<bool> server_queue::redrive(std::int64_t id,
+                                             std::optional<std::string> new_payload) const
 {
     const auto to_result = [](std::optional<redriven_row> letter) {
         return single_redrive{letter.has_value(), std::move(letter)};
@@ -172,6 +173,7 @@ runtime::request<bool> server_queue::redrive(std::int64_t id) const
                    sql::queue::dead_letters::redrive({.clock = clock_argument(),
                                                       .queue = name_,
                                                       .id = id,
+                                                      .new_payload = optional_view(new_payload),
                                                       .is_observed = engine()->has_observer()}),
                    to_result);
     query->on_report = [queue = self()](runtime::event_sink& sink, const single_redrive& redriven) {

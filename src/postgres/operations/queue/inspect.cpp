@@ -30,6 +30,8 @@ namespace {
 
 static_assert(job_state(sql::constants::shown_pending) == job_state::pending &&
               job_state(sql::constants::shown_scheduled) == job_state::scheduled &&
+              job_state(sql::constants::shown_held) == job_state::held &&
+              job_state(sql::constants::shown_suspended) == job_state::suspended &&
               job_state(sql::constants::shown_processing) == job_state::processing &&
               job_state(sql::constants::shown_finished) == job_state::finished &&
               job_state(sql::constants::shown_dead) == job_state::dead);
@@ -77,12 +79,14 @@ clock::wall_time shown_due_time(std::int64_t second, std::optional<std::int64_t>
                : runtime::from_seconds(core::exact_time::from_microseconds(*due_at).second);
 }
 
-/// The state by which a list sorts a job, which a pause does not change.
+/// The state by which a list sorts a job. Neither a pause nor the passing of time changes it.
 job_state listed_state_of(job_state shown, std::int64_t turn)
 {
-    return shown == job_state::scheduled && turn == sql::constants::turn_pending
-               ? job_state::pending
-               : shown;
+    if (shown == job_state::processing || shown == job_state::finished ||
+        shown == job_state::dead) {
+        return shown;
+    }
+    return turn == sql::constants::turn_pending ? job_state::pending : job_state::scheduled;
 }
 
 job_info to_job_info(sql::queue::list::job_row&& row)
@@ -95,8 +99,10 @@ job_info to_job_info(sql::queue::list::job_row&& row)
     info.state = static_cast<job_state>(row.shown);
     info.priority = row.priority;
     info.run_at = shown_due_time(row.run_at, row.due_at, row.exact_now);
-    info.is_held = row.is_held;
-    info.holds = backend::holds_of(row.is_paused, row.holding_key, row.list, row.awaits_jobs);
+    info.holds = backend::holds_of(row.is_paused, row.holding_key, row.list);
+    if (info.state == job_state::suspended) {
+        info.wait = backend::wait_of(row);
+    }
     const core::attempt_history history{.uncounted = row.uncounted, .lapses = row.lapses};
     info.attempts = history.attempts_of(row.attempts);
     info.max_attempts = history.max_attempts_of(row.max_attempts);
@@ -133,9 +139,6 @@ job_info to_job_info(sql::queue::list::job_row&& row)
                                       .id = row.turn_number,
                                       .state = listed_state_of(info.state, row.turn)}
                       .text();
-    if (row.is_due) {
-        info.state = job_state::pending; // after the cursor, since lists sort it as scheduled
-    }
     return info;
 }
 
@@ -150,6 +153,7 @@ queue_counts to_queue_counts(const sql::queue::counts::counts_row& row)
     counts.pending = static_cast<std::size_t>(row.pending);
     counts.scheduled = static_cast<std::size_t>(row.scheduled);
     counts.held = static_cast<std::size_t>(row.held);
+    counts.suspended = static_cast<std::size_t>(row.suspended);
     counts.processing = static_cast<std::size_t>(row.processing);
     counts.lapsed = static_cast<std::size_t>(row.lapsed);
     counts.finished = static_cast<std::size_t>(row.finished);

@@ -17,7 +17,8 @@ namespace skein::postgres {
 
 /// See `backend::driver::read_job_texts`.
 [[nodiscard]] runtime::request<std::vector<backend::job_texts>>
-read_job_texts(std::int64_t highest_id, std::int64_t limit);
+read_job_texts(const server_engine& engine, std::int64_t highest_id, std::int64_t limit,
+               std::optional<job_state> state);
 
 /// Finds a job in whichever queue it is.
 [[nodiscard]] runtime::request<std::optional<job_info>> find_job(const server_engine& engine,

@@ -99,6 +99,7 @@ public:
                                                                 std::int64_t limit) const override;
 
     // capacity.cpp
+    runtime::request<queue_excess> count_excess(core::capacity limits) const override;
     backend::bulk_operation count_earlier_jobs() const override;
     runtime::request<queue_usage> usage() const override;
     runtime::request<std::optional<backend::capacity_status>>
@@ -107,7 +108,8 @@ public:
 
     // dead_letters.cpp
     backend::bulk_operation sweep() const override;
-    runtime::request<bool> redrive(std::int64_t id) const override;
+    runtime::request<bool> redrive(std::int64_t id,
+                                   std::optional<std::string> new_payload) const override;
     backend::bulk_operation redrive_many(core::dead_letter_filter filter) const override;
     runtime::request<bool> remove_dead_letter(std::int64_t id) const override;
     backend::bulk_operation remove_dead_letters(core::dead_letter_filter filter,

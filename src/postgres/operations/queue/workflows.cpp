@@ -68,6 +68,16 @@ to_stored_workflow(std::vector<workflow_sql::load_row> steps)
     return workflow;
 }
 
+std::vector<backend::job_stake> to_stakes(const std::vector<workflow_sql::stakes_row>& jobs)
+{
+    std::vector<backend::job_stake> stakes;
+    stakes.reserve(jobs.size());
+    for (const workflow_sql::stakes_row& row : jobs) {
+        stakes.push_back({row.id, row.is_live, row.steps, row.dependent});
+    }
+    return stakes;
+}
+
 std::vector<backend::descendant> to_descendants(std::vector<workflow_sql::descendants_row> jobs)
 {
     std::vector<backend::descendant> descendants;
@@ -133,7 +143,7 @@ std::vector<queue_waits> to_queue_waits(std::vector<workflow_sql::waits_row> gro
         waits.push_back({std::move(row.queue), core::step_kind_of(row.kind),
                          static_cast<std::size_t>(row.count), row.id,
                          runtime::from_microseconds(row.since), std::move(row.signal),
-                         row.awaited_job, row.is_partial});
+                         row.awaited_job, row.is_partial, row.has_deadline});
     }
     return waits;
 }
@@ -374,6 +384,21 @@ public:
                                             .max_count = backend::slice_size}));
         };
         return {{.run_slice = deliver}, {.run_slice = redate}, {.run_slice = remove}};
+    }
+
+    runtime::request<std::vector<backend::job_stake>>
+    stakes_of(std::vector<std::int64_t> ids) const override
+    {
+        return make_read(queue_schema(), workflow_sql::stakes.unprepared({.ids = to_id_array(ids)}),
+                         to_stakes);
+    }
+
+    runtime::request<std::optional<std::string>> find_signal(std::string name) const override
+    {
+        return make_read(queue_schema(),
+                         workflow_sql::find_signal.unprepared(
+                             {.clock = engine_->clock_argument(), .name = name}),
+                         [](std::optional<std::string> value) { return value; });
     }
 
     runtime::request<workflow_info> find(std::int64_t job_id) const override

@@ -11,12 +11,19 @@ CASE WHEN :is_observed::bool THEN (SELECT old.payload FROM skein_jobs old WHERE 
 SELECT {{cancelled_payload}}
 FROM _skein_cancel(:queue, ARRAY[:id::bigint], _skein_instant(:clock)) AS c (id);
 
+-- fragment: apply_change
+-- Changes the job `s.id` at the time `s.now`. The due time of a job in a wait belongs to that wait.
+CASE WHEN num_nonnulls(:run_at::bigint, :delay::float8) > 0 AND NOT :starts_over::bool
+        AND _skein_is_in_wait(s.id, s.now) THEN false
+    ELSE _skein_change(:queue, s.id, floor(s.now)::bigint, :payload, :priority,
+        due.run_at, NULL, due.due_at, due.delayed_at, :starts_over) END
+
 -- name: change(queue: text, id: int, clock: real?, payload: text?, priority: int?, run_at: int?,
 --     delay: real?, starts_over: bool) -> one bool
 -- Always returns a row, which says whether the job could be changed. `:run_at` is in microseconds.
-SELECT _skein_change(:queue, :id, floor(now)::bigint, :payload, :priority,
-    due.run_at, NULL, due.due_at, due.delayed_at, :starts_over)
-FROM _skein_instant(:clock) AS now, _skein_due_time(now, :delay, :run_at) AS due;
+SELECT {{apply_change}}
+FROM (SELECT :id::bigint AS id, now FROM _skein_instant(:clock) AS now) AS s,
+    _skein_due_time(s.now, :delay, :run_at) AS due;
 
 -- name: request_stop(queue: text, id: int, clock: real?) -> exists
 UPDATE skein_jobs SET stopping_attempt = attempts
@@ -44,18 +51,15 @@ SELECT 0 AS time, max(id) AS id FROM skein_jobs;
 -- The live jobs between two ids that match a filter, which is that of `list_live` in `list.sql`.
 skein_shown_jobs j
 WHERE j.queue = :queue AND j.state < _skein_finished()
-    AND (:state::bigint IS NULL
-        OR :state = CASE WHEN j.shown = _skein_shown_scheduled() AND NOT j.is_held
-            AND (j.run_at <= (SELECT _skein_now(:clock))
-                OR j.run_at = (SELECT _skein_now(:clock) + 1)
-                AND j.due_at <= (SELECT _skein_exact_now(:clock)))
-            THEN _skein_shown_pending() ELSE j.shown END)
+    AND (:state::bigint IS NULL OR :state = CASE
+        WHEN j.falls_due_at <= (SELECT _skein_exact_now(:clock)) THEN j.shown_when_due
+        ELSE j.shown END)
     AND (:unique_key::text IS NULL OR j.unique_key = :unique_key)
     AND (:limit_key::text IS NULL OR j.limit_key = :limit_key)
     AND (:min_priority::bigint IS NULL OR j.priority >= :min_priority)
     AND (:created_before::bigint IS NULL OR j.created_at < :created_before)
     AND (:due_before::bigint IS NULL OR j.run_at < :due_before)
-    AND (:payload_part::text IS NULL OR strpos(j.payload, :payload_part) > 0)
+    AND (:payload_part::text IS NULL OR _skein_may_contain(j.payload, :payload_part))
     AND {{may_be_of_kind}} AND (:payloads::text[] IS NULL OR j.payload = ANY (:payloads))
     AND (:ids::bigint[] IS NULL OR j.id = ANY (:ids))
     AND (NOT :is_retrying::bool OR j.attempts - j.is_claimed::int > j.uncounted)
@@ -103,7 +107,6 @@ WITH keys AS MATERIALIZED (
         AND (SELECT count(*) FROM keys) >= 0
     ORDER BY j.id LIMIT :limit FOR UPDATE OF j
 )
-SELECT s.id, _skein_change(:queue, s.id, floor(s.now)::bigint, :payload, :priority,
-    due.run_at, NULL, due.due_at, due.delayed_at, :starts_over) AS is_changed
+SELECT s.id, {{apply_change}} AS is_changed
 FROM (SELECT id, now FROM slice, _skein_instant(:clock) AS now ORDER BY limit_key, id) AS s
 CROSS JOIN LATERAL _skein_due_time(s.now, :delay, :run_at) AS due;

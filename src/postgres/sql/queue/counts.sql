@@ -3,43 +3,31 @@
 
 -- fragment: has_fallen_due
 -- A scheduled job whose time has come, although only the next claim makes it pending.
-(j.run_at <= (SELECT _skein_now(:clock)) OR j.run_at = (SELECT _skein_now(:clock) + 1)
-    AND (j.due_at <= (SELECT _skein_exact_now(:clock))) IS TRUE)
+_skein_falls_due_at(j.state, j.run_at, j.due_at) <= (SELECT _skein_exact_now(:clock))
 
 -- ---- By state -----------------------------------------------------------------------------------
 
--- row: counts_row(queue: text, pending: int, scheduled: int, held: int, processing: int,
---     lapsed: int, finished: int, dead: int, oldest_pending: int?, next_due: int?,
+-- row: counts_row(queue: text, pending: int, scheduled: int, held: int, suspended: int,
+--     processing: int, lapsed: int, finished: int, dead: int, oldest_pending: int?, next_due: int?,
 --     oldest_due_at: int?, next_due_at: int?)
 -- The last two are the exact forms of the two before them, in microseconds, if they have any.
 
--- fragment: select_parts
--- The view would cost lookups for each job. This needs them only for claimed jobs.
-SELECT j.queue, j.run_at, CASE
-    WHEN j.state = _skein_dead() THEN 'dead'
-    WHEN j.state = _skein_finished() THEN 'finished'
-    WHEN j.state = _skein_processing() OR j.state = _skein_pending() AND j.worker IS NOT NULL THEN (
-        SELECT CASE WHEN s.leased_until < (SELECT _skein_now(:clock)) THEN 'lapsed'
-            ELSE 'leased' END
-        FROM skein_shown_jobs s WHERE s.id = j.id)
-    WHEN j.state IN (_skein_held(), _skein_waiting())
-        OR j.queue IN (SELECT queue FROM skein_paused_queues)
-        THEN 'held'
-    WHEN j.state = _skein_pending() OR {{has_fallen_due}} THEN 'pending'
-    ELSE 'later' END AS part
-FROM skein_jobs j
+-- fragment: select_states
+SELECT * FROM _skein_job_states(:clock) AS j
 
 -- fragment: select_counts
 SELECT queue,
-    count(*) FILTER (WHERE part = 'pending') AS pending,
-    count(*) FILTER (WHERE part IN ('later', 'held')) AS scheduled,
-    count(*) FILTER (WHERE part = 'held') AS held,
-    count(*) FILTER (WHERE part IN ('leased', 'lapsed')) AS processing,
-    count(*) FILTER (WHERE part = 'lapsed') AS lapsed,
-    count(*) FILTER (WHERE part = 'finished') AS finished,
-    count(*) FILTER (WHERE part = 'dead') AS dead,
-    min(run_at) FILTER (WHERE part = 'pending') AS oldest_pending,
-    min(run_at) FILTER (WHERE part = 'later') AS next_due
+    count(*) FILTER (WHERE state = 'pending') AS pending,
+    count(*) FILTER (WHERE state = 'scheduled') AS scheduled,
+    count(*) FILTER (WHERE state = 'held') AS held,
+    count(*) FILTER (WHERE state = 'suspended') AS suspended,
+    count(*) FILTER (WHERE state = 'processing') AS processing,
+    count(*) FILTER (WHERE state = 'processing' AND (SELECT s.leased_until FROM skein_shown_jobs s
+        WHERE s.id = j.id) < (SELECT _skein_now(:clock))) AS lapsed,
+    count(*) FILTER (WHERE state = 'finished') AS finished,
+    count(*) FILTER (WHERE state = 'dead') AS dead,
+    min(run_at) FILTER (WHERE state = 'pending') AS oldest_pending,
+    min(run_at) FILTER (WHERE is_timed) AS next_due
 
 -- fragment: exact_times
 _skein_first_due_at(c.queue, c.oldest_pending) AS oldest_due_at,
@@ -47,12 +35,12 @@ _skein_first_due_at(c.queue, c.next_due, after => (SELECT _skein_exact_now(:cloc
 
 -- name: count_queue(clock: real?, queue: text) -> one counts_row
 SELECT c.*, {{exact_times}} FROM (
-    {{select_counts}} FROM ({{select_parts}} WHERE j.queue = :queue OFFSET 0) AS j GROUP BY queue
+    {{select_counts}} FROM ({{select_states}} WHERE j.queue = :queue OFFSET 0) AS j GROUP BY queue
 ) AS c;
 
 -- name: count_all_queues(clock: real?) -> many counts_row
 SELECT c.*, {{exact_times}} FROM (
-    {{select_counts}} FROM ({{select_parts}} OFFSET 0) AS j GROUP BY queue
+    {{select_counts}} FROM ({{select_states}} OFFSET 0) AS j GROUP BY queue
 ) AS c;
 
 -- ---- What stands between one job and a worker ---------------------------------------------------

@@ -20,14 +20,16 @@ FROM (
 SELECT s.ended_at AS died_at, s.id,
     CASE WHEN s.origin_transport IS NULL THEN r.new_headers ELSE s.origin_headers END AS headers,
     s.payload, s.origin_transport AS transport, s.origin_group AS group_id
-FROM slice s, _skein_redrive(:clock, :queue, s.id) AS r
+FROM slice s, _skein_redrive(:clock, :queue, s.id, :new_payload) AS r
 WHERE r.new_id IS NOT NULL
 
 -- fragment: redriven_columns
-j.ended_at, j.id, j.limit_key, CASE WHEN :is_observed::bool THEN j.payload END AS payload,
+j.ended_at, j.id, j.limit_key,
+    CASE WHEN :is_observed::bool THEN coalesce(:new_payload::text, j.payload) END AS payload,
     j.origin_transport, j.origin_group, j.origin_headers
 
--- name: redrive(clock: real?, queue: text, id: int, is_observed: bool) -> one redriven_row
+-- name: redrive(clock: real?, queue: text, id: int, new_payload: text?, is_observed: bool)
+--     -> one redriven_row
 WITH slice AS MATERIALIZED (SELECT {{redriven_columns}} FROM skein_jobs j WHERE j.id = :id::bigint)
 {{select_redriven}};
 
@@ -65,7 +67,7 @@ WHERE j.queue = :queue AND j.state = :state::bigint AND j.state >= _skein_finish
     AND (:ended_since::bigint IS NULL OR j.ended_at >= :ended_since)
     AND (:last_error::text IS NULL OR j.last_error = :last_error)
     AND (:error_part::text IS NULL OR strpos(j.last_error, :error_part) > 0)
-    AND (:payload_part::text IS NULL OR strpos(j.payload, :payload_part) > 0)
+    AND (:payload_part::text IS NULL OR _skein_may_contain(j.payload, :payload_part))
     AND {{may_be_of_kind}} AND (:ids::bigint[] IS NULL OR j.id = ANY (:ids))
     AND (j.ended_at, j.id) > (:after_time::bigint, :after_id::bigint)
     AND (j.ended_at, j.id) <= (:last_time::bigint, :last_id::bigint)
@@ -86,7 +88,7 @@ WHERE coalesce(page.bytes_before, 0) < _skein_max_page_bytes();
 -- name: redrive_slice(queue: text, state: int, ended_before: int?, ended_since: int?,
 --     last_error: text?, error_part: text?, payload_part: text?, kind: text?, ids: int[]?,
 --     after_time: int, after_id: int, last_time: int, last_id: int, limit: int, clock: real?,
---     is_observed: bool) -> many redriven_row
+--     new_payload: text?, is_observed: bool) -> many redriven_row
 -- The redrives would lock their concurrency keys in the order of the dead letters, and could
 -- deadlock. So this locks all keys first, in the order of their names; counting them forces that.
 WITH slice AS MATERIALIZED (

@@ -10,24 +10,22 @@
 -- ---- One job ------------------------------------------------------------------------------------
 
 -- row: job_row(id: int, queue: text, payload: text, shown: int, priority: int, run_at: int,
---     is_held: bool, worker: text?, leased_until: int?, claimed_at: int?, attempts: int,
+--     worker: text?, leased_until: int?, claimed_at: int?, attempts: int,
 --     max_attempts: int, created_at: int, expires_at: int?, ended_at: int?, headers: text?,
 --     errors: text, progress: real?, progress_text: text?, last_error: text?, uncounted: int,
 --     lapses: int, origin_transport: text?, origin_group: text?, due_at: int?, exact_now: int,
---     is_due: bool, is_paused: bool, holding_key: text?, list: text?, awaits_jobs: bool, turn: int,
+--     is_paused: bool, holding_key: text?, list: text?, wait_kind: text?, wait_name: text,
+--     wait_deadline: int?, awaited_job: int?, is_wait_over: bool, turn: int,
 --     turn_priority: int, turn_time: int, turn_number: int, is_match: bool, is_last_checked: bool)
 -- The columns named `turn` are the job's position in its list. A page with a filter also has the
 -- last job that it has checked, so that the next page can go on from there.
 
--- fragment: is_due
--- A job that has fallen due counts as pending, although only the next claim stores that state.
-(j.shown = _skein_shown_scheduled() AND NOT j.is_held AND (j.run_at <= (SELECT _skein_now(:clock))
-    OR j.run_at = (SELECT _skein_now(:clock) + 1)
-        AND (j.due_at <= (SELECT _skein_exact_now(:clock))) IS TRUE))
+-- fragment: shown_now
+CASE WHEN j.falls_due_at <= (SELECT _skein_exact_now(:clock)) THEN j.shown_when_due ELSE j.shown END
 
 -- fragment: select_job_info
 -- `p` has the position of the job.
-SELECT j.id, j.queue, j.payload, j.shown, j.priority, j.run_at, j.is_held, j.worker, j.leased_until,
+SELECT j.id, j.queue, j.payload, present.shown, j.priority, j.run_at, j.worker, j.leased_until,
     CASE WHEN j.leased_until >= (SELECT _skein_now(:clock)) THEN j.claimed_at END AS claimed_at,
     j.attempts, j.max_attempts, j.created_at, j.expires_at, j.ended_at, j.headers, j.errors,
     j.progress, j.progress_text, j.last_error, j.uncounted,
@@ -35,13 +33,14 @@ SELECT j.id, j.queue, j.payload, j.shown, j.priority, j.run_at, j.is_held, j.wor
     j.origin_transport, j.origin_group,
     CASE WHEN j.state IN (_skein_scheduled(), _skein_waiting()) THEN j.due_at END AS due_at,
     (SELECT _skein_exact_now(:clock)) AS exact_now,
-    {{is_due}} AS is_due,
     j.is_held AND EXISTS (SELECT FROM skein_paused_queues q WHERE q.queue = j.queue) AS is_paused,
     CASE WHEN j.state = _skein_held() THEN j.limit_key END AS holding_key,
     CASE WHEN j.state = _skein_waiting() THEN j.hold_subject END AS list,
-    (j.state = _skein_waiting() AND j.hold_reason = 'other_jobs') IS TRUE AS awaits_jobs,
+    w.wait_kind, w.wait_name, w.wait_deadline, w.awaited_job, w.is_wait_over,
     p.turn, p.turn_priority, p.turn_time, p.turn_number, p.is_match, p.is_last_checked
-FROM skein_shown_jobs j
+FROM skein_shown_jobs j CROSS JOIN LATERAL (SELECT {{shown_now}} OFFSET 0) AS present (shown)
+LEFT JOIN LATERAL (SELECT * FROM _skein_wait_of(j.id, j.attempts, :clock)
+    WHERE present.shown = _skein_shown_suspended() OFFSET 0) AS w ON true
 
 -- fragment: own_position
 LATERAL (SELECT j.turn, j.turn_priority, j.turn_time, j.id AS turn_number, true AS is_match,
@@ -74,11 +73,11 @@ row_number() OVER (ROWS UNBOUNDED PRECEDING) = {{max_checked}} AS is_last_checke
 
 -- fragment: select_page
 -- Nothing here sorts, so `checked` is read only as far as the page needs it.
-SELECT id, queue, payload, shown, priority, run_at, is_held, worker, leased_until, claimed_at,
+SELECT id, queue, payload, shown, priority, run_at, worker, leased_until, claimed_at,
     attempts, max_attempts, created_at, expires_at, ended_at, headers, errors, progress,
     progress_text, last_error, uncounted, lapses, origin_transport, origin_group, due_at, exact_now,
-    is_due, is_paused, holding_key, list, awaits_jobs, turn, turn_priority, turn_time, turn_number,
-    is_match, is_last_checked
+    is_paused, holding_key, list, wait_kind, wait_name, wait_deadline, awaited_job, is_wait_over,
+    turn, turn_priority, turn_time, turn_number, is_match, is_last_checked
 FROM (
     SELECT job.*, {{bytes_before}} AS bytes_before
     FROM (SELECT * FROM checked WHERE is_match OR is_last_checked LIMIT :limit) AS p,
@@ -118,14 +117,14 @@ OFFSET 0
 -- fragment: scheduled_start
 -- A list of scheduled jobs begins behind those that have fallen due.
 (greatest(ARRAY[:after_time::bigint, :after_id::bigint],
-    CASE WHEN :state::bigint = _skein_shown_scheduled() AND NOT s.is_paused
+    CASE WHEN :state::bigint = _skein_shown_scheduled()
         THEN ARRAY[s.now, _skein_max_bigint()] END))
 
 -- fragment: walk_scheduled
 SELECT _skein_turn_scheduled(), 0::bigint, j.run_at, j.id, j.id FROM skein_jobs j
 WHERE s.walks AND :after_turn::bigint = _skein_turn_scheduled() AND :after_priority::bigint = 0
-    AND (:state::bigint IS NULL OR :state = _skein_shown_scheduled()
-        OR :state = _skein_shown_pending() AND NOT s.is_paused)
+    AND (:state::bigint IS NULL OR CASE WHEN s.is_paused THEN :state = _skein_shown_held()
+        ELSE :state IN (_skein_shown_scheduled(), _skein_shown_pending()) END)
     AND j.queue = s.queue AND j.state = _skein_scheduled()
     AND (j.run_at, j.id) > ({{scheduled_start}}[1], {{scheduled_start}}[2])
     AND j.run_at <= CASE :state WHEN _skein_shown_pending() THEN s.now + 1
@@ -136,16 +135,23 @@ ORDER BY j.run_at, j.id
 -- The priority -1 puts these jobs behind the scheduled ones.
 SELECT _skein_turn_scheduled(), -1::bigint, 0::bigint, j.id + 0, j.id FROM skein_jobs j
 WHERE s.walks AND :after_turn = _skein_turn_scheduled()
-    AND (:state IS NULL OR :state = _skein_shown_scheduled())
+    AND (:state IS NULL OR :state = _skein_shown_held())
     AND j.queue = s.queue AND (j.state IN (_skein_held(), _skein_waiting())) IS TRUE
     AND j.id + 0 > CASE :after_priority WHEN 0 THEN _skein_min_bigint() ELSE :after_id END
+ORDER BY j.id + 0
+
+-- fragment: walk_suspended
+-- A list of all states meets these jobs in the two walks above.
+SELECT _skein_turn_scheduled(), -1::bigint, 0::bigint, j.id + 0, j.id FROM skein_jobs j
+WHERE s.walks AND :state = _skein_shown_suspended()
+    AND j.queue = s.queue AND _skein_may_be_suspended(j) AND j.id + 0 > :after_id
 ORDER BY j.id + 0
 
 -- fragment: walk_pending
 -- A pause changes no rows, so the jobs that it holds keep their positions.
 SELECT _skein_turn_pending(), j.priority, {{ready_order}}, j.id FROM skein_jobs j
 WHERE s.walks AND (:state IS NULL
-        OR :state = CASE WHEN s.is_paused THEN _skein_shown_scheduled()
+        OR :state = CASE WHEN s.is_paused THEN _skein_shown_held()
             ELSE _skein_shown_pending() END)
     AND j.queue = s.queue AND j.state = _skein_pending() AND j.worker IS NULL
     AND _skein_ready_position(j) > CASE :after_turn WHEN _skein_turn_scheduled() THEN '{}'
@@ -188,20 +194,21 @@ WITH positions (turn, turn_priority, turn_time, turn_number, id) AS (
         UNION ALL
         ({{walk_held}})
         UNION ALL
+        ({{walk_suspended}})
+        UNION ALL
         ({{walk_pending}})
         UNION ALL
         ({{sort_others}})
         LIMIT {{max_checked}}) AS walked
 ), checked AS (
     SELECT p.*, {{is_last_checked}}, (
-        SELECT (:state IS NULL OR :state = CASE WHEN {{is_due}} THEN _skein_shown_pending()
-            ELSE j.shown END)
+        SELECT (:state IS NULL OR :state = {{shown_now}})
             AND (:unique_key IS NULL OR j.unique_key = :unique_key)
             AND (:limit_key IS NULL OR j.limit_key = :limit_key)
             AND (:min_priority::bigint IS NULL OR j.priority >= :min_priority)
             AND (:created_before::bigint IS NULL OR j.created_at < :created_before)
             AND (:due_before::bigint IS NULL OR j.run_at < :due_before)
-            AND (:payload_part::text IS NULL OR strpos(j.payload, :payload_part) > 0)
+            AND (:payload_part::text IS NULL OR _skein_may_contain(j.payload, :payload_part))
             AND {{may_be_of_kind}}
             AND (NOT :is_retrying::bool OR j.attempts - j.is_claimed::int > j.uncounted)
         FROM skein_shown_jobs j WHERE j.id = p.id) AS is_match
@@ -217,7 +224,7 @@ WITH positions (turn, turn_priority, turn_time, turn_number, id) AS (
 SELECT 0 AS turn, 0 AS turn_priority, j.ended_at AS turn_time, j.id AS turn_number, j.id,
     (:last_error::text IS NULL OR j.last_error = :last_error)
         AND (:error_part::text IS NULL OR strpos(j.last_error, :error_part) > 0)
-        AND (:payload_part::text IS NULL OR strpos(j.payload, :payload_part) > 0)
+        AND (:payload_part::text IS NULL OR _skein_may_contain(j.payload, :payload_part))
         AND {{may_be_of_kind}} AS is_match
 FROM skein_jobs j
 WHERE j.queue = :queue AND j.state = :state::bigint AND j.state >= _skein_finished()

@@ -31,6 +31,18 @@ SELECT j.id, j.queue FROM skein_jobs j WHERE j.id = ANY (ARRAY(
     UNION SELECT c.id FROM skein_children c WHERE c.root_id = ANY (:ids)))
 ORDER BY j.id;
 
+-- name: stakes(ids: int[]) -> many (id: int, is_live: bool, steps: int, dependent: int?)
+SELECT j.id, j.state < _skein_finished() AS is_live,
+    (SELECT count(*) FROM skein_steps s WHERE s.job_id = j.id) AS steps, d.job_id AS dependent
+FROM skein_jobs j LEFT JOIN LATERAL (SELECT job_id FROM skein_dependencies
+    WHERE dependency_id + 0 = j.id AND is_required OFFSET 0) AS d ON true
+WHERE j.id = ANY (:ids::bigint[]) AND j.state <> _skein_finished()
+ORDER BY j.id;
+
+-- name: find_signal(clock: real?, name: text) -> one text
+SELECT value FROM skein_signals
+WHERE name = :name AND _skein_is_kept(sent_at / 1000000, expires_at, _skein_now(:clock));
+
 -- name: send_signal(clock: real?, name: text, value: text, ttl: int) -> one bool
 SELECT _skein_send_signal(:clock, :name, :value, :ttl);
 
@@ -107,7 +119,7 @@ FROM dependents WHERE job_id IS DISTINCT FROM (SELECT id FROM parent) ORDER BY j
 
 -- name: waits(limit: int)
 --     -> many (queue: text, kind: text, count: int, id: int, since: int, signal: text,
---     awaited_job: int, is_partial: bool)
+--     awaited_job: int, is_partial: bool, has_deadline: bool)
 -- Returns the job of each queue and kind that has waited longest. A held job whose dependencies
 -- have all ended is left out, since the next claim releases it. It reads at most `:limit` waits for
 -- signals and as many for jobs with a deadline, and the queues share as many held jobs.
@@ -133,15 +145,17 @@ WITH RECURSIVE names (name) AS (
         LATERAL (SELECT id, queue, state, attempts, created_at FROM skein_jobs j
             WHERE j.id = s.job_id AND {{is_suspended}} OFFSET 0) AS j
 ), signals AS (
-    SELECT job_id, kind, name, began_at, suspended_attempt FROM skein_steps
+    SELECT job_id, kind, name, began_at, deadline, suspended_attempt FROM skein_steps
     WHERE (kind = 'signal' AND ended_at IS NULL) IS TRUE ORDER BY name LIMIT :limit::bigint
 )
 SELECT DISTINCT ON (w.queue COLLATE "C", w.kind = 'jobs')
     w.queue, w.kind, count(*) OVER (PARTITION BY w.queue, w.kind) AS count, w.id, w.since, w.signal,
-    w.awaited_job, bool_or(w.is_partial) OVER (PARTITION BY w.queue, w.kind) AS is_partial
+    w.awaited_job, bool_or(w.is_partial) OVER (PARTITION BY w.queue, w.kind) AS is_partial,
+    w.has_deadline
 FROM (
     SELECT j.queue, s.kind, j.id, s.began_at AS since, s.name AS signal,
-        NULL::bigint AS awaited_job, (SELECT count(*) FROM signals) = :limit AS is_partial
+        NULL::bigint AS awaited_job, (SELECT count(*) FROM signals) = :limit AS is_partial,
+        s.deadline IS NOT NULL AS has_deadline
     FROM signals s CROSS JOIN LATERAL (
         SELECT j.id, j.queue FROM skein_jobs j
         WHERE j.id = s.job_id AND {{is_suspended}} OFFSET 0) AS j
@@ -150,10 +164,10 @@ FROM (
         coalesce((SELECT min(s.began_at) FROM skein_steps s
             WHERE s.job_id = j.id AND {{is_suspended}}),
             j.created_at * 1000000),
-        NULL, awaited.dependency_id, j.is_partial
+        NULL, awaited.dependency_id, j.is_partial, j.state <> _skein_waiting()
     FROM held j CROSS JOIN LATERAL (
         SELECT d.dependency_id FROM skein_dependencies d
         WHERE d.job_id = j.id AND d.is_awaited AND {{is_live}}
         ORDER BY d.dependency_id LIMIT 1) AS awaited
 ) AS w
-ORDER BY w.queue COLLATE "C", w.kind = 'jobs', w.since, w.id;
+ORDER BY w.queue COLLATE "C", w.kind = 'jobs', w.has_deadline, w.since, w.id;

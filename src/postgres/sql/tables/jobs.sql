@@ -181,6 +181,16 @@ WHERE (has_begun AND limit_key IS NOT NULL AND state IN (_skein_pending(), _skei
 CREATE INDEX IF NOT EXISTS skein_jobs_held_by_id ON skein_jobs (queue, (id + 0))
 WHERE (state IN (_skein_held(), _skein_waiting())) IS TRUE;
 
+-- Finds the oldest job that a key or a rate limit holds, among any number of keys.
+CREATE INDEX IF NOT EXISTS skein_jobs_held_by_time ON skein_jobs (queue, (run_at + 0), (id + 0))
+WHERE CASE state WHEN _skein_held() THEN true
+    WHEN _skein_waiting() THEN hold_reason = 'rate_limit' END;
+
+-- Lists and counts the jobs that may be suspended, beside any number that are in no workflow.
+CREATE INDEX IF NOT EXISTS skein_jobs_suspended ON skein_jobs (queue, (id + 0))
+WHERE CASE state WHEN _skein_scheduled() THEN has_begun
+    WHEN _skein_waiting() THEN hold_reason = 'other_jobs' END;
+
 -- ---- Claims -------------------------------------------------------------------------------------
 
 -- The search of one queue by a claim; see functions/queues/claim.sql.

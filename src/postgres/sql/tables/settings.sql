@@ -112,7 +112,8 @@ CREATE TABLE IF NOT EXISTS skein_usage (
     horizon BIGINT NOT NULL DEFAULT 0, -- the queue has no row with a lower `transaction_id`
     -- Low watermarks: no job or letter that this row has counted has a lower `(rank, id)`.
     first_job BIGINT[] DEFAULT '{-9223372036854775808,0}',
-    first_letter BIGINT[] DEFAULT '{-9223372036854775808,0}'
+    first_letter BIGINT[] DEFAULT '{-9223372036854775808,0}',
+    dropped_at BIGINT -- the epoch second of the last drop
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
 
 COMMENT ON TABLE skein_usage IS 'Internal: the usage of a bounded queue is the sum of its rows.';

@@ -39,7 +39,7 @@ BEGIN
         ALTER TABLE skein_usage ADD transaction_id BIGINT NOT NULL DEFAULT txid_current(),
             ADD horizon BIGINT NOT NULL DEFAULT 0,
             ADD first_job BIGINT[] DEFAULT '{-9223372036854775808,0}',
-            ADD first_letter BIGINT[] DEFAULT '{-9223372036854775808,0}';
+            ADD first_letter BIGINT[] DEFAULT '{-9223372036854775808,0}', ADD dropped_at BIGINT;
         DROP INDEX skein_review_requests_by_queue, skein_slot_requests_for_claims,
             skein_usage_by_queue; -- they get a second column
         CREATE TABLE skein_children (
@@ -135,17 +135,18 @@ DECLARE
         abbreviate, ack, add_usage, admit_jobs, await_jobs, cancel, change, change_request,
         change_setting, checked_headers, checked_json, choose_drops, claim, claim_batch,
         claim_from_each, claim_jobs, claims_lock, configure, configure_key, configure_queue,
-        copy_grants, dead_letter_message, deliver_signals, drop_old_marks, enforce_capacity,
-        enqueue, enqueue_checked, enqueue_plain, extend, fail, find_watermark, finish, finish_one,
-        finish_with_lists, fire_schedules, first_jobs, first_pending, first_unknown_job,
-        forget_keys, harel_finish, harel_publish, harel_publish_at, harel_renew_lapsed,
-        harel_stored_groups, has_more_slot_requests, heartbeat, is_ready_for_claims, job_scans,
-        jobs_of_key, keys_lock, lapsed_jobs, lock_claims, lock_first_jobs, lock_free_usage,
-        lock_key_permit, lock_limit, max_prefetched_bytes, name_columns, needs_admission,
-        pause_of_claim, pause_until_release, prepare_admission, prepare_slots, queue_allowance,
-        recall_change, record_passed_jobs, release, remember_change, renew_lapsed_jobs,
-        repeat_change, retry, retry_for_suspects, save_step, serve_slot_requests, serve_waits,
-        settings, slots_by_settings, snooze, stored_name, sweep, take_permits, vacuum_early}';
+        copy_grants, count_drops, dead_letter_message, deliver_signals, drop_old_marks,
+        enforce_capacity, enqueue, enqueue_checked, enqueue_plain, extend, fail, find_watermark,
+        finish, finish_one, finish_with_lists, fire_schedules, first_jobs, first_pending,
+        first_unknown_job, forget_keys, harel_finish, harel_publish, harel_publish_at,
+        harel_renew_lapsed, harel_stored_groups, has_more_slot_requests, heartbeat,
+        is_ready_for_claims, job_scans, jobs_of_key, keys_lock, lapsed_jobs, lock_claims,
+        lock_first_jobs, lock_free_usage, lock_key_permit, lock_limit, max_prefetched_bytes,
+        name_columns, needs_admission, pause_of_claim, pause_until_release, prepare_admission,
+        prepare_slots, queue_allowance, recall_change, record_passed_jobs, redrive, release,
+        remember_change, renew_lapsed_jobs, repeat_change, retry, retry_for_suspects, save_step,
+        serve_slot_requests, serve_waits, settings, slots_by_settings, snooze, stored_name,
+        sweep, take_permits, vacuum_early}';
     -- These get the prefix of internal functions. They keep their owner, their privileges, and the
     -- indexes and triggers that depend on them.
     renamed CONSTANT TEXT[] := '{
@@ -153,7 +154,7 @@ DECLARE
         announce_progress, apply_heartbeats, apply_key_concurrency, array_option, arrival_after,
         assign_paced_slots, assign_slots, blocked_level, bucket, can_defer, checked_name,
         checked_number, checked_options, checked_payload, checked_prefix, checked_seconds,
-        choice_option, class_count, commit_lock, commits_at_once, count_backlog, count_drops,
+        choice_option, class_count, commit_lock, commits_at_once, count_backlog,
         count_earlier_jobs, count_jobs, countable_jobs, cover_new_jobs, cron_fields, cron_first,
         cron_first_of_day, cron_has, cron_part, dead, dead_letter_all_expired, dead_letter_expired,
         default_max_attempts, dependency_error, draw_turns, drop_dead_letters,
@@ -187,7 +188,7 @@ DECLARE
         prune_rate_limits, prune_wakes, publish_again, publish_events, publish_notifications,
         raise_job_watermark, raise_key_watermark, raise_sequences, raise_watermark, ranges_to_scan,
         rate_options, read_cron, read_watermark, ready_position, recipients, record_drops,
-        record_ends, record_extension, record_history, record_wake, redrive, refuse, refuse_moved,
+        record_ends, record_extension, record_history, record_wake, refuse, refuse_moved,
         refuse_together, release_jobs, remove_dead_letters, remove_expired_signals, renew_locks,
         reopen_workflow, repair_job_watermarks, replacing_schedule, report_worker,
         reported_counters, reported_kinds, reported_name, requested_ranges, requests_for,

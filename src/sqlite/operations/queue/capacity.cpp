@@ -67,6 +67,26 @@ backend::bulk_operation file_queue::count_earlier_jobs() const
         })};
 }
 
+runtime::request<queue_excess> file_queue::count_excess(core::capacity limits) const
+{
+    return make_scan_op(engine(), [queue = name(), limits](session& db, std::int64_t now) {
+        std::optional<std::int64_t> jobs;
+        std::optional<std::int64_t> letters;
+        if (limits.when_full == overflow_policy::drop_oldest) {
+            jobs = sql::queue::capacity::count_excess_jobs(db, {.queue = queue,
+                                                                .max_jobs = limits.max_jobs,
+                                                                .max_bytes = limits.max_bytes,
+                                                                .now = now});
+        }
+        if (limits.max_dead_letters) {
+            letters = sql::queue::capacity::count_excess_letters(
+                db, {.queue = queue, .max_dead_letters = *limits.max_dead_letters});
+        }
+        return queue_excess{static_cast<std::size_t>(jobs.value_or(0)),
+                            static_cast<std::size_t>(letters.value_or(0))};
+    });
+}
+
 runtime::request<queue_usage> file_queue::usage() const
 {
     return make_read_op(engine(), [queue = self()](session& db, std::int64_t /*now*/) {

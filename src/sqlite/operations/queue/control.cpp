@@ -66,6 +66,7 @@ bool change_in(const file_queue& queue, engine::batch& batch, std::int64_t id,
 {
     batch.space().note(store::write_purpose::other);
     batch.space().note_payload(changes.payload ? changes.payload->size() : 0);
+    const drop_watch drops(batch);
     const bool is_changed = store::change_job(batch.tables(), queue.name(), id, changes,
                                               runtime::to_exact_time(batch.now()));
     if (is_changed) {
@@ -74,6 +75,7 @@ bool change_in(const file_queue& queue, engine::batch& batch, std::int64_t id,
     if (is_changed && changes.payload) {
         announce_drops(batch, queue.name());
     }
+    drops.report();
     return is_changed;
 }
 

@@ -42,16 +42,19 @@ list_page<job_info> make_page(session& db, store::dead_letter_page stored)
 }
 
 /// Returns false if the queue has no such dead letter.
-bool redrive_in(const file_queue& queue, engine::batch& batch, std::int64_t id)
+bool redrive_in(const file_queue& queue, engine::batch& batch, std::int64_t id,
+                std::optional<std::string_view> new_payload = {})
 {
     batch.space().note(store::write_purpose::other);
+    batch.space().note_payload(new_payload ? new_payload->size() : 0);
     std::shared_ptr<transport_source> transport;
     const auto transport_tables = [&](const std::string& prefix) -> session& {
         transport = batch.engine().registry().share<transport_source>(prefix, prefix);
         return batch.tables(transport->schema);
     };
-    const std::optional<store::redriven_letter> redriven = store::redrive_letter(
-        batch.tables(), transport_tables, queue.name(), id, runtime::to_seconds(batch.now()));
+    const std::optional<store::redriven_letter> redriven =
+        store::redrive_letter(batch.tables(), transport_tables, queue.name(), id,
+                              runtime::to_seconds(batch.now()), new_payload);
     if (redriven && redriven->message) {
         batch.notify_waiters(*transport);
         emit_published(batch, transport, redriven->message->group_id, redriven->message->headers);
@@ -130,10 +133,13 @@ file_queue::list_dead_letters(core::dead_letter_filter filter,
     return make_scan_op(engine(), read);
 }
 
-runtime::request<bool> file_queue::redrive(std::int64_t id) const
+runtime::request<bool> file_queue::redrive(std::int64_t id,
+                                           std::optional<std::string> new_payload) const
 {
     return make_write_op(
-        [queue = self(), id](engine::batch& batch) { return redrive_in(*queue, batch, id); });
+        [queue = self(), id, payload = std::move(new_payload)](engine::batch& batch) {
+            return redrive_in(*queue, batch, id, payload);
+        });
 }
 
 backend::bulk_operation file_queue::redrive_many(core::dead_letter_filter filter) const

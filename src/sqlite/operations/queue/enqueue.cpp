@@ -71,6 +71,7 @@ void enqueue_op::run_together(std::span<engine::write_op* const> group, engine::
 {
     session& db = batch.tables();
     const core::exact_time now = runtime::to_exact_time(batch.now());
+    const drop_watch drops(batch);
     plain_jobs plain;
     std::int64_t expected_changes = db.connection().total_changes();
     for (engine::write_op* const member : group) {
@@ -111,6 +112,7 @@ void enqueue_op::run_together(std::span<engine::write_op* const> group, engine::
             op.emit_created(batch);
         }
     }
+    drops.report();
 }
 
 void enqueue_op::emit_created(engine::batch& batch) const

@@ -4,6 +4,7 @@
 #include "sqlite/store/queue/metadata.hpp"
 
 #include "core/error.hpp"
+#include "sqlite/sql/event_log.hpp"
 #include "sqlite/sql/queue/capacity.hpp"
 
 #include <algorithm>
@@ -72,6 +73,33 @@ bool announce_drops(engine::batch& batch, const std::string& queue)
         database.warn_occasionally(text);
     });
     return true;
+}
+
+drop_watch::drop_watch(engine::batch& batch)
+    : batch_(batch),
+      is_needed_(batch.is_observed() && sql::event_log::has_capacities(batch.tables()))
+{
+    if (!is_needed_) {
+        return;
+    }
+    if (!sql::event_log::has_drop_trigger(batch.tables())) { // a rollback may have removed it
+        batch.connection().execute(sql::event_log::create_drop_trigger);
+    }
+    sql::event_log::watch_drops(batch.tables(), {.is_on = true});
+}
+
+void drop_watch::report() const
+{
+    if (!is_needed_) {
+        return;
+    }
+    session& db = batch_.tables();
+    for (const auto& row : sql::event_log::list_drops(db)) {
+        batch_.record_event([job = backend::reported_job(row.queue, row.id, row.payload)](
+                                runtime::event_sink& sink) { backend::emit_dropped(sink, job); });
+    }
+    sql::event_log::forget_drops(db);
+    sql::event_log::watch_drops(db, {.is_on = false});
 }
 
 void emit_lapsed(engine::batch& batch, const queue_source& queue,

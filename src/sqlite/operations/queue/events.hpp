@@ -36,6 +36,20 @@ void emit_cancelled(engine::batch& batch, const std::optional<backend::reported_
 /// those who wait for them. Returns whether it has.
 bool announce_drops(engine::batch& batch, const std::string& queue);
 
+/// Finds the jobs that full queues drop, for the observer. Construct it before adding or enlarging
+/// jobs. If that fails, its rollback also ends the watch.
+class drop_watch {
+public:
+    explicit drop_watch(engine::batch& batch);
+
+    /// Reports the jobs that were dropped since the construction, and ends the watch.
+    void report() const;
+
+private:
+    engine::batch& batch_;
+    const bool is_needed_;
+};
+
 /// Reports the claimed jobs whose previous lease had lapsed.
 void emit_lapsed(engine::batch& batch, const queue_source& queue,
                  const std::vector<core::claimed_job>& jobs);

@@ -18,25 +18,19 @@ namespace skein::sqlite::operations {
 
 namespace {
 
-/// States that a live job cannot have count as pending.
-live_state to_live_state(job_state state) noexcept
-{
-    return state == job_state::scheduled    ? live_state::scheduled
-           : state == job_state::processing ? live_state::processing
-                                            : live_state::pending;
-}
-
-job_state to_public_state(live_state state) noexcept
+/// The state in which such a job is stored. States that a live job cannot have count as pending.
+live_state to_stored_state(job_state state) noexcept
 {
     switch (state) {
-    case live_state::pending:
-        return job_state::pending;
-    case live_state::scheduled:
-        return job_state::scheduled;
-    case live_state::processing:
-        break;
+    case job_state::scheduled:
+    case job_state::held:
+    case job_state::suspended:
+        return live_state::scheduled;
+    case job_state::processing:
+        return live_state::processing;
+    default:
+        return live_state::pending;
     }
-    return job_state::processing;
 }
 
 /// In a list of one state, that state overrides the cursor's. The exception is a list of pending
@@ -46,7 +40,8 @@ store::job_position to_job_position(const backend::job_cursor& cursor,
 {
     const bool is_among_due =
         listed_state == live_state::pending && cursor.state == job_state::scheduled;
-    return {.state = listed_state && !is_among_due ? *listed_state : to_live_state(cursor.state),
+    return {.state = to_stored_state(
+                listed_state && !is_among_due ? core::to_job_state(*listed_state) : cursor.state),
             .priority = cursor.priority,
             .at = {cursor.time, cursor.fraction, cursor.id}};
 }
@@ -57,7 +52,7 @@ backend::job_cursor to_job_cursor(const store::job_position& position)
             .time = position.at.second,
             .id = position.at.id,
             .fraction = position.at.fraction,
-            .state = to_public_state(position.state)};
+            .state = core::to_job_state(position.state)};
 }
 
 /// Reads the listed jobs, and ends the page early if their payloads are large.
@@ -90,6 +85,7 @@ queue_counts to_public_counts(const store::stored_counts& stored)
     counts.pending = to_size(stored.pending);
     counts.scheduled = to_size(stored.scheduled);
     counts.held = to_size(stored.held);
+    counts.suspended = to_size(stored.suspended);
     counts.processing = to_size(stored.processing);
     counts.lapsed = to_size(stored.lapsed);
     counts.finished = to_size(stored.finished);

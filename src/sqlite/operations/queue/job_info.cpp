@@ -5,6 +5,7 @@
 #include "core/envelope.hpp"
 #include "runtime/time.hpp"
 #include "sqlite/sql/queue/held_jobs.hpp"
+#include "sqlite/sql/queue/states.hpp"
 #include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/queue/due_times.hpp"
 
@@ -97,20 +98,25 @@ job_info make_info(session& db, store::live_job job, core::exact_time now)
     const core::exact_time due =
         is_scheduled ? store::exact_due_time(db, job.id, job.held_run_at.value_or(job.run_at))
                      : job.run_at;
-    // A job that is due counts as pending, although only a claim changes its stored state.
-    const bool is_due = is_scheduled && !job.held_run_at && due <= now;
+    const job_state state =
+        is_scheduled ? core::to_job_state(
+                           store::find_live_state(db, job.id, now).value_or(live_state::scheduled))
+                     : stored_state;
 
-    job_info info = common_info(job, is_due ? job_state::pending : stored_state,
-                                store::find_job_metadata(db, job.id),
+    job_info info = common_info(job, state, store::find_job_metadata(db, job.id),
                                 store::find_attempt_history(db, job.id, job.attempts));
-    if (job.held_run_at || job.expires_at == 0) {
+    if (state == job_state::held || state == job_state::suspended) {
         const auto reasons =
             sql::queue::held_jobs::find_reasons(db, {.id = job.id, .queue = info.queue}).value();
-        info.is_held = job.held_run_at || reasons.awaits_jobs;
-        info.holds = backend::holds_of(info.is_held && reasons.is_paused, reasons.key, reasons.list,
-                                       reasons.awaits_jobs);
-        if (reasons.awaits_jobs && job.expires_at == 0) { // the mark of a failed dependency
-            job.expires_at.reset();
+        info.holds = backend::holds_of(reasons.is_paused, reasons.key, reasons.list);
+    }
+    if (state == job_state::suspended || job.expires_at == 0) {
+        job_wait wait = backend::wait_of(sql::queue::states::find_wait(db, {.id = job.id}).value());
+        if (wait.is_over) {
+            job.expires_at.reset(); // it only marks the failed dependency
+        }
+        if (state == job_state::suspended || wait.is_over) {
+            info.wait = std::move(wait);
         }
     }
     info.run_at = runtime::from_exact_time(due > now ? due : due.second);

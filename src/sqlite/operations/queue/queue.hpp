@@ -96,6 +96,7 @@ public:
                                                                 std::int64_t limit) const override;
 
     // capacity.cpp
+    runtime::request<queue_excess> count_excess(core::capacity limits) const override;
     backend::bulk_operation count_earlier_jobs() const override;
     runtime::request<queue_usage> usage() const override;
     runtime::request<std::optional<backend::capacity_status>>
@@ -108,7 +109,8 @@ public:
     list_dead_letters(core::dead_letter_filter filter,
                       const std::optional<backend::job_cursor>& after,
                       std::int64_t limit) const override;
-    runtime::request<bool> redrive(std::int64_t id) const override;
+    runtime::request<bool> redrive(std::int64_t id,
+                                   std::optional<std::string> new_payload) const override;
     backend::bulk_operation redrive_many(core::dead_letter_filter filter) const override;
     runtime::request<bool> remove_dead_letter(std::int64_t id) const override;
     backend::bulk_operation remove_dead_letters(core::dead_letter_filter filter,
@@ -138,7 +140,8 @@ private:
                                                                  std::int64_t id);
 
 [[nodiscard]] runtime::request<std::vector<backend::job_texts>>
-read_job_texts(engine::file_engine& engine, std::int64_t highest_id, std::int64_t limit);
+read_job_texts(engine::file_engine& engine, std::int64_t highest_id, std::int64_t limit,
+               std::optional<job_state> state);
 
 [[nodiscard]] runtime::request<std::map<std::string, queue_counts>>
 count_queues(engine::file_engine& engine);

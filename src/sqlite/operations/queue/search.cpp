@@ -5,16 +5,33 @@
 #include "core/page_size.hpp"
 #include "sqlite/operations/generic_ops.hpp"
 #include "sqlite/operations/queue/queue.hpp"
+#include "sqlite/store/queue/inspect.hpp"
 
 #include <utility>
 #include <vector>
 
 namespace skein::sqlite::operations {
 
-runtime::request<std::vector<backend::job_texts>>
-read_job_texts(engine::file_engine& engine, std::int64_t highest_id, std::int64_t limit)
+namespace {
+
+job_state state_of_searched(session& db, const sql::queue::search::read_texts_row& row,
+                            core::exact_time now)
 {
-    const auto read = [highest_id, limit](session& db, std::int64_t /*now*/) {
+    if (row.ending) {
+        return *row.ending == "dead" ? job_state::dead : job_state::finished;
+    }
+    const std::optional<live_state> state = store::find_live_state(db, row.id, now);
+    return state ? core::to_job_state(*state) : job_state::other;
+}
+
+} // namespace
+
+runtime::request<std::vector<backend::job_texts>> read_job_texts(engine::file_engine& engine,
+                                                                 std::int64_t highest_id,
+                                                                 std::int64_t limit,
+                                                                 std::optional<job_state> state)
+{
+    const auto read = [highest_id, limit, state](session& db, core::exact_time now) {
         const auto length = [](const std::optional<std::string>& text) {
             return text ? text->size() : 0;
         };
@@ -25,7 +42,9 @@ read_job_texts(engine::file_engine& engine, std::int64_t highest_id, std::int64_
         while (auto row = rows.next()) {
             bytes += row->payload.size() + length(row->headers) + length(row->errors) +
                      length(row->last_error);
+            const bool is_in_state = !state || state_of_searched(db, *row, now) == *state;
             jobs.push_back(backend::job_texts::from(*std::move(row)));
+            jobs.back().is_in_state = is_in_state;
             if (bytes >= core::max_page_bytes) {
                 break;
             }

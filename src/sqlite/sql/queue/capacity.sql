@@ -26,6 +26,27 @@ DELETE FROM _skein_capacities WHERE queue = :queue;
 -- name: forget_jobs(queue: text)
 DELETE FROM _skein_bounded_jobs WHERE queue = :queue;
 
+-- ---- What other limits would drop --------------------------------------------------------------
+
+-- fragment: jobs_of_queue
+SELECT id, priority, length(CAST(payload AS BLOB)) AS bytes,
+    (state <> 'processing' OR claim_expires_at < :now)
+        AND id NOT IN (SELECT id FROM _skein_begun_jobs) AS may_be_dropped
+FROM _honker_live WHERE queue = :queue
+
+-- name: count_excess_jobs(queue: text, max_jobs: int?, max_bytes: int?, now: int) -> one int
+-- A job goes if the queue is still too full without those before it. The order and the conditions
+-- are those of _skein_enforce_capacity, whose table has no rows until the queue has a capacity.
+SELECT count(*) FROM (
+    SELECT may_be_dropped, count(*) OVER kept AS jobs, sum(bytes) OVER kept AS bytes
+    FROM ({{jobs_of_queue}})
+    WINDOW kept AS (
+        ORDER BY may_be_dropped IS TRUE, priority DESC, id DESC ROWS UNBOUNDED PRECEDING))
+WHERE may_be_dropped AND (jobs > :max_jobs OR bytes > :max_bytes);
+
+-- name: count_excess_letters(queue: text, max_dead_letters: int) -> one int
+SELECT max(count(*) - :max_dead_letters, 0) FROM _honker_dead WHERE queue = :queue;
+
 -- ---- The jobs from before the capacity ---------------------------------------------------------
 
 -- name: find_nth_job(after: int, offset: int) -> one int
@@ -59,8 +80,9 @@ WHERE queue = :queue;
 -- name: is_dropped(id: int) -> exists
 SELECT 1 FROM _skein_dropped_jobs WHERE block = :id >> 6 AND bits & (1 << (:id & 63));
 
--- name: count_skipped_job(queue: text)
-UPDATE _skein_capacities SET dropped_jobs = dropped_jobs + 1, has_unreported_drops = 1
+-- name: count_skipped_job(queue: text, now: int)
+UPDATE _skein_capacities SET dropped_jobs = dropped_jobs + 1, has_unreported_drops = 1,
+    dropped_at = :now
 WHERE queue = :queue;
 
 -- name: take_unreported_drops(queue: text)

@@ -43,13 +43,12 @@ WHERE name = '_honker_live';
 SELECT id, queue, payload, priority, run_at, attempts, max_attempts, last_error, created_at, died_at
 FROM _honker_dead WHERE id = :id;
 
--- name: matches_texts(id: int, last_error: text?, error_part: text?, payload_part: text?)
+-- name: matches_texts(id: int, last_error: text?, error_part: text?)
 --     -> exists
 SELECT 1 FROM _honker_dead
 WHERE id = :id
     AND (:last_error IS NULL OR last_error = :last_error)
-    AND (:error_part IS NULL OR instr(last_error, :error_part))
-    AND (:payload_part IS NULL OR instr(payload, :payload_part));
+    AND (:error_part IS NULL OR instr(last_error, :error_part));
 
 -- name: rows_of_queue(queue: text) -> many (id: int, time: time)
 -- The <rows> of time_order.sql.
@@ -69,11 +68,12 @@ ORDER BY died_at DESC, id DESC LIMIT 1 OFFSET :offset;
 
 -- ---- Redriving and removing --------------------------------------------------------------------
 
--- name: copy_to_live(id: int, state: text, run_at: int)
+-- name: copy_to_live(id: int, state: text, run_at: int, payload: text?)
 -- The job keeps its attempts, which are part of its fences.
 INSERT INTO _honker_live (
     id, queue, payload, state, priority, run_at, attempts, max_attempts, created_at)
-SELECT id, queue, payload, :state, priority, :run_at, attempts, max_attempts, created_at
+SELECT id, queue, coalesce(:payload, payload), :state, priority, :run_at, attempts, max_attempts,
+    created_at
 FROM _honker_dead WHERE id = :id;
 
 -- name: forget_removal(id: int)

@@ -13,10 +13,6 @@ DELETE FROM _skein_due_times WHERE id = :id;
 -- name: find(id: int, run_at: int) -> one int
 SELECT due_at FROM _skein_due_times WHERE id = :id AND run_at = :run_at AND due_at IS NOT NULL;
 
--- name: has_fallen_due(id: int, now: int) -> exists
-SELECT 1 FROM _skein_due_times AS due CROSS JOIN _honker_live AS live
-WHERE due.id = :id AND due.due_at <= :now AND live.id = :id AND live.run_at = due.run_at;
-
 -- name: select_ids(ids: int[]) -> many int
 SELECT id FROM _skein_due_times WHERE id IN :ids;
 

@@ -10,16 +10,13 @@ UNION ALL
 SELECT run_at FROM _skein_holds WHERE id = :id AND NOT is_released;
 
 -- name: find_reasons(id: int, queue: text)
---     -> one (is_paused: bool, key: text?, list: text?, awaits_jobs: bool)
+--     -> one (is_paused: bool, key: text?, list: text?)
 -- What holds a held job. A pause that has ended still holds the jobs that it has yet to release.
 SELECT EXISTS (SELECT 1 FROM _skein_paused_queues WHERE queue = :queue)
         OR EXISTS (SELECT 1 FROM _skein_paused_jobs WHERE id = :id) AS is_paused,
     (SELECT key FROM _skein_limited_jobs WHERE id = :id AND slot_state = :SLOT_BLOCKED) AS key,
     (SELECT subject FROM _skein_holds WHERE id = :id AND NOT is_released AND reason = 'rate_limit')
-        AS list,
-    EXISTS (SELECT 1 FROM _skein_holds
-        WHERE id = :id AND (reason = 'failed_dependency' OR (reason = 'jobs' AND NOT is_released)))
-        AS awaits_jobs;
+        AS list;
 
 -- name: has_features(queue: text) -> exists
 SELECT 1 FROM _skein_queue_features WHERE queue = :queue;

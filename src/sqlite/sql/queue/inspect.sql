@@ -12,25 +12,6 @@ FROM _honker_live WHERE id = :id;
 SELECT count(*) AS count, min(run_at) FILTER (WHERE run_at <= :now) AS oldest_due
 FROM _honker_live INDEXED BY _honker_live_ready WHERE state = 'pending' AND queue = :queue;
 
--- fragment: is_due
--- :exact_now is in microseconds.
-(run_at <= :now OR (run_at = :now + 1 AND EXISTS (
-    SELECT 1 FROM _skein_due_times AS due
-    WHERE due.id = _honker_live.id AND due.run_at = :now + 1 AND due.due_at <= :exact_now)))
-
--- name: count_scheduled(queue: text, now: int, exact_now: int)
---     -> one (not_due: int, next_due: int?, held: int, due: int, oldest_due: int?)
-SELECT
-    count(*) FILTER (WHERE NOT {{is_due}}) AS not_due,
-    min(run_at) FILTER (WHERE run_at <> :HELD_UNTIL AND NOT {{is_due}} AND run_at <= :MAX_INTEGER)
-        AS next_due,
-    count(*) FILTER (WHERE run_at = :HELD_UNTIL) AS held,
-    count(*) FILTER (WHERE {{is_due}}) AS due,
-    min(iif(run_at = :AWAITING_TURN,
-        (SELECT jobs.run_at FROM _skein_limited_jobs AS jobs WHERE jobs.id = _honker_live.id),
-        run_at)) FILTER (WHERE {{is_due}}) AS oldest_due
-FROM _honker_live INDEXED BY _honker_live_scheduled WHERE state = 'scheduled' AND queue = :queue;
-
 -- name: count_processing(queue: text, now: int) -> one (count: int, lapsed: int)
 SELECT count(*) AS count, count(*) FILTER (WHERE claim_expires_at < :now) AS lapsed
 FROM _honker_live INDEXED BY _honker_live_processing_deadline

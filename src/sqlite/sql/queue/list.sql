@@ -44,8 +44,8 @@ ORDER BY priority DESC LIMIT 1;
 
 -- ---- Filters -----------------------------------------------------------------------------------
 
--- name: match_filter(id: int, queue: text, state: text?, min_priority: int?,
---     created_before: int?, due_before: int?, payload_part: text?, now: int?)
+-- name: match_filter(id: int, queue: text, min_priority: int?,
+--     created_before: int?, due_before: int?)
 --     -> one (hides_due_time: bool, ended_attempts: int)
 -- Returns a row if the job matches. A NULL parameter matches every job.
 -- The caller compares the real due time of a job that is held, or awaits its turn.
@@ -53,12 +53,10 @@ SELECT state = 'scheduled' AND run_at IN (:HELD_UNTIL, :AWAITING_TURN) AS hides_
     attempts - (state = 'processing') AS ended_attempts
 FROM _honker_live
 WHERE id = :id AND queue = :queue AND state IN ('pending', 'scheduled', 'processing')
-    AND (:state IS NULL OR :state = iif(state = 'scheduled' AND run_at <= :now, 'pending', state))
     AND (:min_priority IS NULL OR priority >= :min_priority)
     AND (:created_before IS NULL OR created_at < :created_before)
     AND (:due_before IS NULL OR run_at < :due_before
-        OR (state = 'scheduled' AND run_at = :HELD_UNTIL))
-    AND (:payload_part IS NULL OR instr(payload, :payload_part));
+        OR (state = 'scheduled' AND run_at = :HELD_UNTIL));
 
 -- name: select_payload(id: int) -> one text
 SELECT payload FROM _honker_live WHERE id = :id;

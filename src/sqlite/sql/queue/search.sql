@@ -2,22 +2,22 @@
 
 -- name: read_texts(highest_id: int, limit: int)
 --     -> many (id: int, queue: text, payload: text, unique_key: text?, concurrency_key: text?,
---     headers: text?, errors: text?, last_error: text?)
+--     headers: text?, errors: text?, last_error: text?, ending: text?)
 -- SQLite merges the three tables in the order of their ids, and sorts nothing.
 SELECT job.id AS id, job.queue AS queue, job.payload AS payload,
     coalesce((SELECT key FROM _skein_unique_jobs WHERE id = job.id),
         (SELECT key FROM _skein_earlier_unique_jobs WHERE id = job.id)) AS unique_key,
     (SELECT key FROM _skein_limited_jobs WHERE id = job.id) AS concurrency_key,
-    notes.headers AS headers, notes.errors AS errors, NULL AS last_error
+    notes.headers AS headers, notes.errors AS errors, NULL AS last_error, NULL AS ending
 FROM _honker_live AS job LEFT JOIN _skein_job_notes AS notes ON notes.id = job.id
 WHERE job.id <= :highest_id
 UNION ALL
 SELECT job.id, job.queue, job.payload, (SELECT key FROM _skein_unique_letters WHERE id = job.id),
     (SELECT key FROM _skein_limited_letters WHERE id = job.id),
-    notes.headers, notes.errors, job.last_error
+    notes.headers, notes.errors, job.last_error, 'dead'
 FROM _honker_dead AS job LEFT JOIN _skein_job_notes AS notes ON notes.id = job.id
 WHERE job.id <= :highest_id
 UNION ALL
-SELECT id, queue, payload, NULL, NULL, headers, errors, NULL
+SELECT id, queue, payload, NULL, NULL, headers, errors, NULL, 'finished'
 FROM _skein_finished_jobs WHERE id <= :highest_id
 ORDER BY 1 DESC LIMIT :limit;

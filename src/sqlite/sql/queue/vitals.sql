@@ -35,8 +35,40 @@ SELECT id, coalesce((SELECT lapses FROM _skein_job_lapses WHERE job_id = id), 0)
     + ((claim_expires_at < :now) IS TRUE) AS lapses
 FROM {{leases}} ORDER BY 2 DESC, 1 LIMIT 1;
 
--- name: last_crashed(queue: text, since: int, error: text, limit: int) -> one int
+-- name: last_death(queue: text, since: int, error: text, limit: int) -> one int
 SELECT id FROM (
     SELECT id, died_at, last_error FROM _honker_dead WHERE queue = :queue AND died_at >= :since
     ORDER BY died_at DESC, id DESC LIMIT :limit)
 WHERE last_error = :error ORDER BY died_at DESC, id DESC LIMIT 1;
+
+-- name: oldest_held(queue: text) -> one (id: int, run_at: int, key: text?, list: text?)
+SELECT * FROM (
+    SELECT id, run_at, key, NULL AS list FROM _skein_limited_jobs
+    WHERE queue = :queue AND slot_state = :SLOT_BLOCKED ORDER BY run_at, id LIMIT 1)
+UNION ALL
+SELECT * FROM (
+    SELECT id, run_at, NULL, subject FROM _skein_holds
+    WHERE queue = :queue AND reason = 'rate_limit' AND NOT is_released ORDER BY run_at, id LIMIT 1)
+ORDER BY run_at, id LIMIT 1;
+
+-- name: ages(queue: text, now: int, earliest: int)
+--     -> one (dead_since: int?, dropped_at: int?, paused_due_since: int?, lapsed_since: int?,
+--     resumable_since: int?)
+SELECT
+    (SELECT min(died_at) FROM _honker_dead
+        WHERE queue = :queue AND died_at BETWEEN :earliest AND :now) AS dead_since,
+    (SELECT dropped_at FROM _skein_capacities WHERE queue = :queue) AS dropped_at,
+    (SELECT min(run_at) FROM (
+        SELECT coalesce((SELECT run_at FROM _skein_limited_jobs
+            WHERE id = paused.id AND turn IS NOT NULL), run_at) AS run_at
+        FROM _skein_paused_jobs AS paused WHERE queue = :queue AND paused.run_at <= :now
+        ORDER BY paused.run_at LIMIT 16)) AS paused_due_since,
+    (SELECT min(claim_expires_at) FROM _honker_live
+        WHERE queue = :queue AND state = 'processing' AND claim_expires_at < :now) AS lapsed_since,
+    (SELECT run_at FROM _skein_holds WHERE queue = :queue AND reason = 'failed_dependency'
+        AND NOT is_released LIMIT 1) AS resumable_since;
+
+-- name: find_unknown_state(limit: int) -> one (id: int, state: text)
+-- No index has such a job. But no claim takes it either, so it becomes one of the oldest.
+SELECT id, state FROM (SELECT id, state FROM _honker_live ORDER BY id LIMIT :limit)
+WHERE state NOT IN ('pending', 'scheduled', 'processing') LIMIT 1;

@@ -18,6 +18,10 @@ ON _skein_begun_jobs (queue, priority DESC, run_at) WHERE state = 'pending';
 CREATE INDEX IF NOT EXISTS _skein_begun_jobs_scheduled
 ON _skein_begun_jobs (queue, run_at) WHERE state = 'scheduled';
 
+-- Lists the jobs that may be suspended, by id.
+CREATE INDEX IF NOT EXISTS _skein_begun_jobs_waiting
+ON _skein_begun_jobs (queue) WHERE state = 'scheduled';
+
 -- ---- Following the jobs ------------------------------------------------------------------------
 -- These triggers read the job's row instead of NEW, which other triggers may have made obsolete.
 

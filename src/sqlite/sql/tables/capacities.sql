@@ -11,7 +11,7 @@
 -- Writing an id to new_job or to new_letter makes the triggers below enforce the limits. While
 -- skein adds a job in several statements, it sets is_deferred, and they act when that is cleared.
 -- is_change says that new_job is an earlier job that has grown. written_at is the writer's time, by
--- which leases are judged; if it is NULL, they all hold.
+-- which leases are judged; if it is NULL, they all hold. dropped_at is the time of the last drop.
 --
 -- The jobs that the queue had before its capacity are counted in slices. counted_through is the
 -- last id of those slices, and NULL after the last one.
@@ -32,7 +32,8 @@ CREATE TABLE IF NOT EXISTS _skein_capacities (
     is_deferred INTEGER NOT NULL DEFAULT 0,
     counted_through INTEGER,
     is_change INTEGER NOT NULL DEFAULT 0,
-    written_at INTEGER
+    written_at INTEGER,
+    dropped_at INTEGER
 ) WITHOUT ROWID;
 
 -- The live jobs of those queues, in the order in which they are dropped. The shared format allows
@@ -185,7 +186,8 @@ BEGIN
 
     UPDATE _skein_dependencies SET outcome = 'dropped' WHERE dependency_id = NEW.id;
 
-    UPDATE _skein_capacities SET dropped_jobs = dropped_jobs + 1, has_unreported_drops = 1
+    UPDATE _skein_capacities SET dropped_jobs = dropped_jobs + 1, has_unreported_drops = 1,
+        dropped_at = coalesce(written_at, dropped_at)
     WHERE queue = NEW.queue;
 END;
 
@@ -218,7 +220,9 @@ BEGIN
         ORDER BY died_at, id LIMIT min(NEW.dead_letters - NEW.max_dead_letters, 500));
 
     UPDATE _skein_capacities
-    SET dropped_dead_letters = dropped_dead_letters + NEW.dead_letters - dead_letters
+    SET dropped_dead_letters = dropped_dead_letters + NEW.dead_letters - dead_letters,
+        dropped_at = coalesce(
+            (SELECT died_at FROM _honker_dead WHERE id = NEW.new_letter), dropped_at)
     WHERE queue = NEW.queue;
 END;
 

@@ -117,6 +117,9 @@ ON _skein_limited_jobs (queue, key, slot_state, priority DESC, has_begun DESC, r
 CREATE INDEX IF NOT EXISTS _skein_limited_jobs_begun
 ON _skein_limited_jobs (queue, key, slot_state, priority DESC, run_at) WHERE has_begun;
 
+CREATE INDEX IF NOT EXISTS _skein_limited_jobs_blocked
+ON _skein_limited_jobs (queue, run_at) WHERE slot_state = 2 /* SLOT_BLOCKED */;
+
 CREATE INDEX IF NOT EXISTS _skein_limited_jobs_by_turn
 ON _skein_limited_jobs (queue, priority DESC, turn) WHERE turn IS NOT NULL;
 

@@ -24,6 +24,13 @@ CREATE TABLE IF NOT EXISTS _skein_holds (
 CREATE INDEX IF NOT EXISTS _skein_holds_in_order
 ON _skein_holds (queue, reason, subject, place) WHERE NOT is_released;
 
+-- Lists the jobs that wait for other jobs, by id.
+CREATE INDEX IF NOT EXISTS _skein_holds_for_jobs
+ON _skein_holds (queue) WHERE NOT is_released AND reason <> 'rate_limit';
+
+CREATE INDEX IF NOT EXISTS _skein_holds_throttled
+ON _skein_holds (queue, run_at) WHERE reason = 'rate_limit' AND NOT is_released;
+
 -- See core/waiting_list.hpp, which also explains spacing, batch and slack. set_at is when
 -- release_at was written, and so shows whether the clock has been set back. Both are epoch
 -- microseconds.

@@ -26,13 +26,20 @@ LEFT JOIN _honker_live AS live ON live.id = child.id
 LEFT JOIN _honker_dead AS dead ON dead.id = child.id
 WHERE coalesce(live.id, dead.id) IS NOT NULL;
 
+-- name: list_stakes(id: int) -> many (is_live: bool, steps: int, dependent: int?)
+SELECT is_live, (SELECT count(*) FROM _skein_steps WHERE job_id = :id) AS steps,
+    dependency.job_id AS dependent
+FROM (SELECT EXISTS (SELECT 1 FROM _honker_live WHERE id = :id) AS is_live)
+LEFT JOIN _skein_dependencies AS dependency ON dependency_id = :id AND is_required
+WHERE is_live OR EXISTS (SELECT 1 FROM _honker_dead WHERE id = :id);
+
 -- name: list_dependents(id: int, parent: int?, limit: int) -> many int
 SELECT job_id FROM _skein_dependencies WHERE dependency_id = :id AND job_id IS NOT :parent
 ORDER BY job_id LIMIT :limit;
 
 -- name: count_waits(time: int, limit: int)
 --     -> many (queue: text, kind: text, count: int, oldest_job: int, since: int, signal: text,
---     awaited_job: int, is_partial: bool)
+--     awaited_job: int, is_partial: bool, has_deadline: bool)
 -- Reads at most `:limit` waits for signals, and as many waits for jobs that have a deadline. The
 -- queues share as many of the other waits for jobs.
 WITH RECURSIVE names (name) AS MATERIALIZED (
@@ -57,22 +64,23 @@ SELECT queue, kind, count, id AS oldest_job, since, signal,
         0) AS awaited_job,
     iif(kind = 'jobs',
         count >= (SELECT size FROM share) OR (SELECT count(*) FROM timed_waits) = :limit,
-        (SELECT count(*) FROM signals) = :limit) AS is_partial
+        (SELECT count(*) FROM signals) = :limit) AS is_partial, has_deadline
 FROM (
     SELECT *, count(*) OVER (PARTITION BY queue, kind) AS count,
-        row_number() OVER (PARTITION BY queue, kind ORDER BY since, id) AS position
+        row_number() OVER (PARTITION BY queue, kind ORDER BY has_deadline, since, id) AS position
     FROM (
-        SELECT queue, 'signal' AS kind, id, began_at AS since, name AS signal
+        SELECT queue, 'signal' AS kind, id, began_at AS since, name AS signal,
+            deadline IS NOT NULL AS has_deadline
         FROM signals CROSS JOIN _honker_live ON id = job_id AND attempts = suspended_attempt
         WHERE deadline IS NULL OR deadline > :time
         UNION ALL
-        SELECT queue, 'jobs', id, began_at, ''
+        SELECT queue, 'jobs', id, began_at, '', true
         FROM timed_waits CROSS JOIN _honker_live ON id = job_id AND attempts = suspended_attempt
         WHERE deadline > :time AND EXISTS (
             SELECT 1 FROM _skein_dependencies INDEXED BY _skein_dependencies_awaited
             WHERE job_id = id AND {{is_open}})
         UNION ALL
-        SELECT queue, 'jobs', id, place, '' FROM names CROSS JOIN _skein_holds ON id IN (
+        SELECT queue, 'jobs', id, place, '', false FROM names CROSS JOIN _skein_holds ON id IN (
             SELECT id FROM _skein_holds WHERE queue = name AND reason = 'jobs' AND NOT is_released
             ORDER BY subject, place LIMIT (SELECT size FROM share))))
 WHERE position = 1 ORDER BY queue, kind DESC;

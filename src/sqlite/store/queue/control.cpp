@@ -10,6 +10,7 @@
 #include "sqlite/store/queue/capacity.hpp"
 #include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
+#include "sqlite/store/queue/inspect.hpp"
 #include "sqlite/store/schema/upgrade.hpp"
 #include "sqlite/store/workflow/steps.hpp"
 
@@ -99,6 +100,10 @@ bool cancel_job(session& db, std::string_view queue, std::int64_t id)
 bool change_job(session& db, std::string_view queue, std::int64_t id,
                 const core::job_change& change, core::exact_time now)
 {
+    if ((change.run_at || change.delay) && !change.starts_over && has_job_begun(db, id) &&
+        find_live_state(db, id, now) == live_state::suspended) {
+        return false; // its due time belongs to its wait
+    }
     const auto apply = [&] { return apply_job_change(db, queue, id, change, now); };
     return change.payload ? deferring_capacity(db, queue, now.second, apply) : apply();
 }

@@ -3,6 +3,7 @@
 #include "core/error.hpp"
 #include "core/page_size.hpp"
 #include "core/saturating.hpp"
+#include "sqlite/sql/queue/metadata.hpp"
 #include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/queue/capacity.hpp"
 #include "sqlite/store/queue/control.hpp"
@@ -13,6 +14,7 @@
 #include "sqlite/store/slices.hpp"
 #include "sqlite/store/transport/messages.hpp"
 #include "sqlite/store/workflow/dependencies.hpp"
+#include "sqlite/store/workflow/steps.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -55,17 +57,16 @@ bool matches_dead_job(session& db, std::int64_t id, const core::dead_letter_filt
             return false;
         }
     }
-    if (!filter.last_error && !filter.error_part && !filter.payload_part) {
+    if (!filter.last_error && !filter.error_part) {
         return true;
     }
-    return dead_letters_sql::matches_texts(db, {.id = id,
-                                                .last_error = filter.last_error,
-                                                .error_part = filter.error_part,
-                                                .payload_part = filter.payload_part});
+    return dead_letters_sql::matches_texts(
+        db, {.id = id, .last_error = filter.last_error, .error_part = filter.error_part});
 }
 
 /// Adds the live job of a dead letter, which stays. Returns the id that both have.
-std::int64_t revive_job(session& db, dead_job dead, std::int64_t now)
+std::int64_t revive_job(session& db, dead_job dead, std::int64_t now,
+                        std::optional<std::string_view> new_payload)
 {
     const std::int64_t allowed_attempts =
         find_attempt_history(db, dead.id, dead.attempts).max_attempts_of(dead.max_attempts);
@@ -73,11 +74,16 @@ std::int64_t revive_job(session& db, dead_job dead, std::int64_t now)
     restore_job_metadata(db, dead);
     restore_unique_key(db, dead.queue, dead.id, now);
     if (must_await_dependencies(db, dead.id)) {
-        dead_letters_sql::copy_to_live(db,
-                                       {.id = dead.id, .state = "scheduled", .run_at = held_until});
+        dead_letters_sql::copy_to_live(
+            db,
+            {.id = dead.id, .state = "scheduled", .run_at = held_until, .payload = new_payload});
         hold_new_job(db, dead.id, now, now);
     } else {
-        dead_letters_sql::copy_to_live(db, {.id = dead.id, .state = "pending", .run_at = now});
+        dead_letters_sql::copy_to_live(
+            db, {.id = dead.id, .state = "pending", .run_at = now, .payload = new_payload});
+    }
+    if (new_payload && *new_payload != dead.payload && !has_job_begun(db, dead.id)) {
+        sql::queue::metadata::clear_progress(db, {.id = dead.id});
     }
     record_due_time(db, dead.id, {.run_at = now});
     dead_letters_sql::forget_removal(db, {.id = dead.id});
@@ -252,7 +258,8 @@ bool advance_dead_job_walk(session& db, dead_letter_walk& walk, std::int64_t lim
 
 std::optional<redriven_letter> redrive_letter(session& db, const transport_sessions& transports,
                                               std::string_view queue, std::int64_t id,
-                                              std::int64_t now)
+                                              std::int64_t now,
+                                              std::optional<std::string_view> new_payload)
 {
     std::optional<dead_job> dead = find_dead_job(db, id);
     if (!dead || dead->queue != queue) {
@@ -260,10 +267,13 @@ std::optional<redriven_letter> redrive_letter(session& db, const transport_sessi
     }
     redriven_letter redriven{.id = id, .message = dead_letters_sql::find_message(db, {.id = id})};
     if (redriven.message) {
+        if (new_payload) {
+            redriven.message->payload = *new_payload;
+        }
         publish_again(transports(redriven.message->transport), *redriven.message, *dead, now);
     } else {
-        redriven.id =
-            naming_full_queue(queue, [&] { return revive_job(db, *std::move(dead), now); });
+        redriven.id = naming_full_queue(
+            queue, [&] { return revive_job(db, *std::move(dead), now, new_payload); });
     }
     remove_dead_job(db, queue, redriven.id);
     return redriven;

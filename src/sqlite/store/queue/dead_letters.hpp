@@ -98,7 +98,8 @@ struct redriven_letter {
 /// `nullopt` if the queue has no such dead letter. Needs a savepoint.
 std::optional<redriven_letter> redrive_letter(session& db, const transport_sessions& transports,
                                               std::string_view queue, std::int64_t id,
-                                              std::int64_t now);
+                                              std::int64_t now,
+                                              std::optional<std::string_view> new_payload = {});
 
 /// Returns false if the queue has no such dead job.
 bool remove_dead_job(session& db, std::string_view queue, std::int64_t id);

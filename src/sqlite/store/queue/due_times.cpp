@@ -118,11 +118,6 @@ std::int64_t round_down_due_jobs(session& db, std::string_view queue, core::exac
     return std::ssize(jobs);
 }
 
-bool has_fallen_due(session& db, std::int64_t id, core::exact_time now)
-{
-    return due_times_sql::has_fallen_due(db, {.id = id, .now = now.microseconds()});
-}
-
 core::exact_time exact_due_time(session& db, std::int64_t id, std::int64_t run_at)
 {
     return exact_form_of(run_at, due_times_sql::find(db, {.id = id, .run_at = run_at}));

@@ -37,9 +37,6 @@ bool restart_misdated_delays(session& db, std::string_view queue, core::exact_ti
 std::int64_t round_down_due_jobs(session& db, std::string_view queue, core::exact_time now,
                                  std::int64_t limit);
 
-/// Whether a job is due although its `run_at` may still be ahead.
-[[nodiscard]] bool has_fallen_due(session& db, std::int64_t id, core::exact_time now);
-
 /// The exact time behind the `run_at` of a scheduled job.
 [[nodiscard]] core::exact_time exact_due_time(session& db, std::int64_t id, std::int64_t run_at);
 

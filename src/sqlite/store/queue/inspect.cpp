@@ -2,10 +2,12 @@
 
 #include "sqlite/sql/queue/inspect.hpp"
 #include "sqlite/sql/queue/settings.hpp"
+#include "sqlite/sql/queue/states.hpp"
 #include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/workflow/steps.hpp"
 
+#include <array>
 #include <utility>
 
 namespace skein::sqlite::store {
@@ -80,6 +82,28 @@ std::optional<live_job> find_live_job(session& db, std::int64_t id)
     return job;
 }
 
+std::optional<live_state> find_live_state(session& db, std::int64_t id, core::exact_time now)
+{
+    using named_part = std::pair<std::string_view, live_state>;
+    static constexpr auto parts = std::to_array<named_part>({
+        {"pending", live_state::pending},
+        {"due", live_state::pending},
+        {"later", live_state::scheduled},
+        {"held", live_state::held},
+        {"suspended", live_state::suspended},
+        {"leased", live_state::processing},
+        {"lapsed", live_state::processing},
+    });
+    const std::optional<std::string> part = sql::queue::states::find_part(
+        db, {.id = id, .now = now.second, .exact_now = now.microseconds()});
+    for (const auto& [name, state] : parts) {
+        if (part == name) {
+            return state;
+        }
+    }
+    return std::nullopt;
+}
+
 found_job find_job(session& db, std::int64_t id)
 {
     if (std::optional<live_job> live = find_live_job(db, id)) {
@@ -99,7 +123,7 @@ stored_counts count_jobs(session& db, std::string_view queue, core::exact_time t
     const std::int64_t now = time.second;
     // An aggregate query always returns a row.
     const auto pending = inspect_sql::count_pending(db, {.queue = queue, .now = now}).value();
-    auto scheduled = inspect_sql::count_scheduled(
+    auto scheduled = sql::queue::states::count_scheduled(
                          db, {.queue = queue, .now = now, .exact_now = time.microseconds()})
                          .value();
     const auto processing = inspect_sql::count_processing(db, {.queue = queue, .now = now}).value();
@@ -112,8 +136,9 @@ stored_counts count_jobs(session& db, std::string_view queue, core::exact_time t
     }
     // A job that is due counts as pending, although only a claim changes its stored state.
     return {.pending = pending.count + scheduled.due,
-            .scheduled = scheduled.not_due,
+            .scheduled = scheduled.later,
             .held = scheduled.held,
+            .suspended = scheduled.suspended,
             .processing = processing.count,
             .lapsed = processing.lapsed,
             .finished = results_sql::count_finished(db, {.queue = queue}).value_or(0),

@@ -43,17 +43,21 @@ using found_job = std::variant<std::monostate, live_job, finished_job, dead_job>
 struct stored_counts {
     std::int64_t pending = 0; ///< includes scheduled jobs that are due
     std::int64_t scheduled = 0;
-    std::int64_t held = 0; ///< included in `scheduled`
+    std::int64_t held = 0;
+    std::int64_t suspended = 0;
     std::int64_t processing = 0;
     std::int64_t lapsed = 0; ///< included in `processing`
     std::int64_t finished = 0;
     std::int64_t dead = 0;
     std::optional<std::int64_t> oldest_ready; ///< the earliest due time of a pending job
-    /// The earliest due time of a scheduled job that is not held.
     std::optional<core::exact_time> next_due;
 };
 
 [[nodiscard]] std::optional<live_job> find_live_job(session& db, std::int64_t id);
+
+/// The state that users see. Absent if the job is not live, or skein does not know its state.
+[[nodiscard]] std::optional<live_state> find_live_state(session& db, std::int64_t id,
+                                                        core::exact_time now);
 
 /// The job, whether live, dead or finished.
 [[nodiscard]] found_job find_job(session& db, std::int64_t id);

@@ -1,10 +1,10 @@
 #include "sqlite/store/queue/list.hpp"
 
-#include "core/envelope.hpp"
 #include "sqlite/sql/queue/list.hpp"
+#include "sqlite/sql/queue/states.hpp"
 #include "sqlite/store/queue/attempts.hpp"
-#include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
+#include "sqlite/store/queue/inspect.hpp"
 #include "sqlite/store/slices.hpp"
 
 #include <algorithm>
@@ -23,22 +23,6 @@ namespace {
 constexpr std::array states_in_list_order{live_state::scheduled, live_state::pending,
                                           live_state::processing};
 
-std::optional<std::string_view> stored_name(const std::optional<live_state>& state)
-{
-    if (!state) {
-        return std::nullopt;
-    }
-    switch (*state) {
-    case live_state::pending:
-        return "pending";
-    case live_state::scheduled:
-        return "scheduled";
-    case live_state::processing:
-        break;
-    }
-    return "processing";
-}
-
 /// Reads on to the next job with an irregular priority that comes after `after`.
 std::optional<time_cursor> next_irregular(cursor<list_sql::position_row>& rows,
                                           const time_cursor& after)
@@ -53,10 +37,10 @@ std::optional<time_cursor> next_irregular(cursor<list_sql::position_row>& rows,
 }
 
 /// SQLite's JSON functions would not agree with a handler on every payload.
-bool is_of_kind(session& db, std::int64_t id, std::string_view kind)
+bool has_matching_payload(session& db, std::int64_t id, const core::job_filter& filter)
 {
     const std::optional<std::string> payload = list_sql::select_payload(db, {.id = id});
-    return payload && core::kind_of(*payload) == kind;
+    return payload && filter.accepts(*payload);
 }
 
 bool has_unique_key(session& db, std::string_view queue, std::int64_t id, std::string_view key)
@@ -125,51 +109,65 @@ bool walk_state(session& db, std::string_view queue, const job_position& after,
         [&](const time_cursor& cursor) { return visit({after.state, 0, cursor}); });
 }
 
-/// Of the jobs stored as scheduled, walks the due ones for a list of pending jobs, and the others
-/// for a list of scheduled jobs.
+bool walk_possibly_suspended(session& db, std::string_view queue, const job_position& after,
+                             const position_visitor& visit)
+{
+    auto ids = sql::queue::states::list_possibly_suspended.open(
+        db, {.queue = queue, .after_id = after.at.id});
+    while (const std::optional<std::int64_t> id = ids.next()) {
+        if (!visit({after.state, 0, {0, 0, *id}})) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/// Of the jobs that are stored as scheduled, walks those that may be in `listed_state`.
 bool walk_scheduled(session& db, std::string_view queue, const job_position& after,
                     live_state listed_state, core::exact_time now, const position_visitor& visit)
 {
-    // Between these two, only the exact due time of a job tells whether it is due.
-    const time_cursor last_due{now.second, 0, std::numeric_limits<std::int64_t>::max()};
-    const time_cursor last_undecided{now.rounded_up(), 0, last_due.id};
-    const auto is_due = [&](const time_cursor& at) {
-        return at <= last_due || (at <= last_undecided && has_fallen_due(db, at.id, now));
+    const auto walk_between = [&](const time_cursor& begin, const time_cursor& end) {
+        bool is_beyond_end = false;
+        const job_position start{after.state, 0, std::max(after.at, begin)};
+        const bool continues = walk_state(db, queue, start, [&](const job_position& position) {
+            is_beyond_end = position.at > end;
+            return !is_beyond_end && visit(position);
+        });
+        return continues || is_beyond_end;
     };
-    if (listed_state == live_state::scheduled) {
-        return walk_state(
-            db, queue, {after.state, 0, std::max(after.at, last_due)},
-            [&](const job_position& position) { return is_due(position.at) || visit(position); });
+    const auto end_of = [](std::int64_t second) {
+        return time_cursor{second, 0, time_cursor::end().id};
+    };
+    switch (listed_state) {
+    case live_state::pending:
+        return walk_between({}, end_of(now.rounded_up()));
+    case live_state::scheduled:
+        return walk_between(end_of(now.second), {held_until}) &&
+               walk_between(end_of(held_until), time_cursor::end());
+    case live_state::held:
+        return walk_between({held_until}, end_of(held_until));
+    case live_state::suspended:
+        return walk_possibly_suspended(db, queue, after, visit);
+    case live_state::processing:
+        break;
     }
-    bool is_beyond_due = false;
-    const bool continues = walk_state(db, queue, after, [&](const job_position& position) {
-        is_beyond_due = position.at > last_undecided;
-        return !is_beyond_due && (!is_due(position.at) || visit(position));
-    });
-    return continues || is_beyond_due;
+    return true;
 }
 
 } // namespace
 
 bool is_job_selected(session& db, std::string_view queue, std::int64_t id,
-                     const core::job_filter& filter, std::optional<core::exact_time> now)
+                     const core::job_filter& filter, core::exact_time now)
 {
-    if (!filter.ids.accepts(id)) {
+    if (!filter.ids.accepts(id) || (filter.state && find_live_state(db, id, now) != filter.state)) {
         return false;
-    }
-    std::optional<std::int64_t> last_due_second;
-    if (now && filter.state) {
-        last_due_second = has_fallen_due(db, id, *now) ? now->rounded_up() : now->second;
     }
     const std::optional<list_sql::match_filter_row> job =
         list_sql::match_filter(db, {.id = id,
                                     .queue = queue,
-                                    .state = stored_name(filter.state),
                                     .min_priority = filter.min_priority,
                                     .created_before = filter.created_before,
-                                    .due_before = filter.due_before,
-                                    .payload_part = filter.payload_part,
-                                    .now = last_due_second});
+                                    .due_before = filter.due_before});
     if (!job) {
         return false;
     }
@@ -184,7 +182,7 @@ bool is_job_selected(session& db, std::string_view queue, std::int64_t id,
            (!filter.concurrency_key ||
             list_sql::has_concurrency_key(
                 db, {.id = id, .queue = queue, .key = *filter.concurrency_key})) &&
-           (!filter.kind || is_of_kind(db, id, *filter.kind));
+           (!filter.needs_contents() || has_matching_payload(db, id, filter));
 }
 
 std::int64_t last_live_job_id(session& db)
@@ -194,7 +192,7 @@ std::int64_t last_live_job_id(session& db)
 
 job_slice next_job_slice(session& db, std::string_view queue, const core::job_filter& filter,
                          std::int64_t after, std::int64_t last, std::int64_t limit,
-                         std::optional<core::exact_time> now)
+                         core::exact_time now)
 {
     job_slice slice{{}, after, true};
     std::int64_t scanned = 0;
@@ -212,15 +210,16 @@ job_slice next_job_slice(session& db, std::string_view queue, const core::job_fi
 }
 
 job_positions list_jobs(session& db, std::string_view queue, const core::job_filter& filter,
-                        const job_position& after, std::int64_t limit,
-                        std::optional<core::exact_time> now)
+                        const job_position& after, std::int64_t limit, core::exact_time now)
 {
     const bool filters_only_state = filter == core::job_filter{.state = filter.state};
     job_positions page;
     std::int64_t skipped = 0;
     const auto add_to_page = [&](const job_position& position) {
         page.next = position;
-        if (filters_only_state || is_job_selected(db, queue, position.at.id, filter, now)) {
+        const bool is_certain =
+            filters_only_state && (!filter.state || position.state != live_state::scheduled);
+        if (is_certain || is_job_selected(db, queue, position.at.id, filter, now)) {
             page.jobs.push_back(position);
         } else {
             ++skipped;
@@ -228,13 +227,12 @@ job_positions list_jobs(session& db, std::string_view queue, const core::job_fil
         return std::cmp_less(page.jobs.size(), limit) && skipped < max_skipped_rows;
     };
 
-    const bool splits_scheduled = now && filter.state && filter.state != live_state::processing;
     for (const live_state state : std::span(std::ranges::find(states_in_list_order, after.state),
                                             states_in_list_order.end())) {
         const job_position start = state == after.state ? after : job_position{.state = state};
         bool continues = true;
-        if (state == live_state::scheduled && splits_scheduled) {
-            continues = walk_scheduled(db, queue, start, *filter.state, *now, add_to_page);
+        if (state == live_state::scheduled && filter.state) {
+            continues = walk_scheduled(db, queue, start, *filter.state, now, add_to_page);
         } else if (!filter.state || *filter.state == state) {
             continues = walk_state(db, queue, start, add_to_page);
         }

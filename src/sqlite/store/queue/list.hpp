@@ -10,8 +10,7 @@
 #include <string_view>
 #include <vector>
 
-// Filtering and listing live jobs. Everything here only reads. Where a function gets `now`, a
-// scheduled job that is due counts as pending.
+// Filtering and listing live jobs. Everything here only reads.
 
 namespace skein::sqlite::store {
 
@@ -24,8 +23,7 @@ struct job_slice {
 
 /// Whether the queue has this live job and the filter selects it.
 [[nodiscard]] bool is_job_selected(session& db, std::string_view queue, std::int64_t id,
-                                   const core::job_filter& filter,
-                                   std::optional<core::exact_time> now = std::nullopt);
+                                   const core::job_filter& filter, core::exact_time now);
 
 /// The highest id of a live job; the smallest integer if there is none.
 [[nodiscard]] std::int64_t last_live_job_id(session& db);
@@ -34,12 +32,11 @@ struct job_slice {
 /// change, so a walk meets each job exactly once.
 [[nodiscard]] job_slice next_job_slice(session& db, std::string_view queue,
                                        const core::job_filter& filter, std::int64_t after,
-                                       std::int64_t last, std::int64_t limit,
-                                       std::optional<core::exact_time> now = std::nullopt);
+                                       std::int64_t last, std::int64_t limit, core::exact_time now);
 
 /// A position in the list of a queue's live jobs: after this job, as it was when it was listed.
 struct job_position {
-    live_state state = live_state::scheduled;
+    live_state state = live_state::scheduled;                         ///< as it is stored
     std::int64_t priority = std::numeric_limits<std::int64_t>::max(); ///< of a pending job
     time_cursor at = {}; ///< the due time, or the end of the lease
 };
@@ -58,7 +55,6 @@ struct job_positions {
 /// first.
 [[nodiscard]] job_positions list_jobs(session& db, std::string_view queue,
                                       const core::job_filter& filter, const job_position& after,
-                                      std::int64_t limit,
-                                      std::optional<core::exact_time> now = std::nullopt);
+                                      std::int64_t limit, core::exact_time now);
 
 } // namespace skein::sqlite::store

@@ -73,7 +73,7 @@ std::optional<enqueued_job> enqueue_if_room(session& db, const core::schedule& s
         limits.holds({1, std::ssize(schedule.payload)})) {
         return std::nullopt;
     }
-    sql::queue::capacity::count_skipped_job(db, {.queue = schedule.queue});
+    sql::queue::capacity::count_skipped_job(db, {.queue = schedule.queue, .now = now});
     return enqueued_job{.outcome = enqueue_outcome::skipped};
 }
 

@@ -64,12 +64,25 @@ LANGUAGE sql STABLE AS $$
 $$;
 
 -- Counts jobs that a full queue has lost, and has the client log that; see `outcome::warnings`.
-CREATE OR REPLACE FUNCTION _skein_count_drops(queue_name TEXT, drops BIGINT)
+CREATE OR REPLACE FUNCTION _skein_count_drops(queue_name TEXT, drops BIGINT, now BIGINT)
 RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
-    PERFORM _skein_add_usage(queue_name, job_drops => drops);
+    PERFORM _skein_add_usage(queue_name, job_drops => drops, drop_time => now);
     RAISE INFO USING ERRCODE = 'SK003',
         MESSAGE = format('the queue ''%s'' is full, and has dropped jobs', queue_name);
+END $$;
+
+-- Tells a client that has an observer which jobs are about to be dropped; see `outcome::drops`.
+CREATE OR REPLACE FUNCTION _skein_report_drops(ids BIGINT[]) RETURNS VOID LANGUAGE plpgsql AS $$
+DECLARE
+    job RECORD;
+BEGIN
+    FOR job IN SELECT j.id, j.queue, j.payload FROM skein_jobs j WHERE j.id = ANY (ids)
+        ORDER BY j.id
+    LOOP
+        RAISE INFO USING ERRCODE = 'SK004', MESSAGE = format('%s %s', job.id, job.queue),
+            DETAIL = job.payload;
+    END LOOP;
 END $$;
 
 -- Concurrent transactions see the same excess, but skip each other's victims, and would each drop
@@ -80,17 +93,14 @@ RETURNS BOOLEAN LANGUAGE sql AS $$
         hashtextextended(queue_name, 'skein_capacities'::regclass::oid::bigint) # of_letters::int)
 $$;
 
--- Locks a job if it may be dropped, and returns whether it may: it has not begun, and no lease on
--- it holds.
+-- Locks a job if it may be dropped, and returns whether it may.
 CREATE OR REPLACE FUNCTION _skein_lock_for_drop(job_id BIGINT, now BIGINT)
 RETURNS BOOLEAN LANGUAGE plpgsql AS $$
 DECLARE
     job RECORD;
 BEGIN
     SELECT j.state, j.attempts, j.leased_until INTO job FROM skein_jobs j
-    WHERE j.id = job_id AND (j.state < _skein_finished() AND NOT j.has_begun
-        AND (j.state <> _skein_processing()
-            OR NOT _skein_is_leased(j.id, j.attempts, j.leased_until, now))) IS TRUE
+    WHERE j.id = job_id AND _skein_is_droppable(j, now)
     FOR UPDATE SKIP LOCKED;
     RETURN FOUND AND (job.state <> _skein_processing()
         OR NOT _skein_is_still_leased(job_id, job.attempts, job.leased_until, now));
@@ -172,7 +182,10 @@ BEGIN
             MESSAGE = format('queue full: the capacity of the queue ''%s'' has no room for the job',
                 capacity.queue);
     END IF;
-    PERFORM _skein_count_drops(capacity.queue, count(*))
+    IF current_setting('skein.reports_drops', true) = 'on' THEN
+        PERFORM _skein_report_drops(victims);
+    END IF;
+    PERFORM _skein_count_drops(capacity.queue, count(*), floor(instant)::bigint)
     FROM _skein_cancel(capacity.queue, victims, instant, _skein_outcome_dropped());
 END $$;
 
@@ -207,7 +220,9 @@ BEGIN
                 SELECT j.id FROM skein_jobs j WHERE j.id = b.id FOR UPDATE SKIP LOCKED) AS letter
             WHERE b.queue = bounded.queue AND b.is_dead
                 AND (b.rank, b.id + 0) >= (first[1], first[2])
-            ORDER BY b.rank, b.id + 0 LIMIT least(excess, deaths + _skein_slice_size()))));
+            ORDER BY b.rank, b.id + 0 LIMIT least(excess, deaths + _skein_slice_size()))),
+            drop_time => (SELECT b.rank FROM skein_bounded_jobs b
+                WHERE b.queue = bounded.queue AND b.is_dead ORDER BY b.rank DESC LIMIT 1));
     END LOOP;
 END $$;
 

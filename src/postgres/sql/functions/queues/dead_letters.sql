@@ -77,9 +77,9 @@ BEGIN
 END $$;
 
 -- Makes a dead letter a live job again, or a message. Returns the letter's id and headers, or NULLs
--- if there is no such dead letter.
+-- if there is no such dead letter. A `new_payload` of NULL keeps the payload.
 CREATE OR REPLACE FUNCTION _skein_redrive(clock DOUBLE PRECISION, queue_name TEXT, dead_id BIGINT,
-    OUT new_id BIGINT, OUT new_headers TEXT)
+    new_payload TEXT, OUT new_id BIGINT, OUT new_headers TEXT)
 LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
@@ -91,7 +91,15 @@ BEGIN
     RETURNING * INTO letter;
     IF NOT FOUND THEN
         RETURN;
-    ELSIF letter.origin_transport IS NOT NULL THEN
+    ELSIF new_payload IS NOT NULL THEN
+        IF _skein_restarts(letter, new_payload, false) THEN
+            letter.checkpoint := NULL;
+            letter.checkpoint_step := NULL;
+        END IF;
+        letter.payload := new_payload;
+        letter.origin_payload := NULL;
+    END IF;
+    IF letter.origin_transport IS NOT NULL THEN
         PERFORM _skein_publish_again(letter, clock);
     ELSE
         PERFORM _skein_revive(letter, _skein_now(clock));

@@ -232,3 +232,11 @@ BEGIN
     END LOOP;
     RETURN now + length;
 END $$;
+
+-- Whether a full queue may drop a job: it is live, has not begun, and no lease on it holds.
+CREATE OR REPLACE FUNCTION _skein_is_droppable(job skein_jobs, now BIGINT)
+RETURNS BOOLEAN LANGUAGE sql AS $$
+    SELECT (job.state < _skein_finished() AND NOT job.has_begun
+        AND (job.state <> _skein_processing()
+            OR NOT _skein_is_leased(job.id, job.attempts, job.leased_until, now))) IS TRUE
+$$;

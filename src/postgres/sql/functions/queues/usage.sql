@@ -64,7 +64,7 @@ END $$;
 -- nothing: a job that is not visible yet is committed together with another row.
 CREATE OR REPLACE FUNCTION _skein_add_usage(queue_name TEXT, more_jobs BIGINT = 0,
     more_bytes BIGINT = 0, more_letters BIGINT = 0, job_drops BIGINT = 0, letter_drops BIGINT = 0,
-    first_new_job BIGINT[] = NULL, first_new_letter BIGINT[] = NULL)
+    first_new_job BIGINT[] = NULL, first_new_letter BIGINT[] = NULL, drop_time BIGINT = NULL)
 RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
     start CONSTANT BIGINT := coalesce((SELECT * FROM _skein_usage_horizon(queue_name)), 0);
@@ -72,7 +72,7 @@ DECLARE
 BEGIN
     WITH merged AS (DELETE FROM skein_usage u WHERE u.ctid = ANY (free_rows) RETURNING u.*)
     INSERT INTO skein_usage (queue, jobs, bytes, dead_letters, dropped_jobs, dropped_dead_letters,
-        horizon, first_job, first_letter)
+        horizon, first_job, first_letter, dropped_at)
     SELECT queue_name, coalesce(sum(m.jobs), 0) + more_jobs, coalesce(sum(m.bytes), 0) + more_bytes,
         coalesce(sum(m.dead_letters), 0) + more_letters,
         coalesce(sum(m.dropped_jobs), 0) + job_drops,
@@ -84,6 +84,7 @@ BEGIN
         CASE WHEN job_drops > 0 THEN _skein_first_to_drop(queue_name, false)
             ELSE least(min(m.first_job), first_new_job) END,
         CASE WHEN letter_drops > 0 THEN _skein_first_to_drop(queue_name, true)
-            ELSE least(min(m.first_letter), first_new_letter) END
+            ELSE least(min(m.first_letter), first_new_letter) END,
+        CASE WHEN job_drops + letter_drops > 0 THEN drop_time ELSE max(m.dropped_at) END
     FROM merged m;
 END $$;

@@ -58,7 +58,7 @@ EXCEPTION WHEN SQLSTATE 'SK100' THEN
     IF EXISTS (SELECT FROM skein_capacities c WHERE c.queue = schedule.queue
         AND (c.when_full <> 'wait' OR octet_length(schedule.payload) > c.max_bytes))
     THEN
-        PERFORM _skein_count_drops(schedule.queue, 1);
+        PERFORM _skein_count_drops(schedule.queue, 1, _skein_now(clock));
         outcome := 'skipped';
     ELSE
         outcome := 'waiting';
