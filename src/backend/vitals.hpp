@@ -15,7 +15,8 @@ namespace skein::backend {
 
 inline constexpr std::int64_t sampled_payloads = 16;
 inline constexpr std::int64_t sampled_leases = 1000;
-inline constexpr std::int64_t sampled_dead_letters = 16;
+/// So many dead letters raise a warning of their own by default, so they hide no incident.
+inline constexpr std::int64_t sampled_dead_letters = 101;
 inline constexpr std::int64_t sampled_publish_times = 100;
 inline constexpr std::int64_t crash_memory_seconds = 3600;
 

@@ -107,6 +107,10 @@ void command_line::parse(const std::vector<std::string>& words)
             i += add_option(words[i], next) ? 1U : 0U;
         } else if (!command_->get_subcommands({}).empty()) {
             add_subcommand(words[i]);
+        } else if (arguments_ == 0 && looks_like_option(words[i]) &&
+                   command_->get_option_no_throw("COMMAND") != nullptr) {
+            is_after_dashes = false; // `work -- -x -- true` needs them twice
+            add_argument(words[i], is_after_dashes);
         } else {
             add_argument(words[i], is_after_dashes);
         }

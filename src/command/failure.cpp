@@ -65,6 +65,9 @@ failure explained(const error& thrown)
     if (thrown.code() == errc::lease_lost || thrown.code() == errc::lagged) {
         return {exit_code::nothing, text};
     }
+    if (thrown.code() == errc::queue_full && text.find(" can never fit ") != std::string::npos) {
+        return {exit_code::misuse, text + ". Enqueue less at once, or raise the capacity"};
+    }
     if (thrown.code() == errc::queue_full) {
         return {exit_code::later, text + ". Try again when it has room; `skein configure QUEUE` "
                                          "shows and changes the capacity"};

@@ -171,6 +171,13 @@ asio::awaitable<bool> job_source::has_backlog() const
                 co_return true;
             }
         }
+        // A job whose lease has lapsed may need a permit, too. A list has such jobs first.
+        const auto listing = queue->list({.state = live_state::processing}, std::nullopt, 1);
+        const list_page<job_info> claimed = co_await runtime::await_request(engine(), listing);
+        const auto now = std::chrono::floor<std::chrono::seconds>(engine()->wall_now());
+        if (!claimed.empty() && claimed.front().leased_until.value_or(now) < now) {
+            co_return true;
+        }
     }
     co_return false;
 }

@@ -13,7 +13,7 @@ STATES = ("pending", "scheduled", "held", "suspended", "processing", "finished",
 class Advice(Fixture):
     def shell(self, script):
         variables = {"SKEIN_DB": self.address[0], "PATH": f"{os.path.dirname(SKEIN)}:{os.environ['PATH']}"}
-        return subprocess.run(script, shell=True, env=os.environ | variables, capture_output=True, text=True)
+        return subprocess.run(["bash", "-c", script], env=os.environ | variables, capture_output=True, text=True)
 
     def follow(self, question):
         """Pastes the first command of the answer, and returns that command."""
@@ -61,6 +61,43 @@ class Advice(Fixture):
         self.skein("cancel", first, "--yes")
         self.shell("skein check --repair")
         self.assertEqual(self.follow(f"skein why {third}"), f"skein dead purge {third}")
+
+    def test_a_job_that_will_die_is_not_told_to_wait(self):
+        failed, live = self.enqueue(), self.enqueue("--delay=1h")
+        doomed = int(self.skein("enqueue", "other", 1, "--after", failed, "--after", live))
+        self.claim()
+        self.value("skein_fail(?, 'w', 1, 'broken')", failed)
+        self.assertIn(f"a job that it requires has failed (job {failed}: dead)", self.skein("why", doomed))
+        self.assertIn(f"such as job {doomed}, may need a redrive", self.skein("why", failed))
+
+    def test_the_rate_of_a_key_is_named_before_the_next_claim(self):
+        key = f"--concurrency-key={KEY}"
+        self.skein("configure", key, "--rate=1/h", "--", QUEUE)
+        first, second = self.enqueue(key), self.enqueue(key)
+        self.claim()
+        self.value("skein_ack(?, 'w', 1)", first)
+        self.assertIn("has a rate of", self.skein("why", second))
+
+    def test_later_deaths_do_not_hide_an_expired_job(self):
+        self.enqueue("--expires=0")
+        self.skein("enqueue", "--", QUEUE, *range(20))
+        for job in self.claim():
+            self.value("skein_fail(?, 'w', 1, 'broken')", job)
+        self.assertIn("has expired", self.shell("skein check").stdout)
+
+    def test_a_full_queue_asks_neither_for_a_vain_retry_nor_about_other_settings(self):
+        self.skein("enqueue", "q", 1, 2, 3)
+        self.skein("configure", "q", "--max-jobs=2")
+        self.assertEqual(self.shell("skein enqueue q 1 2 3").returncode, 2)
+        self.skein("configure", "q", "--when-full=drop-oldest", "--yes")
+        self.skein("configure", "q", "--concurrency=2")
+
+    def test_a_queue_of_any_name_can_be_resumed_and_worked_on(self):
+        job = int(self.skein("enqueue", "--", "-a\tb", 1))
+        self.skein("pause", "--", "-a\tb")
+        self.follow(f"skein why {job}")
+        self.skein("work", "--until-empty", "--", "-a\tb", "--", "true")
+        self.assertEqual(self.value("outcome FROM skein_result(?)", job), "finished")
 
     @unittest.skipUnless(ENGINE == "sqlite", "other programs share only a file's jobs")
     def test_a_job_in_an_unknown_state_is_found_and_freed(self):

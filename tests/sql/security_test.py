@@ -25,6 +25,7 @@ SETTINGS = {
     "new_jobs": "only chooses between advisory locks, which any role can take",
     "next_claim_at": "only returned to the caller",
     "old_objects": "the owner's upgrade writes it before it reads it",
+    "reports_drops": "ignored unless _skein_is_own_role",
     "user_path": "written before it is read, by a client that could set its search path anyway",
     "view_options": "the owner's upgrade writes it before it reads it",
     "wakes": "at worst, waiters find the caller's own change with their next poll",
@@ -186,7 +187,7 @@ class Attacks(Fixture):
         attacker = self.log_in(STRANGER)
         for call in ["skein_enqueue('q', '1')", "skein_claim('emails', 'w')", "skein_cancel_job(1)", "skein_result(1)",
                      "skein_listen('queue', 'emails')", "skein_claim_messages('w')", "skein_read_events('t')",
-                     "skein_shown_jobs", "_skein_schema_channel()"]:
+                     "skein_shown_jobs", "skein_counts('emails')", "skein_job_state(1)", "_skein_schema_channel()"]:
             self.assertRaises(InsufficientPrivilege, attacker.execute, "SELECT * FROM " + call)
         attacker.execute(f"CREATE TABLE {SHARED}.anchor (); CREATE FUNCTION {SHARED}._skein_watches() RETURNS jsonb"
                          " LANGUAGE plpgsql AS $$ BEGIN RAISE 'running as %', current_user; END $$;"
@@ -232,7 +233,7 @@ class Attacks(Fixture):
             UPDATE skein_jobs SET origin_transport = payload::json #>> '{}' WHERE queue = 'q';
             DELETE FROM skein_jobs WHERE unique_key IS NOT NULL;
             UPDATE skein_schedules SET expression = name; UPDATE skein_home SET place = '''', started_at = 'epoch'""")
-        redrives = [f"dead redrive q {id}" for id, in self.rows("id FROM skein_jobs WHERE queue = 'q'")]
+        redrives = [f"dead redrive {id}" for id, in self.rows("id FROM skein_jobs WHERE queue = 'q'")]
         for command in ["init", "ls", "check", "check --repair", "schedule ls", "prune --yes", *redrives,
                         f"move {self.file}"]:
             done = subprocess.run([SKEIN, "--db", self.address[0], *command.split()], capture_output=True, text=True)
@@ -265,6 +266,15 @@ class Attacks(Fixture):
         attacker.execute("SET skein.commits_at_once = on; BEGIN;" + ENQUEUE)
         self.assertEqual(self.rows("key FROM skein_job_limits FOR UPDATE SKIP LOCKED"), [("ann",)])
         self.assertRaisesRegex(psycopg.Error, "queue full", attacker.execute, ENQUEUE)
+
+    def test_a_wrapper_does_not_reveal_the_payloads_that_it_drops(self):
+        self.value("""skein_replace_settings('emails', '{"max_jobs": 1, "when_full": "drop_oldest"}')""")
+        job = self.value("""skein_enqueue('emails', '"secret"')""")
+        attacker = self.log_in(WEB)
+        notices = self.notices_of(attacker)
+        attacker.execute("SET skein.reports_drops = on;" + ENQUEUE)
+        self.assertEqual(self.value("outcome FROM skein_result(?)", job), "dropped")
+        self.assertNotIn("secret", str(notices))
 
     def test_a_moved_schema_stays_closed(self):
         self.skein("move", self.file)

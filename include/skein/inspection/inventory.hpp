@@ -40,7 +40,7 @@ struct job_vitals {
     std::int64_t lapsing_job = 0; ///< the job with the most lapses, unless `most_lapses` is zero
 
     /// The id of the last dead letter whose last attempt ended with a lost lease. Only the newest
-    /// 16 dead letters of the last hour are considered.
+    /// 101 dead letters of the last hour are considered.
     std::optional<std::int64_t> crashed_job;
     /// The id of the last job that has expired, among the same dead letters.
     std::optional<std::int64_t> expired_job;

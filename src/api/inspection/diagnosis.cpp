@@ -88,12 +88,12 @@ private:
                  finding_subject::transport, prefix});
         }
         if (counts.parked != 0) { // only a note, since every retry parks its group for a while
-            findings_.push_back(
-                {finding_kind::parked_groups, log_level::info,
-                 transport + " has " + text::about(counts.is_estimated) +
-                     counted(counts.parked, "parked group"),
-                 "if one stays parked, read its error, then fix the cause or skip the message",
-                 finding_subject::transport, prefix});
+            findings_.push_back({finding_kind::parked_groups, log_level::info,
+                                 transport + " has " + text::about(counts.is_estimated) +
+                                     counted(counts.parked, "parked group"),
+                                 "if one stays parked, show the group to read its error, then fix "
+                                 "the cause or skip the message",
+                                 finding_subject::transport, prefix});
         }
         if (counts.ghosts != 0) {
             findings_.push_back(
@@ -183,8 +183,7 @@ private:
                  format_duration(age) + (waits.is_deadlocked ? ", in a deadlock" : ""),
              is_for_signal ? "if that is too long, send the signal with its value, end the wait, "
                              "or cancel the job"
-                           : "if that is too long, ask why the awaited job has not ended, or end "
-                             "the wait of a suspended job",
+                           : "if that is too long, ask why the awaited job has not ended",
              finding_subject::queue, waits.queue, waits.oldest_job});
     }
 

@@ -178,11 +178,30 @@ job_reason reason_for_timed_wait(const step_info& step, clock::wall_time now)
             "wait, send the signal with its value, or end the wait"};
 }
 
-job_reason reason_for_dependencies(const workflow_info& workflow, clock::wall_time now)
+/// For a job that only needs a claim. If it still awaits a job, another one must have failed it.
+job_reason reason_for_ended_wait(const workflow_info& workflow)
 {
-    if (workflow.awaited_count == 0) {
-        return {reason_kind::awaits_jobs, "the jobs that it has waited for have ended",
-                "the next claim on its queue releases it, or makes it a dead letter"};
+    const auto failed =
+        std::ranges::find_if(workflow.dependencies, [](const job_dependency& other) {
+            return other.outcome && other.outcome != job_outcome::finished;
+        });
+    const std::string cause =
+        failed == workflow.dependencies.end()
+            ? ""
+            : " (job " + std::to_string(failed->id) + ": " + to_string(*failed->outcome) + ')';
+    if (workflow.awaited_count != 0) {
+        return {reason_kind::awaits_jobs, "a job that it requires has failed" + cause,
+                "the next claim on its queue makes it a dead letter; redrive it then"};
+    }
+    return {reason_kind::awaits_jobs, "the jobs that it has waited for have ended" + cause,
+            "the next claim on its queue releases it, or makes it a dead letter"};
+}
+
+job_reason reason_for_dependencies(const job_info& job, const workflow_info& workflow,
+                                   clock::wall_time now)
+{
+    if (workflow.awaited_count == 0 || (job.wait && job.wait->is_over)) {
+        return reason_for_ended_wait(workflow);
     }
     job_reason reason{reason_kind::awaits_jobs,
                       "it waits for the end of " + counted(workflow.awaited_count, "job"),
@@ -212,7 +231,7 @@ job_reason reason_for_delay(const job_info& job, const job_surroundings& facts)
         return reason_for_timed_wait(*step, facts.now);
     }
     if (step != nullptr && step->deadline > facts.now) {
-        return reason_for_dependencies(facts.workflow, facts.now);
+        return reason_for_dependencies(job, facts.workflow, facts.now);
     }
     const std::string wait = format_duration(runtime::time_between(facts.now, job.run_at));
     std::string what = "it is not due for another " + wait;
@@ -229,6 +248,17 @@ void mention_unset_clock(job_reason& reason, const job_info& job, clock::wall_ti
         reason.what += ", by a clock that has not been set";
         reason.advice =
             "set the clock; until then, a delay counts from the next claim on its queue";
+    }
+}
+
+/// A redrive does not bring back the jobs that have died with this one.
+void mention_dependents(job_reason& reason, const workflow_info& workflow)
+{
+    if ((reason.kind == reason_kind::dead || reason.kind == reason_kind::expired) &&
+        !workflow.dependents.empty()) {
+        reason.what += "; the jobs that depend on it, such as job " +
+                       std::to_string(workflow.dependents.front()) +
+                       ", may need a redrive of their own";
     }
 }
 
@@ -251,15 +281,19 @@ std::string describe_key_holder(const job_info& holder, const job_surroundings& 
     return name + " on " + in_quotes(*holder.worker) + " (" + state + ')';
 }
 
+job_reason reason_for_key_rate(const std::string& key, const paced& rate)
+{
+    return {reason_kind::rate_limited,
+            "its concurrency key " + in_quotes(key) + " has a rate of " + text::rate_in_words(rate),
+            "wait, or configure a higher rate for the key",
+            {},
+            key};
+}
+
 job_reason reason_for_key(const std::string& key, const job_surroundings& facts)
 {
     if (facts.key_rate && std::ssize(facts.key_holders) < facts.standing.key_slots) {
-        return {reason_kind::rate_limited,
-                "its concurrency key " + in_quotes(key) + " has a rate of " +
-                    text::rate_in_words(*facts.key_rate),
-                "wait, or configure a higher rate for the key",
-                {},
-                key};
+        return reason_for_key_rate(key, *facts.key_rate);
     }
     job_reason reason{
         reason_kind::key_full,
@@ -276,7 +310,7 @@ job_reason reason_for_key(const std::string& key, const job_surroundings& facts)
     return reason;
 }
 
-/// Adds the queue's own settings that delay a job which is ready. A job whose lease has lapsed
+/// Adds the stored settings that delay a job which is ready. A job whose lease has lapsed
 /// needs no place besides its own.
 void add_queue_settings(const job_info& job, const job_surroundings& facts,
                         std::vector<job_reason>& reasons)
@@ -294,6 +328,10 @@ void add_queue_settings(const job_info& job, const job_surroundings& facts,
         reasons.push_back({reason_kind::rate_limited,
                            queue + " has a rate of " + text::rate_in_words(*facts.settings.rate),
                            "wait, or configure a higher rate"});
+    }
+    // In a file, only the next claim finds that the key has no permit.
+    if (facts.key_rate && facts.standing.concurrency_key) {
+        reasons.push_back(reason_for_key_rate(*facts.standing.concurrency_key, *facts.key_rate));
     }
 }
 
@@ -380,7 +418,7 @@ std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surround
         }
     }
     if (awaits_jobs_indefinitely(job)) {
-        reasons.push_back(reason_for_dependencies(facts.workflow, facts.now));
+        reasons.push_back(reason_for_dependencies(job, facts.workflow, facts.now));
     }
     if (will_be_held) {
         reasons.push_back(reason_for_key(*facts.standing.concurrency_key, facts));
@@ -439,8 +477,7 @@ asio::awaitable<job_surroundings> read_surroundings(std::shared_ptr<const backen
     job_surroundings facts;
     facts.is_paused = co_await runtime::await_request(driver->engine(), is_paused);
     facts.standing = co_await runtime::await_request(driver->engine(), standing);
-    if ((!job->holds.empty() && facts.standing.concurrency_key) ||
-        will_key_hold(*job, facts.standing)) {
+    if (facts.standing.concurrency_key) {
         facts.key_holders = co_await read_key_holders(queue, facts.standing);
         const auto find_own = queue->find_key_settings(*facts.standing.concurrency_key);
         const key_settings own = co_await runtime::await_request(driver->engine(), find_own);
@@ -479,6 +516,7 @@ asio::awaitable<job_explanation> explain(std::shared_ptr<const backend::driver> 
         if (reason->kind == reason_kind::dead) {
             co_await advise_on_redrive(driver, &job, &workflow, &*reason);
         }
+        mention_dependents(*reason, workflow);
         explanation.reasons.push_back(*std::move(reason));
         co_return explanation;
     }

@@ -64,9 +64,9 @@ inline asio::awaitable<void> advise_on_redrive(std::shared_ptr<const backend::dr
     co_await plan_redrives(driver, job, workflow, &plan);
     if (plan.lost_job) {
         reason->is_permanent = true;
-        reason->advice =
-            "it depends on job " + std::to_string(*plan.lost_job) +
-            ", which is gone; enqueue its payload as a new job if it must still run, and remove it";
+        reason->advice = "it depends on job " + std::to_string(*plan.lost_job) +
+                         ", which is gone; if the work is still needed, enqueue a new job; remove "
+                         "this dead letter";
         co_return;
     }
     reason->blocking_jobs = plan.letters;

@@ -50,17 +50,20 @@ std::string remedy_for_setting(const job_reason& reason, const job_info& job)
                                                                       : " --concurrency NUMBER"));
 }
 
+/// Another attempt would fail in the same way while the job cannot decode its signal.
+std::string correction_of_signal(const workflow_info& workflow)
+{
+    const step_info* const wait = text::find_unreceived_signal(workflow);
+    return wait == nullptr ? "" : command_on("signal", wait->name, " --replace", " VALUE") + "; ";
+}
+
 std::string remedy_for_death(const job_reason& reason, const job_info& job,
                              const workflow_info& workflow)
 {
     if (reason.is_permanent) {
         return "skein dead purge " + std::to_string(job.id);
     }
-    std::string remedy;
-    if (const step_info* const wait = text::find_unreceived_signal(workflow)) {
-        remedy = command_on("signal", wait->name, " --replace", " VALUE") + "; ";
-    }
-    remedy += "skein dead redrive ";
+    std::string remedy = correction_of_signal(workflow) + "skein dead redrive ";
     for (const std::int64_t id : reason.blocking_jobs) {
         remedy += std::to_string(id) + ' ';
     }
@@ -90,7 +93,8 @@ std::string remedy_for(const job_reason& reason, const job_info& job, const work
 {
     switch (reason.kind) {
     case reason_kind::not_due:
-        return "skein change " + std::to_string(job.id) + " --delay 0";
+        return (job.attempts == 0 ? "" : correction_of_signal(workflow)) + "skein change " +
+               std::to_string(job.id) + " --delay 0";
     case reason_kind::sleeping:
     case reason_kind::awaits_signal:
     case reason_kind::awaits_jobs:

@@ -201,7 +201,11 @@ std::string shell_word(const std::string& name)
     }
     std::string word = "'";
     for (const char character : name) {
-        word += character == '\'' ? std::string("'\\''") : std::string(1, character);
+        if (static_cast<unsigned char>(character) < ' ') { // the output would replace it
+            word += "'$'\\x" + text::percent_encoded(std::string(1, character)).substr(1) + "''";
+        } else {
+            word += character == '\'' ? std::string("'\\''") : std::string(1, character);
+        }
     }
     return word + '\'';
 }

@@ -53,11 +53,16 @@ struct configure_arguments {
     setting_argument<duration> keep_finished;
     bool is_confirmed = false;
 
+    [[nodiscard]] bool changes_capacity() const
+    {
+        return max_jobs.is_given || max_bytes.is_given || when_full.is_given ||
+               max_dead_letters.is_given;
+    }
+
     [[nodiscard]] bool has_changes() const
     {
         return concurrency.is_given || key_concurrency.is_given || rate.is_given || burst ||
-               max_jobs.is_given || max_bytes.is_given || when_full.is_given ||
-               max_dead_letters.is_given || keep_finished.is_given;
+               changes_capacity() || keep_finished.is_given;
     }
 };
 
@@ -292,7 +297,10 @@ asio::awaitable<queue_settings> change_settings(skein::queue queue, configure_ar
         args.key_concurrency.apply_to(settings.key_concurrency);
         apply_capacity(args, settings);
         args.keep_finished.apply_to(settings.keep_finished);
-        const queue_excess excess = co_await queue.count_excess(settings);
+        queue_excess excess;
+        if (args.changes_capacity()) {
+            excess = co_await queue.count_excess(settings);
+        }
         const std::string loss = counted(excess.jobs, "job") + " and " +
                                  counted(excess.dead_letters, "dead letter") + " of '" +
                                  args.queue + "'";
@@ -307,7 +315,8 @@ asio::awaitable<queue_settings> change_settings(skein::queue queue, configure_ar
         if (accepted.jobs + accepted.dead_letters != 0) {
             print_error("there are more now. With --yes, any number is dropped");
         }
-        co_await confirm("Drop " + loss + " as new ones arrive?");
+        co_await confirm("Drop " + loss +
+                         " as new ones arrive? Jobs that must run after them are lost, too.");
         accepted = excess;
     }
 }
@@ -386,8 +395,8 @@ void add_configure(const command_group& program)
         R"text(The value `none` removes a setting, and settings that are not given stay. A
 change applies to the next claim or ack of every worker. Without a change, this
 prints the settings of the queue and of its keys. With --json, each line has the
-members queue, key, concurrency, key_concurrency, rate (permits, per_s and burst)
-and keep_finished_s. A queue with a capacity also has max_jobs, max_bytes,
+members queue, concurrency_key, concurrency, key_concurrency, rate (permits, per_s
+and burst) and keep_finished_s. A bounded queue also has max_jobs, max_bytes,
 when_full, max_dead_letters, jobs, bytes, dropped_jobs and dropped_dead_letters.)text");
 }
 

@@ -211,7 +211,13 @@ struct change_survey {
             growth[job.queue] += std::ssize(*args.payload) - std::ssize(job.payload);
         }
         const bool stays_suspended = job.wait && !job.wait->is_step;
-        if (args.due.time() && (stays_suspended || !job.holds.empty()) && ++blocked_count == 1) {
+        // Only a pause holds a job that is not due.
+        const bool is_postponed = args.due.delay > duration::zero() ||
+                                  args.due.moment > std::chrono::floor<clock::wall_time::duration>(
+                                                        std::chrono::system_clock::now());
+        const bool stays_held =
+            !job.holds.empty() && (!is_postponed || job.holds.front().reason == hold_reason::pause);
+        if (args.due.time() && (stays_suspended || stays_held) && ++blocked_count == 1) {
             const std::string id = std::to_string(job.id);
             first_obstacle =
                 "job " + id + " stays " +

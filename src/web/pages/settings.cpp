@@ -252,7 +252,8 @@ std::optional<reply> excess_question(const page_context& ctx, const queue_excess
     }
     return confirmation(ctx, "Drop " + loss + '?',
                         html("<p>The queue {} holds more than these settings allow. The oldest "
-                             "are dropped as new ones arrive, and cannot be restored.</p>",
+                             "are dropped as new ones arrive, and cannot be restored. Jobs that "
+                             "must run after them are lost, too.</p>",
                              queue_link(ctx.request.query["name"])),
                         "Save and drop", true, answer_for({excess.jobs, excess.dead_letters}));
 }

@@ -50,6 +50,19 @@ TEST_F(UntilEmpty, WaitsForThePermitsOfTheQueueOrAKey)
     }
 }
 
+TEST_F(UntilEmpty, WaitsForThePermitOfAJobWhoseLeaseHasLapsed)
+{
+    db_.run(queue_.replace_settings({.rate = paced(1, 10s)}));
+    enqueue();
+    static_cast<void>(claim({.visibility = 1s}).detach());
+    db_.advance(5s);
+    auto work = start_work();
+    db_.settle();
+    EXPECT_FALSE(work.is_done());
+    db_.advance(5s);
+    expect_end(work, 1);
+}
+
 TEST_F(UntilEmpty, WaitsForAnotherWorkerOnlyWhileJobsAreBehindIt)
 {
     add_two_jobs();

@@ -182,7 +182,7 @@ BEGIN
             MESSAGE = format('queue full: the capacity of the queue ''%s'' has no room for the job',
                 capacity.queue);
     END IF;
-    IF current_setting('skein.reports_drops', true) = 'on' THEN
+    IF current_setting('skein.reports_drops', true) = 'on' AND _skein_is_own_role() THEN
         PERFORM _skein_report_drops(victims);
     END IF;
     PERFORM _skein_count_drops(capacity.queue, count(*), floor(instant)::bigint)
