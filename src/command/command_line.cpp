@@ -33,6 +33,18 @@ bool is_passed_on(const CLI::Option& option)
     return option.get_name() == "COMMAND";
 }
 
+std::vector<const CLI::Option*> arguments_of(const CLI::App& command)
+{
+    return command.get_options([](const CLI::Option* option) { return option->get_positional(); });
+}
+
+/// Whether its arguments are like those of `work QUEUE -- COMMAND`.
+bool has_name_and_command(const CLI::App& command)
+{
+    const std::vector<const CLI::Option*> arguments = arguments_of(command);
+    return arguments.size() == 2 && is_passed_on(*arguments.back());
+}
+
 /// Returns nothing for a type that is not an integer.
 std::optional<std::int64_t> minimum_of(const std::string& type)
 {
@@ -108,7 +120,7 @@ void command_line::parse(const std::vector<std::string>& words)
         } else if (!command_->get_subcommands({}).empty()) {
             add_subcommand(words[i]);
         } else if (arguments_ == 0 && looks_like_option(words[i]) &&
-                   command_->get_option_no_throw("COMMAND") != nullptr) {
+                   has_name_and_command(*command_)) {
             is_after_dashes = false; // `work -- -x -- true` needs them twice
             add_argument(words[i], is_after_dashes);
         } else {
@@ -141,8 +153,7 @@ void command_line::add_subcommand(const std::string& name)
 
 void command_line::add_argument(const std::string& word, bool is_after_dashes)
 {
-    const std::vector<const CLI::Option*> arguments =
-        command_->get_options([](const CLI::Option* option) { return option->get_positional(); });
+    const std::vector<const CLI::Option*> arguments = arguments_of(*command_);
     if (arguments_ == arguments.size() ||
         (is_passed_on(*arguments[arguments_]) && !is_after_dashes)) {
         throw CLI::ValidationError("'" + word + "' is left over; expected " + usage_of(*command_));

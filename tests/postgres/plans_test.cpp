@@ -110,7 +110,7 @@ constexpr std::array calls_in_transactions{
     " '{}', '{}', '{}')",
     "_skein_change('q', 6, 1000, '2', NULL, NULL, 5)",
     "_skein_cancel('q', '{6}', 1000)",
-    "_skein_redrive(1000, 'q', 5)",
+    "_skein_redrive(1000, 'q', 5, NULL)",
     "_skein_finish(1000, '{12}', '{w}', '{1}', '{ack}', '{}', '{}', '{}', '{}', '{}', '{}', '{}',"
     " '{}', '{}', '{}')",
     "_skein_enqueue_batch(1000, '{f}', '{1}', '{0}', '{}', '{}', '{3}', '{}', '{}', '{}', '{}',"
@@ -121,7 +121,7 @@ constexpr std::array calls_in_transactions{
     "_skein_change('f', 11, 1000, '2', NULL, NULL, NULL, starts_over => true)",
     "_skein_pass_on_result(13, '1')",
     "_skein_cancel('f', '{11}', 1000)",
-    "_skein_redrive(1000, 'f', 15)",
+    "_skein_redrive(1000, 'f', 15, NULL)",
     "_skein_serve_all_reviews('f', 1000, 500)",
     "_skein_harel_publish(NULL, '{g}', '{1}', '{0}', '{}', '{true}', '{}')",
     "_skein_harel_finish(1000, '{1,2}', '{g,h}', '{w,w}', '{ack,release}', '{}', '{false,true}',"
