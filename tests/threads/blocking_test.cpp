@@ -355,7 +355,7 @@ TEST_F(BlockingThreads, TakeTheirPermitsOnlyOnceTheyHaveAThread)
     stopper.request_stop();
     run.get();
     EXPECT_EQ(calls, 1);
-    EXPECT_EQ(sync_wait(queue_.counts()).scheduled, 3U);
+    EXPECT_EQ(sync_wait(queue_.counts()).held, 3U);
 }
 
 TEST_F(BlockingThreads, AreStoppedAndWaitedForWhenTheWorkersContextIsDestroyed)

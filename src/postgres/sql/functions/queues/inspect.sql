@@ -17,11 +17,11 @@ $$;
 
 -- The microsecond at which a job that is stored as scheduled falls due, although only the next
 -- claim changes its row. NULL for other jobs. The bounds keep the product from overflowing.
+-- The body is not quoted, so that the view works with any search path.
 CREATE OR REPLACE FUNCTION _skein_falls_due_at(state SMALLINT, run_at BIGINT, due_at BIGINT)
-RETURNS BIGINT LANGUAGE sql IMMUTABLE AS $$
-    SELECT CASE WHEN state = _skein_scheduled()
-        THEN least(due_at, least(greatest(run_at, -4000000000000), 4000000000000) * 1000000) END
-$$;
+RETURNS BIGINT LANGUAGE sql IMMUTABLE
+RETURN CASE WHEN state = _skein_scheduled()
+    THEN least(due_at, least(greatest(run_at, -4000000000000), 4000000000000) * 1000000) END;
 
 -- Replacing a view resets its options, such as a `security_invoker` that its owner has set.
 SELECT set_config('skein.view_options', coalesce((SELECT array_to_string(reloptions, ', ')
