@@ -11,7 +11,7 @@ cmake_minimum_required(VERSION 3.25)
 set(may_include_platform "")
 set(neutral platform core runtime backend api/arguments) # what both engines build on
 set(may_include_core platform)
-set(may_include_text core/utf8.hpp)
+set(may_include_text core/json_escapes.hpp core/utf8.hpp)
 set(may_include_runtime platform core)
 set(may_include_backend core runtime text)
 set(may_include_api/arguments core runtime backend text)

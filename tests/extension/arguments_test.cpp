@@ -74,6 +74,7 @@ const std::vector<signature>& signatures()
         {"skein_extend_message", "t"},
         {"skein_extend_message", "tt"},
         {"skein_fail", "itit"},
+        {"skein_job_state", "i"},
         {"skein_extend", "iti"},
         {"skein_extend", "itit"},
         {"skein_last_notification", "t"},

@@ -42,6 +42,7 @@ TEST_F(Functions, MatchTheSharedFormatPlusSkeinsAdditions)
                                      "skein_extend 3 4",
                                      "skein_extend_message 1 2",
                                      "skein_fail 4",
+                                     "skein_job_state 1",
                                      "skein_last_notification 1",
                                      "skein_lock_acquire 3",
                                      "skein_lock_release 2",

@@ -106,10 +106,10 @@ FROM (SELECT {{part_of_scheduled}} AS part, {{due_time}} AS time FROM {{schedule
 -- name: count_part(queue: text, part: text, now: int, exact_now: int, limit: int)
 --     -> one (count: int, skipped: int, earliest: int?)
 -- Counts for a census. SQLite tests the part before it reads a row.
-SELECT count(*) AS count, count(*) FILTER (WHERE is_skipped) AS skipped, min(time) AS earliest
+SELECT count(*) AS count, count(*) FILTER (WHERE is_skipped) AS skipped,
+    iif(:part = 'pending' AND min(time) > :now, NULL, min(time)) AS earliest
 FROM (
-    SELECT iif(run_at <= :now, run_at, NULL) AS time, 0 AS is_skipped
-    FROM {{pending_jobs}} AND :part = 'pending'
+    SELECT run_at AS time, 0 AS is_skipped FROM {{pending_jobs}} AND :part = 'pending'
     UNION ALL
     SELECT {{due_time}}, 0 FROM {{scheduled_jobs}} AND :part = 'due' AND run_at <= :now
     UNION ALL
