@@ -26,7 +26,8 @@ OWN_PATH = "SET search_path = pg_catalog, pg_temp"
 COPIES = """
 SELECT format('CREATE FUNCTION copy_of%s(%s) RETURNS VOID LANGUAGE plpgsql AS %L', proname,
     regexp_replace(pg_get_function_arguments(p.oid), ', OUT .*', ''),
-    format(E'DECLARE result RECORD; BEGIN FOR result IN %s\\n LOOP END LOOP; END', prosrc))
+    format(E'DECLARE result RECORD; BEGIN FOR result IN %s\\n LOOP END LOOP; END',
+        coalesce(regexp_replace(pg_get_function_sqlbody(p.oid), '^RETURN', 'SELECT'), prosrc)))
 FROM pg_proc p JOIN pg_language l ON l.oid = p.prolang
 WHERE pronamespace = current_schema()::regnamespace AND lanname = 'sql' AND pronargs > 0"""
 
