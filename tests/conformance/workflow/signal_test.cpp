@@ -33,6 +33,17 @@ TEST_F(Signals, EarlierSignalEndsTheWaitAtOnce)
     EXPECT_THAT(received_, ElementsAre(7));
 }
 
+TEST_F(Signals, OperatorEndsAWaitThatBeganBeforeTheClockWasSet)
+{
+    db_.clock().set_wall(clock::wall_time(1000s));
+    const std::int64_t id = enqueue();
+    EXPECT_EQ(work(), one_suspended);
+    db_.clock().set_wall(clock::wall_time(1'800'000'000s));
+    EXPECT_TRUE(db_.run(db_.database().end_wait(id)));
+    EXPECT_EQ(work(), one_finished);
+    EXPECT_THAT(received_, ElementsAre(-1));
+}
+
 TEST_F(Signals, EndAWaitThatBeganBeforeTheClockWasSetBack)
 {
     const clock::wall_time true_time = db_.now();

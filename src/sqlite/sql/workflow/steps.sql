@@ -52,7 +52,10 @@ WHERE job_id = :job_id AND number = :number AND kind = 'signal';
 
 -- name: end_wait(job_id: int, time: int)
 -- A redriven job may be held in its wait for jobs without having been suspended again.
-UPDATE _skein_steps SET deadline = min(coalesce(deadline, :time), :time)
+-- A deadline from before the clock was set must not stay, or the wait would begin again.
+UPDATE _skein_steps
+SET deadline = iif(deadline BETWEEN :EARLIEST_TRUE_TIME * 1000000 AND :time
+    OR (deadline <= :time AND :time < :EARLIEST_TRUE_TIME * 1000000), deadline, :time)
 WHERE job_id = :job_id AND ended_at IS NULL AND ({{is_suspended}} OR (kind = 'jobs' AND EXISTS (
     SELECT 1 FROM _skein_holds WHERE id = :job_id AND reason = 'jobs' AND NOT is_released)));
 

@@ -289,7 +289,9 @@ BEGIN
         RETURN false;
     END IF;
     PERFORM _skein_wake('queue ' || job.queue); -- claims have skipped its locked row
-    UPDATE skein_steps s SET deadline = least(s.deadline, _skein_exact_now(clock))
+    -- A deadline from before the clock was set must not stay, or the wait would begin again.
+    UPDATE skein_steps s SET deadline = least(_skein_exact_now(clock), CASE
+        WHEN s.deadline / 1000000 >= _skein_first_true_time(_skein_now(clock)) THEN s.deadline END)
     WHERE s.job_id = suspended_id AND s.suspended_attempt = job.attempts;
     IF NOT FOUND THEN
         RETURN false;
