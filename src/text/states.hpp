@@ -14,10 +14,10 @@ namespace skein::text {
 
 /// A state that a queue counts. `to_string(state)` is its name.
 struct counted_state {
-    job_state state;
+    job_state state = job_state::other;
     std::optional<live_state> live; ///< absent for jobs that have ended
-    std::size_t queue_counts::* count;
-    bool estimated_counts::* is_estimated;
+    std::size_t queue_counts::* count = nullptr;
+    bool estimated_counts::* is_estimated = nullptr;
 };
 
 inline constexpr std::array<counted_state, 7> counted_states{{

@@ -28,8 +28,8 @@ struct job_list_arguments {
 
 asio::awaitable<list_page<job_info>> as_list_page(asio::awaitable<search_page> search)
 {
-    list_page<job_info> page = co_await std::move(search);
-    co_return page;
+    search_page page = co_await std::move(search);
+    co_return static_cast<list_page<job_info>&&>(page);
 }
 
 asio::awaitable<list_page<job_info>>

@@ -110,7 +110,8 @@ asio::awaitable<exit_code> cancel_selected(session ctx, skein::database db, canc
         const skein::queue queue = db.queue(*args.selection.queue);
         const job_filter filter = restricted(args.conditions.filter(), args.selection, jobs);
         const list_page<job_info> page = co_await queue.list(filter);
-        note = co_await note_on_children(db, page, page.next.has_value());
+        const std::vector<job_info>& listed = page;
+        note = co_await note_on_children(db, listed, page.next.has_value());
         const std::size_t count = co_await queue.cancel_many(filter);
         code = ctx.out.print_count(count, "cancelled");
     } else {
