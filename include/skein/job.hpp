@@ -55,7 +55,7 @@ class queue;
 /// they did. Even after its lease has lapsed, a job belongs to this claim until another worker
 /// claims it.
 ///
-/// **Steps and waits** let a handler outlive its process; examples/guide/14_workflows.md has the
+/// **Steps and waits** let a handler outlive its process; examples/guide/11_workflows.md has the
 /// rules. `step` and `enqueue_children` store what they have done. `sleep`, `wait_for` and
 /// `wait_all` *suspend* the job if they cannot end at once: they throw `suspension`, the handler
 /// unwinds, and the job gives up its slot, its lease and its place in its concurrency key. When the

@@ -102,7 +102,7 @@ TEST_F(PostgresCatalog, AFunctionIsEitherDocumentedAndCommentedOrHasTheInternalP
 {
     use_all_modules();
     std::string manual;
-    std::getline(std::ifstream(sql_folder() / "../../../examples/sql/README.md"), manual, '\0');
+    std::getline(std::ifstream(sql_folder() / "../../../examples/reference/sql.md"), manual, '\0');
     // The server creates the constructors of a range type itself.
     EXPECT_EQ(other_.sql(R"sql(
         SELECT string_agg(proname, ' ') FROM pg_proc

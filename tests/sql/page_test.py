@@ -5,7 +5,7 @@ import unittest
 
 from fixture import ENGINE, ROOT, Fixture
 
-PAGE = (ROOT / "examples/sql/README.md").read_text()
+PAGE = (ROOT / "examples/reference/sql.md").read_text()
 
 
 def printed(rows):

@@ -94,7 +94,7 @@ def named_values(value):
 
 def documented_members(line):
     """The names in the rows that the manual's table of JSON has for a command line."""
-    section = (ROOT / "src/command/README.md").read_text().partition("## JSON")[2].partition("\n## ")[0]
+    section = (ROOT / "examples/reference/command.md").read_text().partition("## JSON")[2].partition("\n## ")[0]
     names = set()
     for commands, members in re.findall(r"(?m)^\| (.*) \| (.*) \|$", section):
         if any(f"{line} ".startswith(f"{command} ") for command in re.findall("`(.*?)`", commands)):
@@ -207,7 +207,7 @@ class ReleasedInterface(Fixture):
         if ENGINE == "sqlite":
             return {*column_of(self.db, FILE_FACTS), *self.facts_of_command(), *self.facts_of_workflow(),
                     *self.facts_of_claims(), *self.facts_of_metrics()}
-        documented = re.findall(r"(skein_\w+)\(", (ROOT / "examples/sql/README.md").read_text())
+        documented = re.findall(r"(skein_\w+)\(", (ROOT / "examples/reference/sql.md").read_text())
         return set(column_of(self.db, SERVER_FACTS.replace("<documented>", ",".join(documented))))
 
     def test_nothing_that_a_release_needs_or_offers_has_changed(self):

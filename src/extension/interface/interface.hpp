@@ -1,4 +1,4 @@
-// The SQL interface that both engines have, which examples/sql/README.md describes. These functions
+// The SQL interface that both engines have, which examples/reference/sql.md describes. These functions
 // check their arguments, and leave all rules to the store.
 
 #pragma once

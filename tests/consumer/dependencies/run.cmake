@@ -124,7 +124,7 @@ elseif(CASE STREQUAL fetching_off)
     require_error(libasio-dev libsqlite3-dev libsqlitecpp-dev nlohmann-json3-dev libabsl-dev)
 
 elseif(CASE STREQUAL skein_from_archive)
-    # The project that cmake/README.md shows.
+    # The project that examples/reference/building.md shows.
     set(root ${CMAKE_CURRENT_LIST_DIR}/../../..)
     file(COPY ${CMAKE_CURRENT_LIST_DIR}/../fetch_content/CMakeLists.txt DESTINATION ${WORK})
     file(COPY_FILE ${root}/examples/01_first_program.cpp ${WORK}/main.cpp)

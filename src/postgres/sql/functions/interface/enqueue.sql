@@ -1,4 +1,4 @@
--- What a producer does in the SQL interface, which examples/sql/README.md describes. These
+-- What a producer does in the SQL interface, which examples/reference/sql.md describes. These
 -- functions check their arguments, and leave all rules to the functions that C++ calls.
 
 -- The options that a job has in common with the jobs of a schedule.
