@@ -6,7 +6,7 @@ project(
     DESCRIPTION "Durable queues in a SQLite file, awaited by coroutines"
     LANGUAGES CXX
 )
-set(skein_full_version ${PROJECT_VERSION}-dev) # a release has no suffix
+set(skein_full_version ${PROJECT_VERSION}-rc.1) # a final release has no suffix
 
 option(SKEIN_BUILD_EXTENSION "Build the loadable extension" ${PROJECT_IS_TOP_LEVEL})
 option(SKEIN_INSTALL "Install the library, its headers and its packages" ${PROJECT_IS_TOP_LEVEL})
