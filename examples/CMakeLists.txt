@@ -160,14 +160,14 @@ if(TARGET skein::web AND SKEIN_PROMETHEUS_CPP)
         PROPERTIES WORKING_DIRECTORY ${here}
     )
 else()
-    message(STATUS "examples/server is left out. It needs: apt-get install librestinio-dev prometheus-cpp-dev")
+    message(STATUS "examples/applications/server is left out. It needs: apt-get install librestinio-dev prometheus-cpp-dev")
 endif()
 
 find_library(SKEIN_LIBMOSQUITTO mosquitto)
 if(LINUX AND SKEIN_LIBMOSQUITTO)
     add_subdirectory(store_and_forward)
 else()
-    message(STATUS "examples/store_and_forward is left out. It needs Linux, and: apt-get install libmosquitto-dev")
+    message(STATUS "examples/applications/store_and_forward is left out. It needs Linux, and: apt-get install libmosquitto-dev")
 endif()
 
 find_package(Protobuf QUIET)

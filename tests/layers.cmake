@@ -72,7 +72,7 @@ set(folders_for_one_asio "^(src/(command|web)|tests/(consumer|refusals))/")
 
 # Programs that test parts without a public interface, or that use the helpers of the tests.
 set(may_include_internals
-    benchmarks/cron_occurrence.cpp examples/store_and_forward/test/simulated_device.cpp
+    benchmarks/cron_occurrence.cpp tests/example/simulated_device_main.cpp
 )
 
 # A public header includes the standard library, its neighbours and these. JSON is opt-in.

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "../../examples/order_workflow.hpp"
+#include "../../examples/jobs/order_workflow.hpp"
 #include "crash/life.hpp"
 
 #include <skein/testing/drain.hpp>

@@ -154,7 +154,7 @@ class Site(unittest.TestCase):
             Path(folder, "CMakeLists.txt").write_text(cmake)
             subprocess.run("cmake -B build && cmake --build build", shell=True, cwd=folder, check=True)
             output = subprocess.check_output(
-                [ROOT / "examples/stop_after_output.py", "2", "build/program"], cwd=folder, text=True)
+                [ROOT / "tests/example/stop_after_output.py", "2", "build/program"], cwd=folder, text=True)
         self.assertIn("and wool for it", output)
 
 

@@ -1,6 +1,6 @@
 // Runs the statements of the scenarios on the connection of the example for Node.js; see scenarios_test.py.
 const readline = require("node:readline");
-const { connect } = require("../../examples/node/worker.cjs");
+const { connect } = require("../../examples/languages/node/worker.cjs");
 
 const { types } = require("pg");
 types.setTypeParser(types.builtins.INT8, Number);

@@ -1,6 +1,6 @@
 // The example worker, with a handler that evaluates its payload's `node`; see workers_test.py.
 const { once } = require("node:events");
-const worker = require("../../examples/node/worker.cjs");
+const worker = require("../../examples/languages/node/worker.cjs");
 
 const input = () => once(process.stdin.ref(), "data").finally(() => process.stdin.unref());
 

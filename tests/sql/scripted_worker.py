@@ -4,7 +4,7 @@ import os
 import sys
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[2] / "examples/python"))
+sys.path.append(str(Path(__file__).resolve().parents[2] / "examples/languages/python"))
 import worker
 
 

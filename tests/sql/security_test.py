@@ -102,7 +102,7 @@ class Attacks(Fixture):
         self.skein("init")
         admin.execute(f"CREATE SCHEMA {SCHEMA}_web AUTHORIZATION {OWNER}")
         for name in "enqueue_only.sql", "grants.sql":
-            text = (ROOT / "examples/sql" / name).read_text().replace("CREATE SCHEMA work_web;", "")
+            text = (ROOT / "examples/operations/roles" / name).read_text().replace("CREATE SCHEMA work_web;", "")
             text = re.sub("TO (service|web)", rf"TO {SCHEMA}_\1", text.replace(" work", f" {SCHEMA}"))
             self.log_in(OWNER).execute(text)
         self.admin = admin

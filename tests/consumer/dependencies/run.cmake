@@ -127,7 +127,7 @@ elseif(CASE STREQUAL skein_from_archive)
     # The project that examples/reference/building.md shows.
     set(root ${CMAKE_CURRENT_LIST_DIR}/../../..)
     file(COPY ${CMAKE_CURRENT_LIST_DIR}/../fetch_content/CMakeLists.txt DESTINATION ${WORK})
-    file(COPY_FILE ${root}/examples/01_first_program.cpp ${WORK}/main.cpp)
+    file(COPY_FILE ${root}/examples/first_program.cpp ${WORK}/main.cpp)
     execute_process(
         COMMAND ${CMAKE_COMMAND} -E tar czf ${WORK}/skein.tar.gz CMakeLists.txt cmake include src
         WORKING_DIRECTORY ${root} COMMAND_ERROR_IS_FATAL ANY

@@ -78,6 +78,6 @@ skein_test(
 
 skein_host_test(
     python.with_sqlite3 python
-    ${SKEIN_PYTHON} ${PROJECT_SOURCE_DIR}/examples/python/with_sqlite3.py ${library}
+    ${SKEIN_PYTHON} ${PROJECT_SOURCE_DIR}/examples/languages/python/with_sqlite3.py ${library}
 )
 skein_host_test(python.closing python ${SKEIN_PYTHON} ${here}/closing.py ${library})

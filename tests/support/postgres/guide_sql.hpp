@@ -10,12 +10,12 @@
 
 namespace skein::support {
 
-/// The statements of a file in examples/sql, which the guide quotes, for another schema and role.
+/// The statements of a file in examples/operations/roles, which the guide quotes, for another schema and role.
 [[nodiscard]] inline std::string guide_sql(const char* name, const std::string& schema,
                                            const std::string& role)
 {
     const auto tests = std::filesystem::path(paths::postgres_server_program).parent_path();
-    const std::ifstream file(tests / "../examples/sql" / name);
+    const std::ifstream file(tests / "../examples/operations/roles" / name);
     if (!file) {
         throw std::runtime_error(std::string(name) + " cannot be read");
     }

@@ -5,7 +5,7 @@
     worker.py "dbname=app"                           (needs psycopg 3.1)
 
 Run `skein init` on the database first. Copy this file, and replace `deliver`.
-"The example workers" in ../sql/README.md has its rules.
+"The example workers" in examples/reference/sql.md has its rules.
 """
 import collections
 import contextlib

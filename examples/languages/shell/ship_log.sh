@@ -1,7 +1,7 @@
 #!/bin/sh
 # Ships the lines of a log to another service, and loses none while that is down.
 #
-#     SKEIN_DB=log.db examples/shell/ship_log.sh /var/log/app.log curl --fail -T - http://logs/app
+#     SKEIN_DB=log.db examples/languages/shell/ship_log.sh /var/log/app.log curl --fail -T - http://logs/app
 #
 # The lines are kept in a stream. The command gets them, many at once, as its input, and gets them
 # again until it succeeds. After a restart it goes on where it stopped.

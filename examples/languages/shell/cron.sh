@@ -2,7 +2,7 @@
 # A durable cron: runs the commands of a crontab, also on several hosts or in several
 # processes at once.
 #
-#     SKEIN_DB=cron.db examples/shell/cron.sh crontab
+#     SKEIN_DB=cron.db examples/languages/shell/cron.sh crontab
 #
 # Each occurrence runs its command once, however many copies of this script run. One run makes up
 # for all missed occurrences. A command that fails is retried twice, and is then listed by

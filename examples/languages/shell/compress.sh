@@ -1,7 +1,7 @@
 #!/bin/sh
 # Compresses all files of a folder, several at a time:
 #
-#     SKEIN_DB=work.db examples/shell/compress.sh /var/backups
+#     SKEIN_DB=work.db examples/languages/shell/compress.sh /var/backups
 #
 # Start it again whenever you like, even while it runs or after a kill: no file is done twice, and
 # none is forgotten. Run it in two terminals, and they share the work.

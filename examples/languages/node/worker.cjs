@@ -4,7 +4,7 @@
 //     node worker.cjs postgresql:///app                       (needs pg 8.11)
 //
 // Run `skein init` on the database first. Copy this file, and replace `deliver`.
-// "The example workers" in ../sql/README.md has its rules.
+// "The example workers" in examples/reference/sql.md has its rules.
 const fs = require("node:fs");
 const os = require("node:os");
 const { setTimeout: sleep } = require("node:timers/promises");
