@@ -72,7 +72,7 @@ enum class engine_kind {
 /// **On PostgreSQL,** a database has several connections, which work in parallel, as do the claims
 /// of any number of hosts. A waiting claim is woken by the commit that it waits for, wherever that
 /// commit is made. Without commits, a waiting service polls the server every 5 seconds, and for
-/// messages four times a second. In skein's source, src/postgres/README.md lists what behaves
+/// messages four times a second. The page examples/reference/postgresql.md lists what behaves
 /// differently there.
 ///
 /// This class is a handle, which is cheap to copy and safe to use from any thread and executor.
@@ -110,12 +110,13 @@ enum class engine_kind {
 ///   you await the operation inside its transaction: to write in such a transaction, use
 ///   <skein/outbox.hpp> or <skein/postgres/outbox.hpp>;
 /// - `errc::disk_full`, `errc::storage_failure`: SQLite or the server refused; nothing was done. A
-///   failed group commit fails all of its operations. If a file could not be synced, a crash
-///   before the next commit may make those operations take effect after all. Retrying at once is
-///   safe, but after a crash, first check whether they have taken effect. Each `run`, `relay` and
-///   `maintain` tries again after a pause, unless the file is corrupt: then it ends with that
-///   error. On a nearly full disk, a file refuses new jobs, messages and events early, so that the
-///   existing ones can still be finished or removed; see `sqlite_options::log_size`;
+///   failed group commit fails all of its operations. If a file could not be synced, a crash before
+///   the next commit may make those operations take effect after all. Retrying at once is safe, but
+///   after a crash, first check whether they have taken effect. Each `run`, `relay` and `maintain`
+///   tries again after a pause, but `errc::damaged` ends them. On a nearly full disk, a file
+///   refuses new jobs, messages and events early, so that the existing ones can still be finished
+///   or removed; see `sqlite_options::log_size`;
+/// - `errc::damaged`: the stored data is corrupt; restore a backup, or set the file aside;
 /// - `errc::unavailable`: the server could not be reached; nothing was done;
 /// - `errc::outcome_unknown`: the connection was lost before the server answered, or there was no
 ///   memory for the answer, so that the operation may or may not have taken effect;
@@ -590,7 +591,8 @@ public:
     ///
     /// Returns: nothing, once all earlier decisions are committed or have failed. The file or the
     /// connections are closed by then, unless a job, a message, a lock or a consumer still needs
-    /// them. Cancellation: not possible.
+    /// them.
+    /// Cancellation: not possible.
     [[nodiscard]] asio::awaitable<void> close() const;
 
     /// Returns the file's absolute path, without symbolic links. It is empty on PostgreSQL.

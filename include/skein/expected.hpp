@@ -45,8 +45,8 @@ public:
     /// Returns the operation's exception; null if it has succeeded.
     [[nodiscard]] const std::exception_ptr& error() const noexcept { return failure_; }
 
-    /// Returns the code of that exception, such as `errc::closed`. The code is empty only after a
-    /// success: an exception without a code, which your own callback may throw, gives
+    /// Returns the code of the operation's exception, such as `errc::closed`. The code is empty
+    /// only after a success: an exception without a code, which your own callback may throw, gives
     /// `std::errc::state_not_recoverable`.
     [[nodiscard]] std::error_code code() const noexcept { return detail::code_of(failure_); }
 

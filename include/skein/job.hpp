@@ -43,13 +43,16 @@ class queue;
 /// locked or out of reach.
 ///
 /// **Dropping an unsettled job** gives it back. If its payload or checkpoint was read, the attempt
-/// has failed: the job gets an error text, a warning is logged, and the job is due again after 5 s,
-/// which double with each attempt up to an hour. A destructor cannot see an exception, so that also
-/// holds if an Asio cancellation interrupts the work; call `release` then. The job comes back at
-/// once, and keeps its attempt, if it was not read, if the `task_group` of its claim was stopped,
-/// if the database is closed, or if its coroutine is destroyed with its `io_context`. An unread job
-/// that is dropped more than ten times pauses for up to a minute. If `ack` has failed with an
-/// error, dropping the handle keeps the lease, which then runs out.
+/// has failed: the job gets an error text, a warning is logged, and the job is due again after a
+/// pause. The pause starts at 5 s, and doubles with each attempt up to an hour. A destructor cannot
+/// inspect an exception, so an Asio cancellation that interrupts the work also fails the attempt,
+/// unless you call `release`.
+///
+/// A dropped job comes back at once, without using an attempt, if it was not read, if the
+/// `task_group` of its claim was stopped, if the database is closed, or if its coroutine is
+/// destroyed with its `io_context`. An unread job that is dropped more than ten times pauses for up
+/// to a minute. If `ack` has failed with an error, dropping the handle keeps the lease, which then
+/// runs out.
 ///
 /// Functions that settle the job act only while it still belongs to this claim, and return whether
 /// they did. Even after its lease has lapsed, a job belongs to this claim until another worker
@@ -85,7 +88,7 @@ class queue;
 /// A handler can go on after the failure of a step's own function. Any other exception of a step or
 /// a wait ends the claim even if the handler catches it: further steps throw it again, and `ack` is
 /// refused. In your own claim loop, catch `suspension` and drop the handle, which suspends the job.
-/// So do `retry`, `fail`, `release` and `snooze`, in place of their usual effect.
+/// After a `suspension`, calling `retry`, `fail`, `release` or `snooze` also suspends the job.
 ///
 /// Threads: use one handle from one thread at a time; different handles are independent.
 class SKEIN_EXPORT job {
@@ -144,9 +147,9 @@ public:
 
     /// Returns the number of this attempt, counted from 1. A claim that ends with `release` or
     /// `snooze` uses no attempt, so the next claim has the same number. After a newly stored step,
-    /// a redrive or a restart, attempts count from 1 again. Between a stored failure and the next
-    /// step, this returns the attempt in which that step has failed, so that a `catch` clause
-    /// decides the same in every call.
+    /// a redrive or `job_change::starts_over`, attempts count from 1 again. Between a stored
+    /// failure and the next step, this returns the attempt in which that step has failed, so that a
+    /// `catch` clause decides the same in every call.
     [[nodiscard]] std::int64_t attempt() const noexcept;
     /// Returns how many attempts are allowed.
     [[nodiscard]] std::int64_t max_attempts() const noexcept;
@@ -355,7 +358,7 @@ public:
 
     /// Postpones the job without counting the attempt: like `release`, but due after `delay`.
     ///
-    /// `delay`: as for `retry`.
+    /// `delay`: zero or negative means at once.
     /// Returns: the same as for `release`.
     [[nodiscard]] asio::awaitable<bool> snooze(duration delay);
 

@@ -26,7 +26,7 @@ public:
     }
 
     double fraction = 0; ///< from 0 to 1
-    std::string text;    ///< the current step; may be empty
+    std::string text;    ///< what the handler is doing; may be empty
 
     friend bool operator==(const job_progress&, const job_progress&) = default;
 };

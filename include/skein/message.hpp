@@ -63,8 +63,8 @@ using message_destination = std::variant<to_dead_letters, to_group>;
 ///
 /// **Dropping an unsettled message** gives it back, by the same rules as a `job`. So if its payload
 /// was read and the service is not stopping, a warning is logged, and the message is parked with
-/// its group for 5 s, which double with each failure up to an hour. If `ack` has failed with an
-/// error, dropping the handle keeps the lease, which then runs out.
+/// its group. The pause starts at 5 s, and doubles with each failure up to an hour. If `ack` has
+/// failed with an error, dropping the handle keeps the lease, which then runs out.
 ///
 /// Attempts are counted only by claims that ask for it (see
 /// `message_claim_options::counts_attempt`). Dropping a message whose payload was never read does

@@ -133,8 +133,9 @@ private:
 /// across workers. If messages of one subject must stay in order, use a `transport`.
 ///
 /// A claim leases a job; `ack` removes it, or keeps it for a while if
-/// `queue_settings::keep_finished` says so. Attempts are counted at the claim, so a job that kills
-/// its worker each time becomes a dead letter, too. Jobs whose lease has lapsed are claimed again.
+/// `queue_settings::keep_finished` says so. Attempts are counted at the claim, so a poison job,
+/// which kills its worker each time, becomes a dead letter, too. Jobs whose lease has lapsed are
+/// claimed again.
 ///
 /// To claim from several queues at once, see `queue_choice`. Terms such as lease and group commit
 /// are defined in examples/reference/glossary.md.
@@ -153,8 +154,8 @@ private:
 /// - resume on the caller's executor;
 /// - can be cancelled, with every type of cancellation, until their group commit begins: they end
 ///   with `asio::error::operation_aborted` and have done nothing. After that they run to their end
-///   and return their result. A claim is different: it then gives its jobs back, and throws too.
-///   And settling jobs is a final decision; see `job`.
+///   and return their result. There are two exceptions. A cancelled claim always gives its jobs
+///   back and throws. Settling a job cannot be cancelled; see `job`.
 class SKEIN_EXPORT queue : public database_handle {
 public:
     /// Returns the queue's name; valid as long as any handle of this queue.

@@ -37,14 +37,15 @@ struct queue_settings {
     /// that is lost by taking a permit late is not made up, so allow a burst if the rate is above
     /// about ten a second: `paced(100, 1s, 10)`.
     ///
-    /// It paces claims, not calls. Claimed jobs that have waited for a thread of `blocking`, or for
-    /// a busy executor, can start together. To pace the calls, use `throttled`.
+    /// The rate paces claims, not the calls of handlers. Claimed jobs that have waited for a thread
+    /// of `blocking`, or for a busy executor, can start together. To pace the calls, use
+    /// `throttled`.
     std::optional<paced> rate = {};
 
-    /// How many live jobs the queue holds; at least 1. Pending, delayed, held, suspended and
-    /// running jobs all count, so a retry always has room. An expired job counts until a claim or a
-    /// sweep makes it a dead letter. Dead letters and finished jobs do not count.
-    /// All concurrency keys share the capacity, so the held jobs of one key can fill it.
+    /// How many live jobs the queue holds; at least 1. Pending, scheduled, held, suspended and
+    /// processing jobs all count, so a retry always has room. An expired job counts until a claim
+    /// or a sweep makes it a dead letter. Dead letters and finished jobs do not count. All
+    /// concurrency keys share the capacity, so the held jobs of one key can fill it.
     std::optional<std::int64_t> max_jobs = {};
 
     /// The maximum total size of the live jobs' stored payloads, in bytes; at least 1. Headers,

@@ -41,10 +41,11 @@ namespace skein::inline v1_0 {
 ///     @yearly (@annually) @monthly @weekly @daily (@midnight) @hourly
 ///
 /// Each field is a comma-separated list of `*`, numbers, and ranges `first-last`; `*` and ranges
-/// may have a step, such as `/2`. Months and days of the week may be three-letter names in any
-/// case; Sunday is 0 and 7. "@every" counts from the previous occurrence, or from now for the first
-/// one, and has no zone. The error for an invalid expression gives the reason and the position in
-/// the text. An expression without any occurrence in the next 100 years is invalid, too.
+/// may have an increment, such as `/2`. Months and days of the week may be three-letter names in
+/// any case; Sunday is 0 and 7. "@every" counts from the previous occurrence, or from now for the
+/// first one, and has no zone. The error for an invalid expression gives the reason and the
+/// position in the text. An expression without any occurrence in the next 100 years is invalid,
+/// too.
 ///
 /// **Zones.** The prefix `CRON_TZ=<zone> `, as in `CRON_TZ=Europe/Berlin 0 3 * * *`, names a zone
 /// of the system's time zone database. Without it, the zone is that of the process that serves the

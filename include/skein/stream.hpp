@@ -93,10 +93,10 @@ struct relay_options {
     /// and keeps its lock and waits until the call has ended.
     std::optional<duration> time_limit = {};
 
-    /// The deadlines of a graceful stop, counted from the stop request, as in `worker_options`. The
-    /// sink is cancelled at `soft_deadline`, and the relay returns without it at `hard_deadline`. A
-    /// sink that is left behind keeps the relay's lock until it ends. Its event is then delivered
-    /// again by the next relay.
+    /// The deadlines of a graceful shutdown, counted from the stop request, as in `worker_options`.
+    /// The sink is cancelled at `soft_deadline`, and the relay returns without it at
+    /// `hard_deadline`. A sink that is left behind keeps the relay's lock until it ends. Its event
+    /// is then delivered again by the next relay.
     duration soft_deadline = std::chrono::seconds{20};
     duration hard_deadline = std::chrono::seconds{25};
 };

@@ -26,10 +26,10 @@ namespace skein::inline v1_0 {
 ///     tasks.start([&](std::stop_token stop) { return db.scheduler().run(stop); });
 ///     co_await tasks.join(); // until request_stop(), or until one of them fails
 ///
-/// A stop is graceful. It ends the waits of skein in each task with `operation_aborted`: a claim,
-/// an enqueue that waits for room, and a wait for a lock, a permit, an event or a result. Later
-/// calls of that kind throw at once, except for the `try_` forms. A stop also stops each `run`,
-/// `relay` and `maintain` there. Nothing else is interrupted, so a claim loop finishes and
+/// A stop is a graceful shutdown. It ends the waits of skein in each task with `operation_aborted`:
+/// a claim, an enqueue that waits for room, and a wait for a lock, a permit, an event or a result.
+/// Later calls of that kind throw at once, except for the `try_` forms. A stop also stops each
+/// `run`, `relay` and `maintain` there. Nothing else is interrupted, so a claim loop finishes and
 /// acknowledges its job, and ends at its next claim. For your own timers and sockets, use the
 /// token. The stop reaches every coroutine on the task's `asio::this_coro::executor`, which wraps
 /// the group's executor, or on a strand over it.

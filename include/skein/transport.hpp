@@ -189,8 +189,8 @@ private:
 /// - resume on the caller's executor;
 /// - can be cancelled, with every type of cancellation, until their group commit begins: they end
 ///   with `asio::error::operation_aborted` and have done nothing. After that they run to their end
-///   and return their result. A claim is different: it then gives its messages back, and throws
-///   too. And settling messages is a final decision; see `message`.
+///   and return their result. There are two exceptions. A cancelled claim always gives its messages
+///   back and throws. Settling a message cannot be cancelled; see `message`.
 class SKEIN_EXPORT transport : public database_handle {
 public:
     /// Appends a message to a group.

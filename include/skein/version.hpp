@@ -3,6 +3,7 @@
 /// The version of skein that these headers belong to.
 ///
 /// Between two releases, the numbers are those of the next release, and the string ends in "-dev".
+/// For a release candidate, the string ends in "-rc." and a number.
 #define SKEIN_VERSION_MAJOR 1
 #define SKEIN_VERSION_MINOR 0
 #define SKEIN_VERSION_PATCH 0

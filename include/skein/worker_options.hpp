@@ -63,8 +63,8 @@ struct worker_options {
     /// suspended does not count, and each call after a wait has the whole limit.
     std::optional<duration> time_limit = {};
 
-    /// The deadlines of a graceful stop, counted from the stop request; zero or more. Handlers are
-    /// cancelled at `soft_deadline`, and `run` returns without them at `hard_deadline`. The
+    /// The deadlines of a graceful shutdown, counted from the stop request; zero or more. Handlers
+    /// are cancelled at `soft_deadline`, and `run` returns without them at `hard_deadline`. The
     /// defaults fit into the 30 s after which Kubernetes, for example, kills a program.
     ///
     /// The difference between the two deadlines is also how long a handler has to end after its

@@ -30,8 +30,8 @@ asio::awaitable<std::size_t> run_bulk(std::shared_ptr<runtime::engine> engine,
             try {
                 slice = co_await runtime::await_request(engine, next);
             } catch (const error& failure) {
-                // Removing rows is the way out of a full disk, and fewer of them need less room.
-                // Likewise, a bounded queue may have room for a part of a redrive.
+                // A smaller slice may succeed: it needs less space on a full disk, and a bounded
+                // queue may have room for part of a redrive.
                 const bool lacks_room =
                     failure.code() == errc::disk_full || failure.code() == errc::queue_full;
                 if (!lacks_room || range.max_rows == 1) {
@@ -42,7 +42,7 @@ asio::awaitable<std::size_t> run_bulk(std::shared_ptr<runtime::engine> engine,
             }
             count += slice.count;
             on_progress(count);
-            // Slices grow again only slowly, since one that fails takes its batch with it.
+            // Slices grow again only slowly, since a failing slice fails its whole group commit.
             if (slice.count != 0 || slice.end != range.after) {
                 range.max_rows =
                     std::min(range.max_rows + range.max_rows / 8 + 1, backend::slice_size);

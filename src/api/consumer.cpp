@@ -47,7 +47,7 @@ asio::awaitable<void> consumer_state::save_automatically(std::shared_ptr<consume
 {
     const std::int64_t last = self->offset();
     if (self->auto_save_ && last > self->saved_ && self->handed_out()) {
-        // A call that does not wait must not outlast an outage, as a decision does.
+        // A decision would wait until an outage ends, which `try_next` must not do.
         auto saving = timeout.is_immediate()
                           ? runtime::await_request(self->topic_->engine(), self->save(last))
                           : self->decide_to_save(last);

@@ -47,7 +47,7 @@ public:
         return topic_->save_offset(name_, offset ? offset : handed_out());
     }
 
-    /// Starts such a save as a `runtime::decision`.
+    /// Starts `save` as a `runtime::decision`, which survives cancellation and outages.
     [[nodiscard]] asio::awaitable<bool> decide_to_save(std::optional<std::int64_t> offset) const;
 
     /// Returns up to `max_count` events, or none on timeout.

@@ -58,7 +58,8 @@ runtime::request<bool> save_request(const job_lease_handle& lease, std::string_v
         lease->steps ? lease->steps->note_checkpoint(is_in_transaction) : 0);
 }
 
-/// A handle that a handler moves away may outlive its worker.
+/// Moves a lease to another handle. That handle may outlive the worker, so the lease no longer
+/// counts as the worker's.
 job_lease_handle take_over(job_lease_handle& lease) noexcept
 {
     if (lease != nullptr) {
@@ -67,7 +68,7 @@ job_lease_handle take_over(job_lease_handle& lease) noexcept
     return std::move(lease);
 }
 
-/// The body of each verb that ends the lease.
+/// Implements `ack`, `retry`, `fail`, `release` and `snooze`.
 template <class Convert, class MakeAction>
 auto settle(const job_lease_handle& lease, Convert convert, MakeAction make_action)
 {

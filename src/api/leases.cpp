@@ -31,8 +31,8 @@ struct drop_verdict {
     std::string warning = {};
 };
 
-/// A few such drops are normal, for example when a claim loses a race. But a loop that always fails
-/// before it reads the payload must not spin.
+/// Handles a job or message that is dropped before its payload is read. That is normal a few times,
+/// for example when a claim loses a race. But a loop that always fails so early must not spin.
 drop_verdict judge_unread(runtime::engine& database, const std::string& name)
 {
     constexpr backoff pauses{.initial = std::chrono::milliseconds{100},
@@ -168,7 +168,7 @@ void lease_decision<Source, Update, if_stale>::on_end(bool is_committed) noexcep
             result[index] = (*attempt_result_)[next_result++];
         }
     }
-    if (!warning_.empty() && result.front() != if_stale) { // so this runs on the strand
+    if (!warning_.empty() && result.front() != if_stale) { // only after a commit, on the strand
         source_->engine()->log(log_level::warning, runtime::in_one_line(std::move(warning_)));
     }
     forget_leases();

@@ -69,8 +69,8 @@ using message_decision = lease_decision<backend::transport, backend::message_upd
 extern template class lease_decision<backend::queue, backend::job_update, retry_outcome::stale>;
 extern template class lease_decision<backend::transport, backend::message_update, false>;
 
-/// Called when a handle is dropped. They give back an unsettled job or message; `skein::job` has
-/// the rules. If even that cannot be submitted, the item returns when its lease lapses.
+/// Gives back the unsettled job or message of a dropped handle; `skein::job` has the rules. If that
+/// write cannot be submitted, the item returns when its lease lapses.
 void drop(const std::shared_ptr<backend::job_lease>& lease) noexcept;
 void drop(const std::shared_ptr<backend::message_lease>& lease) noexcept;
 

@@ -41,7 +41,7 @@ backend::message_action fail_action(const backend::message_lease& lease, std::st
     return message_actions::fail(*lease.transport, lease.fence.group_id, error, destination);
 }
 
-/// The body of each verb that ends the lease.
+/// Implements `ack`, `nack`, `snooze` and `fail`.
 template <class Convert, class MakeAction>
 auto settle(const message_lease_handle& lease, Convert convert, MakeAction make_action)
 {

@@ -31,7 +31,7 @@ asio::awaitable<bool> wait_for_permit(const limit_handle& state, runtime::timeou
         [](permit_outcome permit, const runtime::wait_end& /*end*/) { return permit.is_taken; });
 }
 
-/// Moves a clock that nobody else would move, instead of waiting for it.
+/// Advances the manual clock of a drain to the next permit, since waiting would never end.
 asio::awaitable<bool> advance_to_permit(limit_handle state, duration limit)
 {
     using std::chrono::microseconds;

@@ -134,7 +134,7 @@ asio::awaitable<job_ends> wait_in_order(results_handle store, std::vector<std::i
             std::min(is_over ? max_window : window, job_ids.size() - ends.size());
         const auto next_ids = std::span(job_ids).subspan(ends.size(), count);
         const runtime::timeout patience = count == 1 ? time_left : at_once;
-        job_ends next_ends(1); // as if the first job were live, whose wait outlasts an outage
+        job_ends next_ends(1); // during an outage, fall back to waiting for the first job
         try {
             next_ends = co_await wait_together(store, next_ids, patience);
         } catch (const error&) {

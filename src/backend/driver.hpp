@@ -130,10 +130,10 @@ public:
     /// Reaches the storage without writing, and without needing a table. It has no time limit.
     [[nodiscard]] virtual runtime::request<void> ping() const = 0;
     [[nodiscard]] virtual asio::awaitable<bool> has_any_tables() const = 0;
-    /// Leaves out workers, totals, backlogs and overdue schedules, which api/inspection.cpp adds.
+    /// Leaves out workers, totals, backlogs and overdue schedules, which api/inspection adds.
     [[nodiscard]] virtual asio::awaitable<inventory> inspect() const = 0;
     [[nodiscard]] virtual asio::awaitable<storage_check> check() const = 0;
-    /// It has no steps if the engine notices every deletion of a job.
+    /// The operation is empty if the engine notices every deletion of a job.
     [[nodiscard]] virtual bulk_operation repair_queues() const { return {}; }
 
     // Operations for maintenance. Times are in seconds.
@@ -152,8 +152,8 @@ public:
     [[nodiscard]] virtual bulk_operation
     prune_notifications(core::retention_limits limits) const = 0;
     [[nodiscard]] virtual bulk_operation prune_rate_limits(std::int64_t older_than) const = 0;
-    /// Gives unused room back to the file system, and counts its pages. It needs no tables. It has
-    /// no steps if the engine leaves that to a server.
+    /// Gives free pages back to the file system, and counts them. It needs no tables. The operation
+    /// is empty if the engine leaves this work to a server.
     [[nodiscard]] virtual bulk_operation shrink() const { return {}; }
 
 protected:

@@ -32,10 +32,11 @@ public:
     /// call leaves this count before it reads `is_worker_stopping`, so one that a stopping worker
     /// finds here never begins.
     std::atomic<int> queued_calls = 0;
-    /// Whether such a call has not begun because the worker stops.
+    /// Whether one of the `queued_calls` was withdrawn because the worker stops.
     std::atomic<bool> is_withdrawn = false;
 
-    /// Whether a worker owns the handle, and so is alive. Moving the handle away clears this.
+    /// Whether a worker owns the handle, in which case `is_worker_stopping` is valid. Moving the
+    /// handle away clears this flag.
     bool has_worker = false;
     bool returns_result = false; ///< whether the handler returns a value
     /// Whether a step or a wait has thrown `suspension`, so that the handler should end at once.

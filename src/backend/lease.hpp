@@ -62,7 +62,8 @@ public:
         wall_deadline_ = duration(asked_at.wall.time_since_epoch()) + length;
     }
 
-    /// Uses whichever clock is closer to its deadline, since the steady one stands in a suspend.
+    /// Uses whichever clock is closer to its deadline, since the steady clock stops while the
+    /// machine is suspended.
     [[nodiscard]] duration time_left(const runtime::clock_reading& now) const noexcept
     {
         return std::min(steady_time_left(now),
@@ -108,7 +109,7 @@ public:
         return is_first;
     }
 
-    /// Called when that decision has been committed, or has failed for good.
+    /// Called when the holder's decision has been committed, or has failed permanently.
     void end_decision(runtime::engine& database) noexcept
     {
         wake_waits(database);
@@ -130,7 +131,8 @@ public:
         return decision_ != lease_stage::held || is_writing_step_;
     }
 
-    /// Returns an operation that waits while `condition`, one of the two functions above, is true.
+    /// Returns an operation that waits while `condition` is true. Pass `is_writing_step` or
+    /// `has_decision_under_way`.
     [[nodiscard]] static std::shared_ptr<runtime::operation>
     wait_while(const std::weak_ptr<lease>& weak, bool (lease::*condition)() const noexcept)
     {

@@ -16,7 +16,8 @@ using std::chrono::nanoseconds;
 
 constexpr nanoseconds pause_after_failure = std::chrono::seconds{1};
 
-// No alarm rings when the wall clock steps beyond the end of a lock.
+// How often the clocks are checked, since no alarm rings when the wall clock jumps past the end of
+// a lock.
 constexpr nanoseconds lock_check_interval = std::chrono::seconds{1};
 
 std::string make_token()

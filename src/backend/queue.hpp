@@ -53,7 +53,8 @@ struct job_claim_request {
     /// `runtime::suspect_gate` allows.
     bool has_heartbeats = false;
 
-    /// For a worker's claim. Only claims that take the same jobs may share a wait queue.
+    /// Returns the key of the wait queue for a worker's claim. Only claims that accept the same
+    /// jobs may share a wait queue.
     [[nodiscard]] std::string worker_key(const std::string& key_of_queues) const
     {
         if (!prefetch) {
@@ -173,7 +174,7 @@ public:
 
     [[nodiscard]] virtual runtime::request<core::list_standing>
     standing_at_list(std::string list, core::job_fence fence) const = 0;
-    /// Gives a rate to one slice of the lists of its limit that are slower, and makes them due. The
+    /// Raises the rate of one slice of the limit's slower waiting lists, and makes them due. The
     /// result says whether there may be more.
     [[nodiscard]] virtual runtime::request<bool> speed_up_lists(core::list_rate rate) const = 0;
 
@@ -329,8 +330,8 @@ struct job_lease final : lease {
 
     /// Returns the action with which a step or a wait has decided to end this claim, or null.
     [[nodiscard]] const job_action* ending() const noexcept;
-    /// Returns that action in place of one that would end the claim otherwise. For an ack, whose
-    /// caller would believe that the work is done, it throws `errc::invalid_argument` instead.
+    /// Returns `wanted`, unless `ending` overrides it. An overridden ack throws
+    /// `errc::invalid_argument`, because its caller would believe that the work is done.
     [[nodiscard]] job_action allowed_action(job_action&& wanted) const;
 
     const std::shared_ptr<const backend::queue> queue;
@@ -338,7 +339,7 @@ struct job_lease final : lease {
     const std::string payload;
     const skein::headers headers;
     const std::optional<std::string> checkpoint; ///< saved by an earlier attempt
-    /// As users see it; `fence` has the number of the claim. A new step resets it.
+    /// The attempt as users see it, which a new step resets. `fence` has the number of the claim.
     std::atomic<std::int64_t> attempt;
     const std::int64_t max_attempts;
     const std::int64_t lapses;

@@ -19,7 +19,7 @@ void step_log::load(stored_workflow workflow, bool has_checkpoint)
             {step.number, step.ended_at.has_value(), std::move(step.value), std::move(step.error)});
         last_number_ = step.number;
     }
-    // skein 0.4 did not store the step before a checkpoint, but a repeated name betrays the loop.
+    // skein 0.4 did not store which step precedes a checkpoint. A repeated name indicates a loop.
     const bool is_in_loop = has_checkpoint && last != nullptr && last->records.size() > 1;
     checkpoint_step_ = workflow.checkpoint_step.value_or(is_in_loop ? last_number_ : 0);
     priority_ = workflow.priority;
@@ -113,7 +113,8 @@ step_log::call::call(step_log& log, step_kind kind, std::string name)
     log_.running_ = this;
 }
 
-/// A loop that resumes from a checkpoint skips calls, which would break the same rule.
+/// A loop that resumes from a checkpoint skips calls, so the n-th call of a name would find the
+/// step of an earlier round.
 void step_log::call::begin(bool has_read_checkpoint)
 {
     const bool repeats_across_checkpoint =

@@ -32,8 +32,8 @@ public:
         std::int64_t attempt = 0; ///< in which the step has failed
         /// Set if the failure is new. It is stored if the handler goes on.
         std::optional<core::finished_step> unstored = {};
-        /// Set if the handler must go on to `next_step`, as it once did: how the claim ends
-        /// otherwise.
+        /// How the claim ends unless the handler goes on to `next_step`, as it did the first time.
+        /// Absent if the handler may take any path.
         std::optional<job_action> if_diverged = {};
         std::string next_step = {};
     };
@@ -52,7 +52,7 @@ public:
     void require_running() const;
     /// Returns the action that replaces the handler's own outcome, or null.
     [[nodiscard]] const job_action* ending() const noexcept;
-    /// Returns the exception that has decided that action.
+    /// Returns the exception that was passed to `end_claim`, or null.
     [[nodiscard]] const std::exception_ptr& ending_reason() const noexcept
     {
         return ending_reason_;
@@ -73,7 +73,8 @@ public:
     [[nodiscard]] std::size_t position() const noexcept { return passed_.size(); }
     /// Notes that the handler has returned to its middleware, or has thrown.
     void leave_handler() noexcept;
-    /// Makes the calls from `position` until `leave_handler` count as not made.
+    /// Undoes the calls between `position` and `leave_handler`, so that a handler which is called
+    /// again replays its stored steps.
     void rewind(std::size_t position) noexcept;
 
     std::optional<thrown_failure> last_failure; ///< cleared by the next call
@@ -83,7 +84,7 @@ private:
     struct series {
         std::vector<record> records;
         std::size_t passed_count = 0;
-        /// That of the log at the latest call, if the handler had read the checkpoint by then.
+        /// `checkpoint_count_` at the latest call of this name after the checkpoint was read.
         std::optional<std::size_t> checkpoint_count;
     };
 

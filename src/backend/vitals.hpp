@@ -15,12 +15,13 @@ namespace skein::backend {
 
 inline constexpr std::int64_t sampled_payloads = 16;
 inline constexpr std::int64_t sampled_leases = 1000;
-/// So many dead letters raise a warning of their own by default, so they hide no incident.
+/// One more than the default of `check_options::max_dead_letters`. So if the sample misses a
+/// crashed job, the number of dead letters raises a warning anyway.
 inline constexpr std::int64_t sampled_dead_letters = 101;
 inline constexpr std::int64_t sampled_publish_times = 100;
 inline constexpr std::int64_t crash_memory_seconds = 3600;
 
-/// The stored times, in epoch seconds, that say something about an age at `now`.
+/// The range of stored timestamps, in epoch seconds, that are plausible at `now`.
 struct credible_times {
     explicit credible_times(clock::wall_time now)
         : earliest(core::is_untrue_time(1, runtime::to_seconds(now)) ? core::earliest_true_time

@@ -19,7 +19,8 @@ namespace skein::worker {
 ///                                   ▲                            │
 ///                                   └──────── unavailable ───────┘
 ///
-/// Only probes move it on, since the other calls have begun before the outage was known.
+/// During an outage, only probes change the state, since the other calls began before the outage
+/// was known.
 class circuit_breaker {
 public:
     explicit circuit_breaker(run_context& run) : run_(run) {}

@@ -215,7 +215,8 @@ void heartbeat::tick()
     if (!is_ticking_ || (last != nullptr && !last->running.empty())) {
         return;
     }
-    // Others restart a lease whose clock was set back, and a later step ahead would end it unseen.
+    // After the clock is set back, other processes restart a lease from the new time. A later jump
+    // forward could then end the lease unnoticed, so it is extended now.
     const bool was_set_back = engine_->read_clocks().wall < tried_at_.wall;
     const operations started =
         begin_round(has_failed_ || was_set_back || engine_->time_since(tried_at_) >= interval_);
@@ -360,7 +361,7 @@ void heartbeat::on_completed(round& ended, const runtime::operation& completed)
     }
 }
 
-/// Returns whether the status is news.
+/// Returns whether this status is reported for the first time.
 bool heartbeat::report(const std::shared_ptr<backend::lease>& lease, lease_status status)
 {
     if (status == lease_status::held || !lease->is_being_handled()) {

@@ -92,7 +92,8 @@ void intake::on_claimed(std::vector<std::shared_ptr<task>> claimed)
     }
 }
 
-/// The claim for a backlog waits only briefly, because nothing wakes it if others take the rest.
+/// Keeps a drain going while due tasks are held back. Its claim waits only briefly, because nothing
+/// would wake it if other workers took the remaining tasks.
 void intake::look_for_backlog()
 {
     auto on_answer = [this, run = run_.shared_from_this()](const std::exception_ptr& failure,

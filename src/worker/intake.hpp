@@ -28,8 +28,8 @@ public:
     /// Like `claim`, for tasks that may have to wait for a slot. It returns immediately.
     void prefetch(claim_size size);
 
-    /// Whether that is worth a claim: the last one got all that it asked for, and only tasks that
-    /// can be prefetched.
+    /// Whether prefetching is likely to find tasks: the last claim got all that it asked for, and
+    /// only tasks that can be prefetched.
     [[nodiscard]] bool should_prefetch() const noexcept { return should_prefetch_; }
 
     /// Replaces a claim that waits, so that it looks at the database at once.

@@ -39,7 +39,7 @@ verdict with_backoff_of(const task& ended, verdict decision)
     } else if (const kind_backoff::function_type function =
                    ended.declared_kind->backoff.function()) {
         try {
-            // Without room to grow and without jitter, a backoff is exactly this pause.
+            // A backoff with equal bounds and no jitter gives exactly this pause.
             const duration pause = capped_delay(function(ended.attempt()));
             decision.retry_policy = {pause, pause};
             decision.random = 1;

@@ -26,9 +26,11 @@ constexpr std::size_t max_reported_errors = 1000;
 constexpr std::size_t max_reported_hung_handlers = 10;
 constexpr std::size_t max_reported_unknown_kinds = 20;
 constexpr std::size_t max_reported_kind_bytes = 1000;
-/// Much longer than the pause of a task of that kind, which other workers may claim in between.
+/// How long an unknown kind stays in the reports. This is much longer than the pause of a refused
+/// task, because other workers may claim the task in between.
 constexpr std::chrono::minutes unknown_kind_lifetime{5};
-/// Half of the history's shortest interval, so that each interval gets such a report.
+/// How often a report covers all queues: twice in the history's shortest interval, so that no
+/// interval is missed.
 constexpr std::chrono::seconds all_queues_interval{30};
 /// The most pending jobs that one report counts in all its queues together.
 constexpr std::int64_t backlog_budget = 10 * core::max_counted_backlog;

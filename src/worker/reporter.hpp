@@ -47,7 +47,7 @@ private:
     /// What has happened since the last report.
     struct activity {
         std::map<std::string, work_totals> totals;                       ///< by queue or transport
-        std::map<std::string, std::map<std::string, work_totals>> kinds; ///< the same, by kind
+        std::map<std::string, std::map<std::string, work_totals>> kinds; ///< `totals` by kind
         std::map<std::int64_t, core::message_error> errors;
     };
 

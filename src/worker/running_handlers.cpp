@@ -12,8 +12,8 @@ namespace skein::worker {
 
 namespace {
 
-// Both together stay below `runtime::lease_grace::length`. So a holder that cannot use the time
-// which other processes give it has stopped before they take its job.
+// The sum of these two times is less than `runtime::lease_grace::length`. So if a lease cannot be
+// extended, its handler is cancelled before another process takes the job.
 constexpr std::chrono::milliseconds lease_check_interval{500};
 constexpr std::chrono::seconds time_for_heartbeat{1};
 
@@ -211,8 +211,9 @@ void running_handlers::withdraw_queued()
 void running_handlers::cancel(const shared_call& call, cancel_reason reason)
 {
     asio::post(call->strand, [call] { call->signal.emit(asio::cancellation_type::terminal); });
-    // Not posted, because a handler that polls its token may be keeping its strand busy.
-    // The first job of a batch has the token, so the steps of the others learn of the stop earlier.
+    // The stop is not posted, because a handler that polls its token may be keeping its strand
+    // busy. The first job of a batch owns that token, so it comes last: the other jobs must already
+    // count as cancelled when the handler reacts.
     for (const std::shared_ptr<task>& member : call->tasks() | std::views::reverse) {
         member->lease().handler.request_stop();
     }
@@ -231,8 +232,8 @@ void running_handlers::cancel(const shared_call& call, cancel_reason reason)
     }
 }
 
-/// Asio's `||` ignores a suspension, and would keep the slot until its other branch ends. Only a
-/// batch handler has more to do after a suspension.
+/// Cancels a handler that keeps running after its suspension, as it does while Asio's `||` waits
+/// for its other branch. A batch handler is exempt, because it has other jobs to handle.
 void running_handlers::cancel_if_lingering(const shared_call& call)
 {
     const bool is_suspended = !call->batch && call->claimed->lease().handler.is_suspended;
@@ -274,8 +275,8 @@ void running_handlers::check_leases(const std::optional<runtime::clock_reading>&
         const backend::lease* const lease = &urgent->lease();
         const bool is_late_by_skip =
             skipped_from && lease->time_left(*skipped_from) >= run_.source->shortest_lease() / 2;
-        // If the clock is set back and forth between two checks, only a lease that was extended in
-        // between shows it.
+        // Detects a wall clock that was set back and then forward between two checks. A lease that
+        // was extended in between has run out by the wall clock, but not by the steady clock.
         const bool is_overtaken = lease->has_run_out(now) &&
                                   lease->steady_time_left(now) >= run_.source->shortest_lease() / 2;
         const bool is_late_by_step =

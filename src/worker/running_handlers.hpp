@@ -48,7 +48,7 @@ public:
 
     /// Makes all calls count as hung.
     void mark_all_hung();
-    /// Returns the names of their tasks.
+    /// Returns the names of the tasks whose calls are hung.
     [[nodiscard]] std::vector<std::string> hung_calls() const;
 
     /// Clears the alarm that would keep the context running. Call it after the last call has ended.
@@ -72,12 +72,12 @@ private:
         std::unique_ptr<skein::alarm> limit;
         std::unique_ptr<skein::alarm> grace;
         bool is_hung = false;
-        bool has_run_out = false;   ///< whether it was cancelled for that reason
+        bool has_run_out = false;   ///< whether it was cancelled because its lease ran out
         bool was_suspended = false; ///< at the last check of the leases
         bool was_overtaken = false; ///< whether only the wall clock had ended its lease then
         /// Until then, its lease may run out without a cancellation; see `check_leases`.
         runtime::steady_time spared_until;
-        /// The maximum until it has begun.
+        /// When the call began; `max()` until then.
         std::atomic<runtime::steady_time> began_at = runtime::steady_time::max();
     };
 

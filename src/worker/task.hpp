@@ -79,7 +79,7 @@ enum class task_end { lost, finished, retried, dead, snoozed, given_back };
 
 /// Returns what recording a verdict does if the fence is valid.
 [[nodiscard]] task_end end_of(verdict::kind type) noexcept;
-/// The same for a task that its handler has settled itself.
+/// Returns the end of a task that its handler has settled itself.
 [[nodiscard]] task_end end_of(backend::lease_stage stage) noexcept;
 
 /// Turns a handler's outcome into a verdict. `random` is from 0 to 1.

@@ -85,7 +85,7 @@ asio::awaitable<void> take_permit(keyed_limit limit, std::chrono::microseconds p
 /// A job that any list has released may try every limit. With one `throttled` inside another, it
 /// could otherwise pass from list to list forever.
 ///
-/// Other jobs do not wait in their slots, because a backlog would then keep other keys from those.
+/// Other jobs do not wait in their slots, because the backlog of one key would occupy all slots.
 asio::awaitable<void> admit_job(keyed_limit limit, std::shared_ptr<backend::job_lease> lease)
 {
     if (lease->has_begun) {
@@ -102,7 +102,8 @@ asio::awaitable<void> admit_job(keyed_limit limit, std::shared_ptr<backend::job_
     co_await std::move(permit);
 }
 
-/// A message that has just lost a permit to another one is parked, for the same reason.
+/// A message waits in its slot for at most half the time between two permits. So one that has just
+/// lost a permit is parked, and leaves the slot to other keys.
 asio::awaitable<void> admit_message(const keyed_limit& limit)
 {
     const std::chrono::microseconds half_a_turn(limit.rate.rule.time_per_job() / 2);

@@ -129,7 +129,7 @@ void worker_run::add_to_batch(std::shared_ptr<task> claimed)
     }
 }
 
-/// Even an overdue batch first takes the tasks that are due. It also outwaits the claim in flight,
+/// Even an overdue batch first takes the tasks that are due. It also waits for the claim in flight,
 /// whose task would otherwise have no slot.
 void worker_run::start_batch_if_due()
 {
@@ -412,7 +412,7 @@ void worker_run::claim_more()
         claim_for_batch();
         return;
     }
-    // A server runs claims beside acks. If those are slower, their jobs must not pile up here.
+    // PostgreSQL runs claims in parallel with acks. If acks are slower, outcomes must not pile up.
     if (finisher_.unwritten() >= settings.concurrency + settings.prefetch) {
         return;
     }

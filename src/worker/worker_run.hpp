@@ -52,7 +52,7 @@ public:
 
     /// Valid once the run has ended.
     [[nodiscard]] const testing::drain_counts& counts() const noexcept { return counts_; }
-    /// The same. Empty unless the run is for tests, since it would grow without bound.
+    /// Valid once the run has ended. Only a run for tests fills the list, which has no size limit.
     [[nodiscard]] const std::vector<testing::failed_attempt>& failures() const noexcept
     {
         return failures_;

@@ -211,7 +211,7 @@ std::vector<std::string> kind_names_of([[maybe_unused]] const Handler& handler)
 [[nodiscard]] SKEIN_EXPORT std::string_view payload_of_kind(std::string_view kind,
                                                             std::string_view text);
 
-/// The payload as a value. If it is of the right kind and cannot be decoded now, it never can.
+/// Decodes the payload. If a payload of the right kind cannot be decoded, the failure is permanent.
 template <class Value>
 Value decoded(std::string_view payload)
 {
@@ -369,7 +369,8 @@ consteval void require_callable()
     }
 }
 
-/// Also refuses a plain function, which would block the worker's executor.
+/// Checks a handler's signature, and refuses a plain function, which would block the worker's
+/// executor.
 template <class Held, class Handler>
 consteval void require_handler()
 {
@@ -382,7 +383,7 @@ consteval void require_handler()
     require_callable<Held, Handler>();
 }
 
-/// Converts a handler of any form to one form. All calls share the handler.
+/// Erases the type of a handler. All calls share one copy of the handler.
 template <class Held, class Handler>
 raw_handler<Held> make_raw(Handler handler)
 {

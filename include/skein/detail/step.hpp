@@ -183,7 +183,7 @@ template <class Failure>
     }
 }
 
-/// For exceptions whose constructors take no message, or add to it.
+/// Overrides `what` for an exception whose constructor takes no message, or changes the message.
 template <class Base>
 class with_message final : public Base {
 public:
@@ -213,7 +213,8 @@ template <class Failure>
     }
 }
 
-/// The result keeps `function` alive, as a lambda that is a coroutine needs.
+/// Wraps the user's function. The result keeps `function` alive, because a coroutine lambda refers
+/// to its own captures.
 template <class... Failures, class Function>
 [[nodiscard]] step_function make_step_function(Function function)
 {

@@ -95,8 +95,8 @@ struct check_options {
     /// on its queue or transport, a tenth of this is already a warning. Behind a limit or a rate,
     /// the finding never becomes an error. Behind a pause, it is a warning after ten times as long.
     ///
-    /// A dead letter, and a wait that nothing is bound to end, get a warning after a day, or after
-    /// this threshold if that is longer.
+    /// A dead letter, and a wait that may never end, get a warning after a day, or after this
+    /// threshold if that is longer.
     ///
     /// A handler gets a warning once it has run for longer than all of these: this threshold, 15
     /// minutes, and ten times the average running time of its queue or transport.

@@ -42,17 +42,17 @@ struct job_vitals {
     /// The id of the last dead letter whose last attempt ended with a lost lease. Only the newest
     /// 101 dead letters of the last hour are considered.
     std::optional<std::int64_t> crashed_job;
-    /// The id of the last job that has expired, among the same dead letters.
+    /// The id of the last job that has expired, among the newest 101 dead letters of the last hour.
     std::optional<std::int64_t> expired_job;
     /// When the oldest dead letter died.
     std::optional<clock::wall_time> dead_since;
     /// When the queue's capacity last dropped a job or a dead letter.
     std::optional<clock::wall_time> dropped_at;
 
-    /// When the oldest job fell due that a concurrency key or a rate limit holds.
+    /// The due time of the oldest job that a concurrency key or a rate limit holds.
     std::optional<clock::wall_time> held_since;
-    std::int64_t held_job = 0; ///< the id of that job
-    job_hold hold = {};        ///< what holds that job
+    std::int64_t held_job = 0; ///< the job that `held_since` refers to
+    job_hold hold = {};        ///< what holds `held_job`
 
     /// For a paused queue: when the oldest of its next jobs fell due. Absent if none is due.
     std::optional<clock::wall_time> paused_due_since;

@@ -49,9 +49,9 @@ struct job_search {
     std::optional<text_ref> payload_contains = {};
 };
 
-/// The jobs that one step of a search has found. The search is complete only when `next` is absent.
+/// One page of the results of a search. The search is complete only when `next` is absent.
 struct search_page : list_page<job_info> {
-    /// How many jobs this step has checked.
+    /// How many jobs were checked for this page.
     std::size_t searched = 0;
 };
 

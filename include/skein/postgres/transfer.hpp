@@ -58,8 +58,8 @@ using transfer_counts = std::map<std::string, std::size_t>;
 /// `reopen_file` and `reopen_server` let programs use it again. Nobody can use the destination
 /// before everything is there.
 ///
-/// A transfer works in slices, in constant memory. After a failure, a cancellation or a kill,
-/// canyway function again: it continues after the last committed slice, and nothing is lost or
+/// A transfer works in slices, in constant memory. After a failure, a cancellation or a kill, call
+/// the same function again: it continues after the last committed slice, and nothing is lost or
 /// duplicated.
 ///
 /// The role on the server must own skein's tables, or be allowed to create them. A transfer needs a

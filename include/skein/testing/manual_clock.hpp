@@ -32,7 +32,7 @@ public:
 
     /// Advances by a length with fractions, such as a `skein::duration`, rounded to nanoseconds.
     ///
-    /// Throws: `errc::invalid_argument` unless the step is between zero and 100 years.
+    /// Throws: `errc::invalid_argument` unless the length is between zero and 100 years.
     template <std::floating_point Number, class Period>
     void advance(std::chrono::duration<Number, Period> step)
     {

@@ -67,7 +67,7 @@ struct named_text {
 void require_room(std::size_t limit, std::string_view payload,
                   std::initializer_list<named_text> others = {});
 
-/// The same with the database's limit.
+/// Checks that all texts fit into a row of this database.
 inline void require_room(const runtime::engine& database, std::string_view payload,
                          std::initializer_list<named_text> others = {})
 {
@@ -93,13 +93,13 @@ inline void require_name(std::string_view argument, std::string_view name,
 [[nodiscard]] std::string owned_text(const runtime::engine& database, std::string_view argument,
                                      std::string_view text);
 
-/// The same for an optional text of a filter.
+/// Checks and copies an optional text of a filter.
 [[nodiscard]] std::optional<std::string>
 owned_condition(const runtime::engine& database, std::string_view argument,
                 const std::optional<std::string_view>& text);
 
-/// The same for a text to search for. Throws `errc::invalid_argument` if it is empty, since every
-/// text contains it.
+/// Checks and copies a substring to search for. Throws `errc::invalid_argument` if it is empty,
+/// since it would match everything.
 [[nodiscard]] std::optional<std::string> owned_part(const runtime::engine& database,
                                                     std::string_view argument,
                                                     const std::optional<std::string_view>& text);

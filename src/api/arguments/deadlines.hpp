@@ -18,7 +18,7 @@ struct deadlines {
     std::chrono::nanoseconds soft = no_limit;       ///< from a stop until it is cancelled
     std::chrono::nanoseconds hard = no_limit;       ///< from a stop until it is left behind
 
-    /// From any other cancellation until it counts as hung.
+    /// How long a cancelled handler may take to end before it counts as hung, outside of a stop.
     [[nodiscard]] std::chrono::nanoseconds grace() const noexcept
     {
         return hard == no_limit ? no_limit : hard - soft;

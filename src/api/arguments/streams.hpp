@@ -25,7 +25,8 @@ namespace skein::arguments {
 [[nodiscard]] backend::new_events checked_events(std::string_view topic, range_of<new_event> range,
                                                  std::size_t length_limit);
 
-/// The same for a notification.
+/// Checks and copies a notification. Also throws `errc::invalid_payload` and
+/// `errc::payload_too_large`.
 [[nodiscard]] backend::new_event checked_notification(std::string_view channel,
                                                       std::string_view payload,
                                                       const notification_options& options,

@@ -1,4 +1,4 @@
-// What others do with workflows: they read them, send signals, and undo mistakes.
+// The functions of `database` that inspect, signal and cancel workflows.
 
 #include "api/arguments/jobs.hpp"
 #include "backend/driver.hpp"

@@ -30,7 +30,7 @@ struct stored_failure {
 
     std::int64_t attempt = 0;
     std::string next_step;     ///< the name of the step or wait to which the handler went on
-    bool is_rehearsed = false; ///< whether the handler had to get there with the stand-in first
+    bool is_rehearsed = false; ///< whether the handler was called again with the stand-in
 
     [[nodiscard]] std::string text() const;
     [[nodiscard]] static stored_failure parse(const std::string& text);

@@ -19,7 +19,8 @@ namespace skein::api {
 
 namespace {
 
-/// Each rehearsal replays the whole job, so a loop over many failing items must not have them all.
+/// Limits how often a job is called again to test a stand-in exception; see `go_on_from_failure`.
+/// Each rehearsal replays all steps, so a loop over many failing items would take quadratic time.
 constexpr std::size_t max_rehearsals = 10;
 
 /// The write of a step whose work is done. Its time does not count toward the time limit.
@@ -72,8 +73,8 @@ private:
 
     [[nodiscard]] bool can_pile_up() const noexcept override { return !has_worker_; }
 
-    /// A worker also repeats an ack that the disk has refused. But if the disk stays full, the job
-    /// must give up its slot to those that can finish and make room.
+    /// Under a worker, a write that the disk has refused is retried, as an ack is. But if the disk
+    /// stays full, the job must give up its slot to jobs that can finish and make room.
     [[nodiscard]] bool outlasts(const std::exception_ptr& failure) const override
     {
         constexpr std::int64_t tries_on_full_disk = 5;
@@ -101,8 +102,9 @@ void warn_occasionally(runtime::engine& database, const std::string& text)
         [&database, line = runtime::in_one_line(text)] { database.warn_occasionally(line); });
 }
 
-/// A handler must not mistake `reason` for a failure. But a user's own claim loop gets to see it,
-/// since a loop without waits does not expect `suspension`.
+/// Ends the claim without using an attempt. A worker's handler gets `suspension`, so that it does
+/// not mistake `reason` for a failure of its step. A user's own claim loop gets `reason`, since a
+/// loop without waits does not expect `suspension`.
 [[noreturn]] void give_job_back(backend::job_lease& lease, duration pause,
                                 std::exception_ptr reason)
 {
@@ -154,8 +156,8 @@ asio::awaitable<void> step_call::run(leased_job lease, step_kind kind, std::stri
     }
 }
 
-/// A job's steps go when it ends or starts over. A holder that has lost the job must not conclude
-/// from their absence that they have yet to run.
+/// Loads the steps, and checks the fence. Steps are deleted when a job ends or starts over, so a
+/// holder that has lost the job would otherwise run them again.
 asio::awaitable<void> step_call::load()
 {
     const auto read = workflows->load(lease);
@@ -206,8 +208,9 @@ void step_call::throw_new_failure(core::finished_step step, const std::exception
     std::rethrow_exception(failure);
 }
 
-/// Once a step has built on a stand-in, the handler's path is no longer checked, so that a new
-/// version may change it.
+/// If the exception is only a stand-in, the handler must go on to the same step as it did with the
+/// original. After a successful rehearsal, that check ends, so that a new version of the handler
+/// may take another path.
 void step_call::throw_stored_failure(failure_codecs codecs)
 {
     const stored_failure description = stored_failure::parse(stored()->value.value_or(""));

@@ -29,13 +29,14 @@ using leased_job = std::shared_ptr<backend::job_lease>;
 /// One call of a step or a wait. It outlives the coroutines that use it.
 class step_call : public backend::step_log::call {
 public:
-    /// Does what is missing of a step, and decodes its stored value.
+    /// Runs the step unless it is stored, and decodes its stored value.
     using body = std::function<asio::awaitable<void>(step_call*)>;
 
     [[nodiscard]] static asio::awaitable<void> run(leased_job lease, step_kind kind,
                                                    std::string name, body work);
 
-    /// Waiting for the database does not count toward the time limit, or an outage would fail jobs.
+    /// Awaits a request. The wait does not count toward the handler's time limit, because an outage
+    /// would otherwise fail jobs.
     template <class Result>
     [[nodiscard]] asio::awaitable<Result> perform(runtime::request<Result> request) const
     {
@@ -46,7 +47,8 @@ public:
     /// Throws `errc::lease_lost` if the engine has found the fence stale.
     void require_fence(bool is_valid) const;
 
-    /// Starts to store a step at once, as stubbornly as an ack. The result is for `require_fence`.
+    /// Starts to store a step. Like an ack, the write survives cancellation and outages. Pass the
+    /// result to `require_fence`.
     [[nodiscard]] asio::awaitable<bool> write(core::finished_step step) const;
     /// Like `note_stored`, but also resets the attempts if the step is new, as the engine has.
     void note_progress(bool has_ended, std::optional<std::string> value = {});

@@ -26,7 +26,8 @@ namespace skein::api {
 
 namespace {
 
-/// The function has done its work, so another attempt would only repeat that.
+/// Thrown if the value of a step cannot be stored. The job then fails permanently, because another
+/// attempt would only repeat the step's work.
 class unstorable_value : public std::runtime_error {
 public:
     using runtime_error::runtime_error;
@@ -88,8 +89,9 @@ asio::awaitable<void> commit_step(step_call* call, new_step* running,
 
 // ---- Functions ----------------------------------------------------------------------------------
 
-/// Whether an exception is the step's answer, rather than trouble of the process or the database.
-/// If nobody stops the handler, a cancellation comes from a time limit inside the step.
+/// Whether an exception is an outcome of the step that may be stored, rather than a problem of the
+/// process or the database. Unless the handler is being stopped, a cancellation is such an outcome:
+/// it comes from a time limit inside the step.
 bool is_answer(const step_call& call, const detail::step_function& function,
                const std::exception_ptr& failure)
 {

@@ -174,8 +174,9 @@ optional_ends decode_ends(const std::string& text)
     return ends;
 }
 
-/// Whether the stored ends still apply. An operator may redrive a job that has failed, and then
-/// this one. But in a later attempt, a compensation may have had its effect without being stored.
+/// Whether the stored outcomes of the awaited jobs are final. A first attempt checks failed jobs
+/// again, because an operator may have redriven them and then this job. A later attempt does not,
+/// because a compensation may already have taken effect without being stored.
 bool has_final_ends(const step_call& call)
 {
     if (!is_wait_over(call) || !call.is_latest() || call.lease->attempt > 1) {
