@@ -7,6 +7,8 @@ import unittest
 
 from documents import GUIDE, ROOT, blocks_of, documents, prose_of
 
+GUARANTEES = ROOT / "examples/reference/guarantees.md"
+
 
 def contains(source, code):
     """Only the indentation may differ."""
@@ -59,6 +61,17 @@ class Documents(unittest.TestCase):
         listed = re.findall(r"\]\((\d+_\w+\.md)\)", prose_of(GUIDE / "README.md"))
         self.assertEqual(listed, sorted(chapter.name for chapter in GUIDE.glob("[0-9]*.md")))
 
+    def test_each_chapter_links_to_its_neighbours(self):
+        chapters = sorted(GUIDE.glob("[0-9]*.md"))
+        for first, second in zip(chapters, chapters[1:]):
+            self.assertRegex(prose_of(first), rf"Next:\s\[[^]]*\]\({second.name}\)")
+            self.assertRegex(prose_of(second), rf"Previous:\s\[[^]]*\]\({first.name}\)")
+
+    def test_the_reference_lists_its_pages(self):
+        index = ROOT / "examples/reference/README.md"
+        listed = re.findall(r"\]\((\w+\.md)\)", prose_of(index))
+        self.assertCountEqual([index.name, *listed], [page.name for page in index.parent.glob("*.md")])
+
     def test_no_comment_of_a_header_relies_on_its_position(self):
         """The site, its search and an editor's tooltip all show a comment without its neighbours."""
         pointer = re.compile(r"(?i)\b(as|see|the|shown|described|everything) (above|below)\b"
@@ -72,11 +85,23 @@ class Documents(unittest.TestCase):
         central = {"ack", "attempt", "batch", "claim", "dead-letter", "fence", "lease", "slice", "slot"}
         self.assertEqual(central - set(terms), set())
 
-    def test_the_tests_of_the_promises_exist(self):
-        sources = "\n".join(file.read_text("utf-8") for file in ROOT.glob("tests/**/*.cpp"))
-        tests = re.findall(r"(?m)^(?:TYPED_)?TEST(?:_F|_P)?\((\w+), (\w+)\)", sources)
-        named = re.findall(r"`([A-Z]\w+)\.([A-Z]\w+)`", prose_of(ROOT / "tests/README.md"))
-        self.assertEqual(set(named) - set(tests), set())
+    def test_each_test_of_a_guarantee_is_in_the_linked_file(self):
+        named = re.findall(r"`([A-Z]\w+)\.([A-Z]\w+)`(?:\]\((.*?)\))?", prose_of(GUARANTEES))
+        self.assertTrue(named)
+        for fixture, name, path in named:
+            with self.subTest(f"{fixture}.{name}"):
+                self.assertTrue(path, "the name is not a link")
+                source = (GUARANTEES.parent / path).read_text("utf-8")
+                definition = rf"(?m)^(TYPED_)?TEST(_F|_P)?\({fixture},\s+{name}\)"
+                self.assertTrue(re.search(definition, source), f"not in {path}")
+
+    def test_each_guarantee_links_to_a_test(self):
+        _introduction, *sections, tables = prose_of(GUARANTEES).split("\n## ")
+        tests = {section.partition("\n")[0]: section.partition("\nTests:")[2] for section in sections}
+        rows = dict(re.findall(r"(?m)^\| (?!guarantee |-)(.*?)\|(.*)\|$", tables))
+        self.assertTrue(tests and rows)
+        self.assertEqual([guarantee for guarantee, links in (tests | rows).items()
+                          if "](../../tests/" not in links], [])
 
 
 unittest.main()
