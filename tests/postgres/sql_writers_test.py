@@ -131,6 +131,11 @@ class Writers(Fixture):
         self.db.run(ENQUEUE)
         self.assertEqual(spy.notifiers(), [])
 
+    def test_notify_the_worker_of_a_transport_whose_prefix_has_capitals(self):
+        worker = self.connect().fall_asleep("transport", "Harel")
+        self.db.value("skein_publish_message('g', '1', %s)", '{"prefix": "Harel"}')
+        self.assertEqual(worker.notifiers(), [self.db.pid])
+
     def test_notify_one_at_a_time_and_keep_the_worker_awake_for_the_others(self):
         worker = self.connect().fall_asleep()
         with contextlib.ExitStack() as later:

@@ -1,4 +1,5 @@
--- The SQL interface for waiting, which README.md describes. common/wake.sql does the work.
+-- The SQL interface for waiting, which examples/reference/sql.md describes.
+-- common/wake.sql does the work.
 
 -- Returns for how many seconds the caller may sleep, unless its connection gets a notification.
 CREATE OR REPLACE FUNCTION skein_listen(kind TEXT, name TEXT, anchor REGCLASS = 'skein_parts')
@@ -10,7 +11,7 @@ DECLARE
     source CONSTANT TEXT := CASE
         WHEN kind IN ('queue', 'stream', 'channel') THEN kind || ' ' || stored_name
         WHEN kind = 'outcomes' THEN 'jobs of ' || stored_name
-        WHEN kind = 'transport' THEN 'transport ' || stored_name || '_' END;
+        WHEN kind = 'transport' THEN 'transport ' || lower(stored_name) || '_' END;
     isolation CONSTANT TEXT := current_setting('transaction_isolation');
 BEGIN
     IF source IS NULL THEN
