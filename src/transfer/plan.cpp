@@ -244,7 +244,8 @@ void add_workflows(plan_builder steps)
     steps.copy("signals", "_skein_signals", source::signals, target::signals);
 }
 
-/// These jobs are held before the others, so that they get no slots.
+/// Jobs that wait in a list or for other jobs are held before keys are applied, so that they get no
+/// slots.
 void add_holds(plan_builder steps)
 {
     steps.copy("", "_skein_waiting_lists", source::waiting_lists, target::waiting_lists);

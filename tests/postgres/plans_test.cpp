@@ -108,7 +108,7 @@ constexpr std::array calls_in_transactions{
     " '{}', '{}', '{}', '{}')",
     "_skein_harel_finish(1000, '{1}', '{g}', '{w}', '{extend}', '{60}', '{}', '{}', '{}', '{}',"
     " '{}', '{}', '{}')",
-    "_skein_change('q', 6, 1000, '2', NULL, NULL, 5)",
+    "_skein_change('q', 6, 1000, '2', NULL, 1005)",
     "_skein_cancel('q', '{6}', 1000)",
     "_skein_redrive(1000, 'q', 5, NULL)",
     "_skein_finish(1000, '{12}', '{w}', '{1}', '{ack}', '{}', '{}', '{}', '{}', '{}', '{}', '{}',"
@@ -118,7 +118,7 @@ constexpr std::array calls_in_transactions{
     ("_skein_save_steps(1000, '{12,12}', '{w,w}', '{1,1}', '{1,1}', '{children,children}',"
      " '{c,c}', '{v,v}', '{0,0}', '{}', '{f,t}', '{1}', '{13}', '{t}')"),
     "_skein_send_signal(1000, 'new', '1', 60)",
-    "_skein_change('f', 11, 1000, '2', NULL, NULL, NULL, starts_over => true)",
+    "_skein_change('f', 11, 1000, '2', NULL, NULL, starts_over => true)",
     "_skein_pass_on_result(13, '1')",
     "_skein_cancel('f', '{11}', 1000)",
     "_skein_redrive(1000, 'f', 15, NULL)",

@@ -22,7 +22,7 @@ public:
                                                                                   : usual_;
     }
 
-    /// It stays at least 1.
+    /// Lowers the limit, but not below 1.
     void reduce_to(std::size_t count) noexcept
     {
         reduced_ = std::max<std::size_t>(count, 1);
@@ -50,7 +50,7 @@ public:
                                          const asio::any_io_executor& strand);
     void give_back(const shared_connection& link) noexcept;
 
-    /// Goes on with the connections that are open. Returns false if there is none.
+    /// Limits the pool to the connections that are open. Returns false if there is none.
     bool shrink() noexcept;
 
     /// Closes the connections that run no batch.

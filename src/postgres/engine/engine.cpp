@@ -29,7 +29,7 @@ constexpr std::chrono::milliseconds max_gathering_time{2};
 // How long the engine listens without a waiter, on the user's executor.
 constexpr std::chrono::seconds max_idle_listening{1};
 
-/// Whether its answer decides nothing, so that a cancellation need not wait for it.
+/// Whether an operation changes nothing, so that a cancellation need not wait for its answer.
 bool is_plain_read(const op& operation) noexcept
 {
     const auto* const reader = dynamic_cast<const command*>(&operation);
@@ -297,7 +297,7 @@ void server_engine::set_alarms()
 
 // Starting batches
 
-/// Until when a few commands wait for more, although a connection is free.
+/// The time until which a few commands wait for a group commit, although a connection is free.
 ///
 /// A call costs the server as much as dozens of the commands in it. At a steady rate, each
 /// connection would take the one or two commands that have just arrived, and those calls would keep

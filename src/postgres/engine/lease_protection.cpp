@@ -10,7 +10,8 @@ namespace skein::postgres {
 
 namespace {
 
-// A call that is answered sooner has met no silence, however far a test has moved its clock.
+// A call that is answered within this real time does not count as an outage, however far a test has
+// moved its clock.
 constexpr std::chrono::milliseconds min_real_silence{50};
 
 } // namespace

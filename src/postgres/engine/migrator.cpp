@@ -18,10 +18,10 @@ constexpr std::string_view undefined_table = "42P01";
 // `deadlock_timeout`, so that the upgrade gives way to the transactions of users.
 constexpr std::chrono::milliseconds upgrade_lock_timeout{300};
 
-// For another upgrade to end. Nobody waits behind this.
+// How long to wait for another upgrade to end. This wait blocks nobody else.
 constexpr std::chrono::seconds other_upgrade_timeout{5};
 
-// Lets the others work between two attempts.
+// Lets other transactions work between two attempts to upgrade.
 constexpr std::chrono::seconds pause_between_upgrades{1};
 
 void append_calls(std::vector<call>& calls, const std::vector<std::string>& statements)

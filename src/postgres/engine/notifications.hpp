@@ -26,16 +26,16 @@ public:
 
     void add(const std::string& source) { sources_.insert(source); }
 
-    /// Returns the command that sends them, if it is due; otherwise null.
+    /// Returns the command that sends the collected sources, if it is due; otherwise null.
     [[nodiscard]] std::shared_ptr<command> take_due(real_time now);
 
-    /// When `take_due` will return one; the largest time if there is nothing to send.
+    /// When `take_due` will return a command; the largest time if there is nothing to send.
     [[nodiscard]] real_time next_due() const noexcept
     {
         return sources_.empty() ? real_time::max() : sent_at_ + interval_;
     }
 
-    /// Whether an operation is such a command, which no user has asked for.
+    /// Whether an operation is a command of `take_due`, which no user has asked for.
     [[nodiscard]] static bool is_notification(const op& operation) noexcept;
 
 private:
@@ -48,7 +48,7 @@ private:
 /// as through a pooler or on a standby, it lets the waiters poll.
 class commit_listener {
 public:
-    /// What it reports to. None of these is called after `stop`.
+    /// How the listener reports. None of these is called after `stop`.
     struct callbacks {
         std::function<void(const std::vector<connection::notice>&)> on_notices;
         std::function<void(const std::string&)> on_wake; ///< an application has changed a source

@@ -97,7 +97,7 @@ template <class Result, class Convert = as_it_is>
                       });
 }
 
-/// The same for a query that only reads; see `command::only_reads`.
+/// Like `make_query` with a conversion, for a query that only reads; see `command::only_reads`.
 template <class Result, class Convert = as_it_is>
 [[nodiscard]] auto make_read(shared_module schema, typed_call<Result> request, Convert convert = {})
 {

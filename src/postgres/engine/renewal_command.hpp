@@ -27,7 +27,7 @@ public:
     const void* kind() const noexcept override { return nullptr; }
     std::size_t size() const noexcept override { return 1; }
 
-    /// The next batch begins with a new one.
+    /// A blocked renewal is not retried, because the next batch begins with a new one.
     on_lock lock_policy() const noexcept override { return on_lock::withdraw; }
 
     call encode(std::span<const std::shared_ptr<command>> /*commands*/) const override

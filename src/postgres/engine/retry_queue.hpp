@@ -34,7 +34,7 @@ struct pending_batch {
 /// lock. They wait here, where they occupy no connection.
 class retry_queue {
 public:
-    /// It joins a batch that waits already, if it can.
+    /// Queues a batch, or merges it into one that already waits.
     void add(pending_batch failed, real_time now);
 
     /// Removes and returns the first batch that is due and that `can_start` accepts.

@@ -34,10 +34,10 @@ public:
     /// commit; the errors of a `database`.
     void run_and_commit(user_transaction& request);
 
-    /// Between two transactions.
+    /// Call this only between two transactions.
     void close_connection() noexcept { connection_->close(); }
 
-    // Inside the function.
+    // These are called from within the user's function.
 
     [[nodiscard]] const runtime::engine& owner() const noexcept override;
     void run(const std::shared_ptr<runtime::operation>& operation) override;

@@ -36,7 +36,7 @@ public:
     /// Without statements of the user, the session's isolation level does not apply.
     bool has_user_sql = true;
 
-    // Once it has ended.
+    // These are set once the transaction has ended.
     std::vector<std::shared_ptr<op>> ops;           ///< the operations that have run in it
     std::exception_ptr failure;                     ///< null if it was committed
     std::optional<runtime::steady_time> started_at; ///< set only if there is an observer
@@ -77,7 +77,7 @@ public:
     /// Queues a transaction again that got no connection, after a pause.
     [[nodiscard]] asio::awaitable<void> retry(std::shared_ptr<user_transaction> request);
 
-    /// Goes on with as many as are running. Returns false if there is none.
+    /// Limits the pool to the number of running transactions. Returns false if there is none.
     bool shrink() noexcept;
 
     /// Closes the connections that run no transaction.

@@ -70,8 +70,9 @@ public:
     void notify_waiters(const std::string& source);
     void notify_all_waiters();
 
-    /// The same for a change by another process, which all processes hear of. A queue whose polls
-    /// find nothing then, because others are faster, waits longer each time before the next one.
+    /// Marks the queues dirty whose source another process has changed. All processes hear of that
+    /// change. A queue whose polls find nothing then, because others are faster, waits longer each
+    /// time before the next one.
     void on_notice(const std::string& source);
 
     /// Reports a committed operation to the observer.

@@ -18,7 +18,8 @@ namespace skein::postgres {
     return {.count = static_cast<std::size_t>(count), .has_more = count >= backend::slice_size};
 }
 
-/// The same for a row with that `count`, and optionally the `time` and the `id` of the last row.
+/// The result of a slice whose query returns a `count`, and optionally the `time` and the `id` of
+/// the last row.
 template <core::generated_row Row>
 [[nodiscard]] backend::slice_result to_slice_result(const Row& row)
 {
@@ -40,7 +41,7 @@ template <class Row>
 }
 
 /// One slice of the step that precedes a removal by age, with a query of wrong_clock.sql. The rows
-/// that it dates again do not count as removed.
+/// whose timestamps it corrects do not count as removed.
 template <class Count>
 [[nodiscard]] runtime::request<backend::slice_result>
 make_redating(shared_module schema, typed_call<core::one<Count>> request)

@@ -23,7 +23,7 @@ template <class Result>
     return runtime::await_result(engine, make_read(nullptr, std::move(request)));
 }
 
-/// The same for a query without parameters.
+/// Runs a query without parameters that only reads, and returns its result.
 template <class Parameters, class Result>
 [[nodiscard]] auto fetch(const std::shared_ptr<server_engine>& engine,
                          const query<Parameters, Result>& source)

@@ -68,7 +68,6 @@ private:
     const std::string wait_key_;
 };
 
-/// Creates the handles and operations of a PostgreSQL database.
 /// A user's read is a transaction that the server keeps from writing.
 class server_read final : public runtime::open_read {
 public:
@@ -86,6 +85,7 @@ private:
     runtime::open_transaction& tx_;
 };
 
+/// Creates the handles and operations of a PostgreSQL database.
 class server_driver final : public backend::driver {
 public:
     explicit server_driver(const std::shared_ptr<server_engine>& engine)

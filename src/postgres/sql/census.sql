@@ -171,8 +171,8 @@ SELECT 1 WHERE (SELECT true FROM harel_transport_messages ORDER BY seq OFFSET :l
 -- name: estimate_transport(now: real, limit: int)
 --     -> one (messages: int, groups: int, blocked: int, in_flight: int, orphans: int, ghosts: int,
 --     oldest_seq: int?, oldest_group: text)
--- Leases are short, so they are among the blocks that end first. Nobody claims an orphan, so its
--- messages become the oldest.
+-- A block is a lease or a park. Leases are short, so they are among the blocks that end first.
+-- Nobody claims messages whose group has no row (orphans), so they end up among the oldest.
 WITH blocks AS MATERIALIZED (
     SELECT g.locked_by FROM harel_transport_groups g WHERE {{is_blocked}}
     ORDER BY g.lock_expiry LIMIT :limit

@@ -21,7 +21,7 @@ SET transaction_isolation = 'read committed';
 --   configuration cannot weaken it.
 -- * The server ends a statement whose client has gone. On some other systems than Linux it refuses
 --   that setting.
--- * common/wake.sql, queues/capacity.sql and queues/slots.sql explain skein's own settings.
+-- * common/wake.sql, queues/capacity.sql and common/trust.sql explain skein's own settings.
 SELECT pg_catalog.count(set_config(name, value, :is_local::bool)) FROM (VALUES
     ('enable_seqscan', 'off', :is_engine::bool),
     ('enable_bitmapscan', 'off', :is_engine),

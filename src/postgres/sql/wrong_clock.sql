@@ -1,6 +1,7 @@
--- Dates one slice of the rows again that were written before the clock was set; see
--- core/true_time.hpp. Their age is unknown, so it counts from now. Each statement returns how many
--- rows it has changed. `:clock` is the user's time in epoch seconds, or NULL for the server's.
+-- Corrects one slice of the timestamps that were written before the clock was set; see
+-- core/true_time.hpp. The age of those rows is unknown, so it counts from now. Each statement
+-- returns how many rows it has changed. `:clock` is the user's time in epoch seconds, or NULL for
+-- the server's.
 
 -- fragment: now
 (SELECT _skein_now(:clock))

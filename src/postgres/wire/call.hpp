@@ -49,7 +49,7 @@ struct call {
     bool is_slow = false;
     /// Whether it may come before the settings of a transaction, whose statement takes a snapshot.
     bool precedes_settings = false;
-    /// What it changes without saying so; these are added to `outcome::sources`.
+    /// The sources that it changes without raising a notice; these are added to `outcome::sources`.
     std::vector<std::string> sources = {};
 
     [[nodiscard]] std::size_t bytes() const noexcept

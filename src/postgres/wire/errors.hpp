@@ -107,7 +107,7 @@ template <class Exception>
 /// Whether a server that runs has refused a connection, for example because it has too many.
 [[nodiscard]] bool is_refused_connection(const std::exception_ptr& failure) noexcept;
 
-/// Whether the reason is that the server or the role has too many.
+/// Whether a connection was refused because the server or the role has too many.
 [[nodiscard]] bool is_connection_limit(const std::exception_ptr& failure) noexcept;
 
 /// Whether connecting or upgrading may succeed after a pause.

@@ -29,7 +29,7 @@ namespace skein::postgres {
 /// Returns the bytes for which this text is stored.
 [[nodiscard]] std::string unescaped(std::string_view stored);
 
-/// The same for a JSON value, whose strings are valid UTF-8 but may have NUL.
+/// Removes the escapes from a stored JSON value, whose strings are valid UTF-8 but may have NUL.
 [[nodiscard]] std::string unescaped_json(std::string_view stored);
 
 } // namespace skein::postgres

@@ -65,7 +65,7 @@ public:
     /// Gives libpq more of the answer. May return without any.
     [[nodiscard]] asio::awaitable<void> receive();
 
-    /// The same, but silence is no failure. It waits for at most `limit`.
+    /// Gives libpq what the server sends within `limit`. Silence is not a failure here.
     [[nodiscard]] asio::awaitable<void> receive_unasked(length limit);
 
 private:

@@ -12,7 +12,7 @@ namespace skein::postgres {
 /// Checks a user's statement, and encodes its values.
 [[nodiscard]] call make_user_call(std::string_view text, const std::vector<sql_value>& values);
 
-/// Decodes the server's answer to such a call.
+/// Decodes the server's answer to a user's statement.
 [[nodiscard]] runtime::statement_result read_user_result(const shared_result& answer);
 
 } // namespace skein::postgres

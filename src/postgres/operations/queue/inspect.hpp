@@ -50,7 +50,7 @@ template <class Parameters>
     return arguments;
 }
 
-/// The same for ended jobs. `state` is the stored state: finished or dead.
+/// The arguments of a query that filters ended jobs. `state` is the stored state: finished or dead.
 template <class Parameters>
 [[nodiscard]] Parameters ended_filter_arguments(std::string_view queue, std::int64_t state,
                                                 const core::dead_letter_filter& filter)

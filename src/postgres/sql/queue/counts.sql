@@ -10,7 +10,8 @@ _skein_falls_due_at(j.state, j.run_at, j.due_at) <= (SELECT _skein_exact_now(:cl
 -- row: counts_row(queue: text, pending: int, scheduled: int, held: int, suspended: int,
 --     processing: int, lapsed: int, finished: int, dead: int, oldest_pending: int?, next_due: int?,
 --     oldest_due_at: int?, next_due_at: int?)
--- The last two are the exact forms of the two before them, in microseconds, if they have any.
+-- `oldest_due_at` and `next_due_at` are `oldest_pending` and `next_due` in microseconds, or NULL if
+-- those jobs have no exact due time.
 
 -- fragment: select_states
 SELECT * FROM _skein_job_states(:clock) AS j

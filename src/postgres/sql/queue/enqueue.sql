@@ -20,7 +20,7 @@ SELECT * FROM _skein_enqueue_batch(:clock, :queues, :payloads, :priorities, NULL
 --     exact_delays: real[], exact_lifetimes: real[], exact_unique_periods: real[],
 --     max_waits: real[], after_numbers: int[], after_ids: int[], even_if_faileds: bool[])
 --     -> many enqueued_row
--- Only this form needs a schema with dependencies, which an outbox cannot create.
+-- Adds jobs of which at least one has `enqueue_options::after`.
 SELECT * FROM _skein_enqueue_batch(:clock, :queues, :payloads, :priorities, NULL, NULL,
     :max_attempts, NULL, :headers, :unique_keys, :are_unique_running, NULL,
     :on_conflicts, :limit_keys, :limits, :exact_delays, :exact_lifetimes, :exact_unique_periods,

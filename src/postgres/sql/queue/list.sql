@@ -94,14 +94,15 @@ WHERE coalesce(page.bytes_before, 0) < _skein_max_page_bytes()
 _skein_ready_time(j), coalesce(j.release_number, j.id)
 
 -- fragment: claimed_ids
--- Those of the queue `s.queue`.
+-- The jobs of the queue `s.queue` that have a worker.
 SELECT j.id FROM skein_jobs j WHERE j.queue = s.queue AND j.state = _skein_processing()
 UNION ALL
 SELECT j.id FROM skein_jobs j
 WHERE j.queue = s.queue AND (j.state = _skein_pending() AND j.worker IS NOT NULL) IS TRUE
 
 -- fragment: list_scope
--- A key with few jobs is looked up, and they are sorted. Every other list walks the indexes.
+-- The jobs of a key that has only a few are looked up and sorted. Every other list walks the
+-- indexes.
 SELECT :queue::text AS queue, _skein_now(:clock) AS now, keyed.ids AS keyed_ids,
     EXISTS (SELECT FROM skein_paused_queues WHERE queue = :queue) AS is_paused,
     num_nonnulls(:unique_key::text, :limit_key::text) = 0 OR cardinality(keyed.ids) > 1000 AS walks
@@ -159,8 +160,8 @@ WHERE s.walks AND (:state IS NULL
 ORDER BY _skein_ready_position(j)
 
 -- fragment: sort_others
--- The jobs of a key, or else the claimed ones, whose heartbeats keep any index from having their
--- order.
+-- Sorts the jobs of a key, or else the claimed jobs. No index has the order of the latter, because
+-- their heartbeats are in another table.
 SELECT o.* FROM unnest(CASE WHEN NOT s.walks THEN s.keyed_ids
         WHEN :state IS NULL OR :state = _skein_shown_processing() THEN ARRAY({{claimed_ids}}) END)
         AS listed (id),

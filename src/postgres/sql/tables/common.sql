@@ -54,7 +54,7 @@ COMMENT ON TABLE skein_watermark_requests IS
 CREATE TABLE IF NOT EXISTS skein_cleanups (
     list TEXT PRIMARY KEY, -- such as 'results'
     start BIGINT NOT NULL,
-    minute BIGINT NOT NULL -- the only one in which `start` counts
+    minute BIGINT NOT NULL -- `start` is valid only during this minute
 );
 
 COMMENT ON TABLE skein_cleanups IS 'Internal: where the removal of old rows goes on, by table.';

@@ -55,7 +55,7 @@ CREATE TABLE IF NOT EXISTS skein_jobs (
     kept_until BIGINT, -- when a finished job may be removed
     last_error TEXT,
 
-    -- How many of its leases have lapsed since it last got its attempts anew.
+    -- How many of its leases have lapsed since its attempts were last reset.
     lapses BIGINT NOT NULL DEFAULT 0,
 
     -- The turn of a pending job that its key has held; see functions/queues/turns.sql.
@@ -98,16 +98,16 @@ CREATE TABLE IF NOT EXISTS skein_jobs (
     grace_end BIGINT,
     lapsed_before_grace BOOLEAN,
 
-    true_start BIGINT, -- of a delay that has begun again; see functions/queues/due_times.sql
+    true_start BIGINT, -- of a restarted delay; see functions/queues/due_times.sql
     claimed_in BIGINT NOT NULL DEFAULT 0 -- the id of the transaction that last claimed it
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
 
 COMMENT ON TABLE skein_jobs IS
     'Internal: live jobs, finished jobs and dead letters. Change them only through skein.';
 
--- The time by which a job sorts within its priority. That of a job that has begun is moved far into
--- the past, so that one index scan yields all jobs in claim order. Indexes store the result, so it
--- must never change.
+-- The time by which a job sorts within its priority. The time of a job that has begun is moved far
+-- into the past, so that one index scan yields all jobs in claim order. Indexes store the result,
+-- so it must never change.
 CREATE OR REPLACE FUNCTION _skein_sort_time(has_begun BOOLEAN, second BIGINT) RETURNS BIGINT
 LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$
     SELECT CASE WHEN has_begun THEN greatest(second, 0) - 9223372036854775807 ELSE second END
@@ -217,7 +217,7 @@ BEGIN
         has_swept BOOLEAN,
         is_unfinished BOOLEAN, -- whether a chore has stopped at the end of a slice
         retry_at BIGINT, -- the microsecond at which a job that was refused may be taken
-        dead_ids BIGINT[], -- the jobs that they have made dead letters
+        dead_ids BIGINT[], -- the jobs that the chores have made dead letters
 
         -- The jobs that were chosen.
         ids BIGINT[], -- in claim order, or NULL

@@ -14,7 +14,7 @@ COMMENT ON TABLE skein_events IS 'Internal: the events of streams. Call skein_re
 
 CREATE SEQUENCE IF NOT EXISTS skein_event_ids;
 
--- A reader that is before `last` has missed events.
+-- A reader whose offset is below `last` has missed events.
 CREATE TABLE IF NOT EXISTS skein_removed_events (
     topic TEXT COLLATE "C" PRIMARY KEY,
     last BIGINT NOT NULL

@@ -36,7 +36,8 @@ ALTER TABLE harel_transport_groups
     -- The last grace period of its lease; see runtime/lease_grace.hpp.
     ADD COLUMN IF NOT EXISTS grace_end DOUBLE PRECISION,
     ADD COLUMN IF NOT EXISTS lapsed_before_grace BOOLEAN,
-    -- Of a park that has begun again; see functions/transport/wrong_clock.sql.
+    -- The original start of a park that a wrong clock has restarted; see
+    -- functions/transport/wrong_clock.sql.
     ADD COLUMN IF NOT EXISTS true_start DOUBLE PRECISION;
 
 ALTER TABLE harel_transport_messages

@@ -51,7 +51,7 @@ CREATE TABLE IF NOT EXISTS skein_dependencies (
     is_child BOOLEAN NOT NULL DEFAULT false,
     is_awaited BOOLEAN NOT NULL DEFAULT false,
     is_after BOOLEAN NOT NULL DEFAULT false, -- whether `enqueue_options::after` names it
-    is_required BOOLEAN NOT NULL DEFAULT false, -- the same, without `even_if_failed`
+    is_required BOOLEAN NOT NULL DEFAULT false, -- `is_after`, but not `even_if_failed`
     PRIMARY KEY (job_id, dependency_id)
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
 
@@ -117,7 +117,7 @@ COMMENT ON TABLE skein_signals IS 'Internal: the signals that are still kept.';
 CREATE INDEX IF NOT EXISTS skein_signals_expiring ON skein_signals (expires_at)
 WHERE expires_at IS NOT NULL;
 
--- A copy outlasts its signal.
+-- A copy stays until it is delivered, even if its signal expires first.
 CREATE TABLE IF NOT EXISTS skein_signal_deliveries (
     name TEXT,
     value TEXT NOT NULL,

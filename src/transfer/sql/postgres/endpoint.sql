@@ -86,7 +86,7 @@ WHEN (NEW.locked_by <> '__parked__' AND NEW.locked_by IS DISTINCT FROM OLD.locke
 EXECUTE FUNCTION _skein_refuse_moved(<reason>);
 
 -- text: list_tables
--- All that must be closed, except those that transports share with other programs.
+-- The tables that must be closed, except those that transports share with other programs.
 SELECT quote_ident(relname) FROM pg_class
 WHERE relkind = 'r' AND relname LIKE 'skein\_%'
     AND relname NOT IN ('skein_transfer', 'skein_parts', 'skein_wakes', 'skein_wake_secret')

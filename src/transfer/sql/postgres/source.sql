@@ -143,7 +143,7 @@ SELECT name, queue, limit_name, spacing, batch, slack, release_at, set_at
 FROM skein_waiting_lists ORDER BY queue, name;
 
 -- fragment: outcome_name
--- Of the row `e` of `skein_dependency_ends`; NULL without one.
+-- The outcome in the row `e` of `skein_dependency_ends`; NULL without one.
 CASE WHEN e.outcome = _skein_outcome_finished() THEN 'finished'
     WHEN e.outcome = _skein_outcome_dead() THEN 'dead'
     WHEN e.outcome = _skein_outcome_cancelled() THEN 'cancelled'
@@ -316,5 +316,5 @@ ORDER BY scope, name, width, starts_at, kind;
 SELECT coalesce(pg_sequence_last_value(:sequence::regclass), 0);
 
 -- text: last_of_column(table, column)
--- The same for the sequence of a column.
+-- The last number that the sequence of a column has given out; 0 if none.
 SELECT coalesce(pg_sequence_last_value(pg_get_serial_sequence(:table, :column)::regclass), 0);

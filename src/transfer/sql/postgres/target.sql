@@ -131,12 +131,12 @@ FROM (SELECT name, greatest(:last::bigint, coalesce(pg_sequence_last_value(name)
 WHERE last > 0;
 
 -- text: advance_column(table, column, last)
--- The same for the sequence of a column.
+-- Makes the sequence of a column continue after `last`, unless it is past that already.
 SELECT setval(name, last)
 FROM (SELECT name, greatest(:last::bigint, coalesce(pg_sequence_last_value(name), 0)) AS last
     FROM (SELECT pg_get_serial_sequence(:table, :column)::regclass AS name) AS sequence) AS advanced
 WHERE last > 0;
 
 -- text: reset_watermarks
--- Without them, claims scan the whole index, and so find all rows that have arrived.
+-- Without watermarks, claims scan the whole index, and so find all rows that have arrived.
 DELETE FROM skein_watermarks;

@@ -60,7 +60,7 @@ WHEN NEW.locked_by <> '__parked__' AND NEW.locked_by IS NOT OLD.locked_by
 BEGIN SELECT RAISE(ABORT, <reason>); END;
 
 -- text: list_tables
--- All that must be closed, except those that transports share with other programs.
+-- The tables that must be closed, except those that transports share with other programs.
 SELECT name FROM sqlite_schema
 WHERE type = 'table' AND (name GLOB '_honker_*' OR name GLOB '_skein_*')
     AND name <> '_skein_transfer';

@@ -314,7 +314,7 @@ SELECT coalesce(max(seq), 0) FROM sqlite_sequence WHERE name = :table COLLATE NO
 5
 
 -- fragment: has_begun
--- Of the row `job`, like the next fragment.
+-- Whether the row `job` has a stored step.
 EXISTS (SELECT 1 FROM _skein_steps WHERE job_id = job.id)
 
 -- fragment: is_in_workflow

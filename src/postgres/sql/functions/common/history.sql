@@ -28,7 +28,8 @@ BEGIN
     RETURN merged_backlog;
 END $$;
 
--- Only a claim makes due jobs pending, and a worker without a free slot does not claim.
+-- Counts the pending jobs, and the scheduled ones that are due: only a claim makes those pending,
+-- and a worker without a free slot does not claim.
 CREATE OR REPLACE FUNCTION _skein_count_backlog(queue_name TEXT, now BIGINT, max_count BIGINT)
 RETURNS BIGINT LANGUAGE plpgsql AS $$
 BEGIN

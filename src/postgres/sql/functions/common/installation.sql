@@ -32,8 +32,8 @@ BEGIN
     END IF;
 END $$;
 
--- Gives new tables, views, types and sequences to that owner, too. Sequences come last, because
--- that of a column can only follow its table.
+-- Gives new tables, views, types and sequences to the owner of the installation. Sequences come
+-- last, because the sequence of a column can only follow its table.
 CREATE OR REPLACE FUNCTION _skein_give_relations(relations OID[], owner REGROLE) RETURNS VOID
 LANGUAGE plpgsql AS $$
 DECLARE

@@ -21,7 +21,7 @@ BEGIN
         WHERE e.fence = lease_fence AND e.leased_until >= now);
 END $$;
 
--- Called when the end of a lease is written to its own row, which then counts alone.
+-- Removes the recorded extensions of a lease, once a heartbeat has got the lock of its row.
 CREATE OR REPLACE FUNCTION _skein_forget_extensions(lease_fence TEXT) RETURNS VOID
 LANGUAGE plpgsql AS $$
 BEGIN

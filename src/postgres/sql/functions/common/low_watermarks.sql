@@ -65,7 +65,7 @@ RETURNS TABLE (ranges skein_ranges, needs_merge BOOLEAN) LANGUAGE sql STABLE AS 
     OFFSET 0
 $$;
 
--- The same as a value.
+-- Returns the row of `_skein_ranges_to_scan` as one value, for use in an expression.
 CREATE OR REPLACE FUNCTION _skein_read_watermark(its_list TEXT, OUT ranges skein_ranges,
     OUT needs_merge BOOLEAN)
 LANGUAGE plpgsql STABLE AS $$
@@ -239,8 +239,9 @@ END $$;
 
 -- ---- Cleanups -----------------------------------------------------------------------------------
 
--- Where the removal of a table's old rows goes on. Unlike a claim, a cleanup may miss a row for a
--- while. So it waits for no writer, and instead begins at the front again once a minute.
+-- The position at which the removal of a table's old rows resumes. Unlike a claim, a cleanup may
+-- miss a row for a while. So it waits for no writer, and instead begins at the front again once a
+-- minute.
 CREATE OR REPLACE FUNCTION _skein_cleanup_start(its_list TEXT, now BIGINT) RETURNS BIGINT
 LANGUAGE plpgsql STABLE AS $$
 BEGIN
@@ -249,7 +250,8 @@ BEGIN
         _skein_min_bigint());
 END $$;
 
--- Moves that start, unless the write could wait for another transaction, or fail because of one.
+-- Stores where the next cleanup begins, unless the write could wait for another transaction, or
+-- fail because of one.
 CREATE OR REPLACE FUNCTION _skein_advance_cleanup(its_list TEXT, now BIGINT, old_start BIGINT,
     new_start BIGINT)
 RETURNS VOID LANGUAGE plpgsql STRICT AS $$

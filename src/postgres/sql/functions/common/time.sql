@@ -30,8 +30,8 @@ RETURNS BIGINT LANGUAGE sql IMMUTABLE AS $$
         WHEN length <= 0 THEN floor(instant)::bigint + ceil(greatest(length, -9.2e18))::bigint END
 $$;
 
--- The earliest stored time that is a basis for expiring or deleting anything; see
--- core/true_time.hpp.
+-- Timestamps before this one were written by a clock that had not been set, so nothing may expire
+-- or be deleted because of them; see core/true_time.hpp.
 CREATE OR REPLACE FUNCTION _skein_first_true_time(now BIGINT) RETURNS BIGINT
 LANGUAGE sql IMMUTABLE AS $$
     SELECT CASE WHEN now >= _skein_earliest_true_time() THEN _skein_earliest_true_time()

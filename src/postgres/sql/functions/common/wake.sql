@@ -1,5 +1,5 @@
--- Wakes those who wait for a source, such as 'queue emails'. "How waiters are woken" in the
--- engine's README.md has the reasons and the limits.
+-- Wakes those who wait for a source, such as 'queue emails'. src/postgres/README.md explains the
+-- design, and examples/reference/postgresql.md its limits.
 --
 -- A waiter watches one channel: that of a source, or that of the whole schema. Writers and waiters
 -- learn of each other through advisory locks, which no snapshot hides and which end with their
@@ -15,7 +15,8 @@
 -- A writer takes the commit lock, and then checks for sleepers. A waiter becomes a sleeper, then
 -- checks for commits, and then reads `skein_wakes`. So at least one of them notices the other.
 
--- NULL for a snapshot from before the installation. The table's id tells a schema from its copies.
+-- The name of the schema's channel, or NULL for a snapshot from before the installation. The
+-- table's id tells a schema from its copies.
 CREATE OR REPLACE FUNCTION _skein_schema_channel() RETURNS TEXT LANGUAGE plpgsql STABLE AS $$
 BEGIN
     RETURN (SELECT 'skein_' || s.tableoid || '_' || s.secret FROM skein_wake_secret s
@@ -42,7 +43,8 @@ BEGIN
     RETURN CASE WHEN pg_try_advisory_lock(key) THEN NOT pg_advisory_unlock(key) ELSE true END;
 END $$;
 
--- The same for an exclusive lock. Sessions that ask this at once do not see each other.
+-- Whether another session holds an advisory lock in exclusive mode. Sessions that ask this at once
+-- do not see each other.
 CREATE OR REPLACE FUNCTION _skein_is_locked_alone(key BIGINT) RETURNS BOOLEAN LANGUAGE plpgsql AS $$
 BEGIN
     RETURN CASE WHEN pg_try_advisory_lock_shared(key) THEN NOT pg_advisory_unlock_shared(key)
@@ -95,7 +97,8 @@ BEGIN
     END CASE;
 END $$;
 
--- Any role can have its plans printed, and those of this function and the next have the secret.
+-- Records a change for the trigger `_skein_wake_sleepers`. Both switch off `debug_print_plan`,
+-- because any role can set it, and their plans contain the secret of the channels.
 CREATE OR REPLACE FUNCTION _skein_record_wake(schema_channel TEXT, source TEXT) RETURNS VOID
 LANGUAGE plpgsql STRICT SET debug_print_plan = off AS $$
 DECLARE

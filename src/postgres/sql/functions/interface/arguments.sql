@@ -109,7 +109,7 @@ BEGIN
     RETURN convert_from(decode(digits, 'hex'), getdatabaseencoding());
 END $$;
 
--- The inverse. A stored text whose bytes PostgreSQL would refuse stays escaped.
+-- Undoes `_skein_escaped`. A stored text whose bytes PostgreSQL would refuse stays escaped.
 CREATE OR REPLACE FUNCTION _skein_unescaped(stored TEXT) RETURNS TEXT
 LANGUAGE plpgsql IMMUTABLE STRICT AS $$
 BEGIN

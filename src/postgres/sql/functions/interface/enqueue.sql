@@ -28,7 +28,7 @@ BEGIN
     slots := coalesce(_skein_number_option(options, 'concurrency_limit', 1), 1);
 END $$;
 
--- The other options of an enqueue. `given` has all of them.
+-- The options of an enqueue that `_skein_job_options` does not read. `given` has all options.
 CREATE OR REPLACE FUNCTION _skein_enqueue_options(options TEXT, OUT given JSONB,
     OUT run_at DOUBLE PRECISION, OUT delay DOUBLE PRECISION, OUT max_wait DOUBLE PRECISION,
     OUT after_ids BIGINT[], OUT even_if_failed BOOLEAN)

@@ -109,8 +109,8 @@ END $$;
 -- Locks and returns the first jobs whose removal frees the excess, which includes the growth. Far
 -- above a lowered limit, the growth and one more slice are enough.
 --
--- If other jobs cannot make room for a single one, they would go in vain, and stay. The result is
--- then that job if it is new, and NULL if it was changed.
+-- If dropping other jobs cannot make room for a single job, none of them is dropped. The result is
+-- then that single job if it is new, and NULL if it was changed.
 CREATE OR REPLACE FUNCTION _skein_choose_drops(queue_name TEXT, ids BIGINT[], is_change BOOLEAN,
     excess_jobs BIGINT, excess_bytes BIGINT, added_jobs BIGINT, added_bytes BIGINT, now BIGINT)
 RETURNS BIGINT[] LANGUAGE plpgsql SET enable_sort = off AS $$
@@ -299,7 +299,7 @@ BEGIN
         RETURNING j.id
     )
     SELECT array_agg(w.id) INTO locked_ids FROM written w;
-    -- Claims skip them.
+    -- Claims skip the locked jobs, and must be woken after the commit.
     PERFORM _skein_count_jobs(queue_name, locked_ids), _skein_wake('queue ' || queue_name)
     WHERE locked_ids IS NOT NULL;
     UPDATE skein_capacities c SET counted_through = ids[_skein_slice_size()]

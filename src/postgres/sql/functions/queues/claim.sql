@@ -58,7 +58,8 @@ BEGIN
         (cardinality(ids) + 3) / 4, _skein_jobs_per_watermark_step());
 END $$;
 
--- Does what is left of a search once its jobs are no longer pending.
+-- Ends a search after its jobs have been leased: records the locked jobs that it has skipped, takes
+-- permits, and raises the low watermark.
 CREATE OR REPLACE FUNCTION _skein_end_search(search skein_search, clock DOUBLE PRECISION,
     now BIGINT)
 RETURNS VOID LANGUAGE plpgsql AS $$

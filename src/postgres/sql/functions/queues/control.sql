@@ -1,23 +1,22 @@
 -- Changes and cancels live jobs.
 
--- Whether a change makes a job start over. Another payload does that until the job has begun.
+-- Whether a change makes a job start over. A new payload restarts only a job that has not begun.
 CREATE OR REPLACE FUNCTION _skein_restarts(job skein_jobs, new_payload TEXT, starts_over BOOLEAN)
 RETURNS BOOLEAN LANGUAGE sql IMMUTABLE AS $$
     SELECT starts_over OR NOT job.has_begun AND (new_payload <> job.payload) IS TRUE
 $$;
 
 -- Changes a job that no worker holds and that can still run. Arguments that are NULL change
--- nothing, and `delay` takes precedence over `new_run_at`. Returns whether there was such a job.
--- `new_due_at` and `new_delayed_at` belong to `new_run_at`; see due_times.sql.
+-- nothing. Returns whether there was such a job. `new_due_at` and `new_delayed_at` belong to
+-- `new_run_at`; see due_times.sql.
 CREATE OR REPLACE FUNCTION _skein_change(queue_name TEXT, job_id BIGINT, now BIGINT,
-    new_payload TEXT, new_priority BIGINT, new_run_at BIGINT, delay BIGINT,
+    new_payload TEXT, new_priority BIGINT, new_run_at BIGINT,
     new_due_at BIGINT = NULL, new_delayed_at BIGINT = NULL, starts_over BOOLEAN = false,
     skips_begun BOOLEAN = false)
 RETURNS BOOLEAN LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
-    due_second BIGINT :=
-        CASE WHEN delay IS NOT NULL THEN _skein_add(now, delay) ELSE new_run_at END;
+    due_second BIGINT := new_run_at;
     key_name TEXT;
     restarts_workflow BOOLEAN;
 BEGIN

@@ -64,7 +64,8 @@ BEGIN
 END $$;
 
 -- Makes sure that a locked job learns of the ends of `ids`, and of the jobs in its watch request.
--- Returns false if it has left a request for some. Unless it `may_lock`, that is most live ones.
+-- Returns false if it has left some of them in a watch request. Without `may_lock`, it leaves most
+-- live jobs there.
 CREATE OR REPLACE FUNCTION _skein_watch_dependencies(clock DOUBLE PRECISION, dependent_id BIGINT,
     ids BIGINT[], may_lock BOOLEAN)
 RETURNS BOOLEAN LANGUAGE plpgsql AS $$

@@ -25,8 +25,9 @@ LANGUAGE sql IMMUTABLE AS $$
     SELECT microseconds / 1000000 - (microseconds % 1000000 < 0)::int
 $$;
 
--- The first three columns for a job that is due after `delay` seconds, or else at `moment`, which
--- is in microseconds. All are NULL without either. A delay of over 30,000 years has no exact end.
+-- Computes `run_at`, `due_at` and `delayed_at` for a job that is due after `delay` seconds, or else
+-- at `moment`, which is in microseconds. All are NULL without either. A delay of over 30,000 years
+-- has no exact end.
 CREATE OR REPLACE FUNCTION _skein_due_time(instant DOUBLE PRECISION, delay DOUBLE PRECISION,
     moment BIGINT)
 RETURNS TABLE (run_at BIGINT, due_at BIGINT, delayed_at BIGINT) LANGUAGE sql IMMUTABLE AS $$
@@ -42,7 +43,7 @@ RETURNS TABLE (run_at BIGINT, due_at BIGINT, delayed_at BIGINT) LANGUAGE sql IMM
             END) AS due (at)
 $$;
 
--- Moves a due time forward if it is more than `max_wait` seconds after the first request, which is
+-- Makes a due time earlier if it is more than `max_wait` seconds after the first request, which is
 -- in microseconds. The rest of the wait then counts as a delay.
 CREATE OR REPLACE FUNCTION _skein_limit_wait(instant DOUBLE PRECISION, first_request BIGINT,
     max_wait DOUBLE PRECISION, INOUT run_at BIGINT, INOUT due_at BIGINT, INOUT delayed_at BIGINT)

@@ -77,7 +77,7 @@ BEGIN
             END IF;
             IF _skein_change(queue_name, id, now,
                 CASE WHEN on_conflict LIKE 'replace%' THEN new_payload END, NULL,
-                CASE WHEN on_conflict LIKE '%move%' THEN new_run_at END, NULL, new_due_at,
+                CASE WHEN on_conflict LIKE '%move%' THEN new_run_at END, new_due_at,
                 new_delayed_at, skips_begun => true)
             THEN
                 UPDATE skein_jobs j SET

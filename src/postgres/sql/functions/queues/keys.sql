@@ -35,8 +35,8 @@ BEGIN
     RETURN FOUND;
 END $$;
 
--- Whether the period of a key lasts. One that begins in the future was stored by a wrong clock, and
--- would swallow jobs until then.
+-- Whether the period of a unique key is still running. A period that begins in the future was
+-- stored by a wrong clock, and would swallow jobs until then.
 CREATE OR REPLACE FUNCTION _skein_is_in_period(taken_at BIGINT, ends_at BIGINT, now BIGINT)
 RETURNS BOOLEAN LANGUAGE sql IMMUTABLE AS $$
     SELECT ends_at > now AND (taken_at > now + _skein_max_clock_skew()) IS NOT TRUE
@@ -121,7 +121,7 @@ BEGIN
     WHERE k.ctid = (SELECT tid FROM _skein_find_unique_key(queue_name, key_name));
 END $$;
 
--- The same for a key that may have had a job before.
+-- Takes a locked key from its previous job, if it had one, and gives it to a new job.
 CREATE OR REPLACE FUNCTION _skein_pass_key(queue_name TEXT, key_name TEXT, job_id BIGINT,
     period_end BIGINT, now BIGINT, first_request BIGINT = NULL)
 RETURNS VOID LANGUAGE plpgsql AS $$

@@ -44,9 +44,9 @@ RETURNS BOOLEAN LANGUAGE sql STABLE AS $$
         OR current_setting('transaction_isolation') IN ('repeatable read', 'serializable')
 $$;
 
--- The same for a job that the calling statement has locked. A volatile function takes a new
--- snapshot, and so sees the heartbeat of a transaction that held the lock when that statement
--- began.
+-- Checks the lease of a job again, after the calling statement has locked its row. A volatile
+-- function takes a new snapshot, and so sees the heartbeat of a transaction that held the lock when
+-- that statement began.
 CREATE OR REPLACE FUNCTION _skein_is_still_leased(id BIGINT, attempt BIGINT, leased_until BIGINT,
     now BIGINT)
 RETURNS BOOLEAN LANGUAGE plpgsql VOLATILE AS $$
@@ -65,8 +65,9 @@ BEGIN
             ELSE beat.progress_text END;
 END $$;
 
--- The same, but returns false if this transaction's snapshot is older than the job's last
--- heartbeat. Only a transaction with a snapshot of its own pays for the subtransaction.
+-- Stores the heartbeat of a locked job, or returns false if this transaction's snapshot is older
+-- than the job's last heartbeat. Only a transaction with a snapshot of its own pays for the
+-- subtransaction.
 CREATE OR REPLACE FUNCTION _skein_try_write_heartbeat(beat skein_heartbeats) RETURNS BOOLEAN
 LANGUAGE plpgsql AS $$
 BEGIN

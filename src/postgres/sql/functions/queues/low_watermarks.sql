@@ -29,8 +29,8 @@ $$;
 CREATE OR REPLACE FUNCTION _skein_end_of_begun() RETURNS BIGINT
 LANGUAGE sql IMMUTABLE AS 'SELECT -4611686018427387904';
 
--- The range from a position to the end of its priority. That of a job that has begun ends with the
--- last such job, since the dead rows of all other jobs of the priority come next.
+-- The range from a position to the end of its priority. The range of a job that has begun ends with
+-- the last such job, since the dead rows of all other jobs of the priority come next.
 CREATE OR REPLACE FUNCTION _skein_rest_of_priority(priority BIGINT, run_at BIGINT, id BIGINT)
 RETURNS skein_range LANGUAGE sql IMMUTABLE AS $$
     SELECT skein_range(ARRAY[~priority, run_at, id], ARRAY[~priority,
@@ -153,7 +153,7 @@ BEGIN
 END $$;
 
 -- Takes one step in raising the watermark of a queue, after a claim of jobs with the priorities
--- from `high` to `low`. New jobs have higher ids than `claimed_id`, which is that of one of them.
+-- from `high` to `low`. New jobs have higher ids than `claimed_id`, the id of a claimed job.
 -- If these three are NULL, it only carries on with the current proposal.
 CREATE OR REPLACE FUNCTION _skein_raise_job_watermark(queue_name TEXT, now BIGINT, high BIGINT,
     low BIGINT, claimed_id BIGINT)

@@ -32,7 +32,8 @@ RETURNS TABLE (tid TID, id BIGINT) LANGUAGE sql STABLE AS $$
     WHERE k.queue = queue_name AND k.key BETWEEN key_name AND key_name ORDER BY k.key DESC LIMIT 1
 $$;
 
--- The scan can stop early only in the usual call, whose queues are all the same.
+-- The settings of several queues. The scan can stop early only in the usual call, whose queues are
+-- all the same.
 CREATE OR REPLACE FUNCTION _skein_find_all_settings(queues TEXT[])
 RETURNS SETOF skein_queue_settings LANGUAGE sql STABLE AS $$
     SELECT * FROM skein_queue_settings s WHERE s.queue = ANY (queues)

@@ -33,7 +33,7 @@ BEGIN
     FOR job IN SELECT * FROM _skein_first_jobs(queue_name, ranges, max_jobs) AS first WHERE CASE
         WHEN first.job_position > stopped_at THEN false
         WHEN first.expires_at <= now THEN false
-        -- Recorded lately.
+        -- Skip a job that was recorded within the last poll interval.
         WHEN _skein_is_passed_over(first.id, now + _skein_poll_interval()) THEN false
         ELSE EXISTS (SELECT FROM skein_jobs j
             WHERE j.id = first.id AND (j.state = _skein_pending()) IS TRUE

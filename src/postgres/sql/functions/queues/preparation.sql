@@ -158,7 +158,7 @@ BEGIN
         -- This claim may find a job, and not come back.
         PERFORM _skein_wake('queue ' || search.queue);
     ELSIF signals.has_locked_jobs OR reviews.has_locked_jobs THEN
-        search.retry_at := _skein_exact_now(clock) + 250000;
+        search.retry_at := _skein_exact_now(clock) + _skein_locked_pause();
     END IF;
 END $$;
 
@@ -219,7 +219,7 @@ END $$;
 
 -- Describes the dead letters that chores have made, for the client's log and observer, and then
 -- drops those for which their queues have no room. `lapsed_attempt` is 0 for a job that had no
--- worker. An observer needs the payloads for their kinds, but one value cannot hold any number.
+-- worker. An observer needs the payloads for their kinds, but the size of a JSON value is limited.
 CREATE OR REPLACE FUNCTION _skein_report_dead_letters(queues TEXT[], ids BIGINT[],
     is_observed BOOLEAN, OUT letters JSON)
 LANGUAGE plpgsql AS $$

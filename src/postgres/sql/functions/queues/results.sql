@@ -68,7 +68,7 @@ BEGIN
         ORDER BY f.block DESC LIMIT 1);
 END $$;
 
--- NULL if no job has been forgotten.
+-- The first block of `skein_forgotten_jobs`, or NULL if no job has been forgotten.
 CREATE OR REPLACE FUNCTION _skein_first_known_block() RETURNS BIGINT LANGUAGE plpgsql STABLE AS $$
 BEGIN
     RETURN (SELECT f.block FROM skein_forgotten_jobs f ORDER BY f.block LIMIT 1);
@@ -211,7 +211,7 @@ BEGIN
     ELSIF _skein_is_held_for_jobs(job.state, job.hold_reason)
         AND (_skein_dependency_error(job_id) IS NOT NULL OR _skein_commits_at_once() AND EXISTS (
             SELECT FROM skein_watch_requests r WHERE r.job_id = job.id))
-    THEN -- likewise, or only a review can tell
+    THEN -- a dependency has failed, or only a review can tell whether one has
         PERFORM _skein_review_jobs(job.queue, ARRAY[job_id], clock);
         SELECT * INTO job FROM skein_jobs j WHERE j.id = job_id;
         PERFORM _skein_drop_dead_letters(ARRAY[job.queue], 1);

@@ -104,7 +104,7 @@ BEGIN
             CONTINUE;
         END IF;
         live_id := _skein_live_dependency(job.id, job.hold_place);
-        -- A higher one may have been redriven.
+        -- A dependency with a higher id may have been redriven since the last review.
         IF live_id IS NULL AND job.hold_place IS NOT NULL THEN
             live_id := _skein_live_dependency(job.id);
         END IF;
@@ -166,7 +166,7 @@ BEGIN
         SELECT request_rows[array_position(ids, locked.id)]
         FROM (SELECT unnest(held_ids) EXCEPT SELECT unnest(review.reviewed_ids)) AS locked (id));
     DELETE FROM skein_review_requests r WHERE r.ctid = ANY (served_rows);
-    -- Those that stay go to the back, or a slice of them would hide all later ones.
+    -- Unserved requests go to the back, or a slice of them would hide all later ones.
     IF cardinality(request_rows) = _skein_slice_size() THEN
         UPDATE skein_review_requests r SET transaction_id = DEFAULT
         WHERE r.ctid = ANY (request_rows);

@@ -16,8 +16,8 @@ RETURNS BIGINT LANGUAGE sql STABLE AS $$
 $$;
 
 -- Keeps a new `key_concurrency` from missing a key that is not committed yet. Claims do not get
--- past the first slice of keys while that lock is taken. So that it comes free, the keys that are
--- created meanwhile leave a request instead.
+-- past the first slice of keys while `_skein_new_keys_lock` is taken. To let that lock become free,
+-- the keys that are created meanwhile leave a request instead.
 CREATE OR REPLACE FUNCTION _skein_announce_new_key(queue_name TEXT, key_name TEXT) RETURNS VOID
 LANGUAGE plpgsql AS $$
 BEGIN
@@ -121,7 +121,7 @@ BEGIN
     RETURN true;
 END $$;
 
--- The same for one key.
+-- Replaces the settings of a concurrency key, and returns whether they have changed.
 CREATE OR REPLACE FUNCTION _skein_set_key_settings(clock DOUBLE PRECISION, queue_name TEXT,
     key_name TEXT, new_concurrency BIGINT, new_permits BIGINT, new_per BIGINT, new_burst BIGINT)
 RETURNS BOOLEAN LANGUAGE plpgsql
@@ -157,7 +157,8 @@ BEGIN
     PERFORM _skein_count_jobs(c.queue, ids) FROM skein_capacities c WHERE c.queue = ANY (queues);
 END $$;
 
--- Also wakes those who wait for the end of a job of these queues, or for room in them.
+-- Calls `_skein_count_ends`, and wakes those who wait for the end of a job of these queues, or for
+-- room in them.
 CREATE OR REPLACE FUNCTION _skein_announce_ends(queues TEXT[], ids BIGINT[])
 RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN

@@ -76,7 +76,7 @@ BEGIN
             EXISTS (SELECT FROM unnest(queues) AS q
                 WHERE EXISTS (SELECT FROM _skein_find_settings(q) AS s
                         WHERE s.key_concurrency IS NOT NULL OFFSET 0)
-                    -- Its test rules out a whole index-only scan.
+                    -- Reading these columns rules out an index-only scan of all keys.
                     OR EXISTS (SELECT FROM skein_key_settings s
                         WHERE s.queue = q AND num_nonnulls(s.concurrency, s.permits) > 0
                         ORDER BY s.key DESC OFFSET 0)))
@@ -100,7 +100,7 @@ CREATE OR REPLACE FUNCTION _skein_is_fired_early() RETURNS BOOLEAN LANGUAGE sql 
     SELECT (current_query() ~* E'set\\s+constraints') IS TRUE
 $$;
 
--- Serves such requests now, or records them for later.
+-- Serves requests for slots now, or records them for the commit or for the next claim.
 CREATE OR REPLACE FUNCTION _skein_submit_slot_requests(requests skein_slot_requests[],
     clock DOUBLE PRECISION)
 RETURNS VOID LANGUAGE plpgsql AS $$

@@ -128,7 +128,7 @@ BEGIN
     RETURN held_count;
 END $$;
 
--- Does that with the jobs of a key that are not among its first in claim order.
+-- Holds the pending jobs of a key that are not among its first in claim order. Returns how many.
 CREATE OR REPLACE FUNCTION _skein_hold_displaced(stored skein_job_limits) RETURNS BIGINT
 LANGUAGE plpgsql AS $$
 BEGIN
@@ -148,8 +148,8 @@ BEGIN
     WHERE l.queue = queue_name AND l.key = key_name AND l.reserved_ids IS NOT NULL;
 END $$;
 
--- Whether a locked key has slots for all of `held_ids`. If those are empty or it has not, the
--- caller must count the jobs that have slots.
+-- Whether a locked key has slots for all of `held_ids`. If that array is empty or the result is
+-- false, the caller must count the jobs that have slots.
 --
 -- With a high limit, that count would make each enqueue as slow as the backlog is long. So a count
 -- that finds many free slots reserves half of them for the next ids. No two jobs share an id, so
@@ -278,8 +278,9 @@ BEGIN
     END IF;
 END $$;
 
--- Raises the low watermark of a locked key to the first due job of either range. If that of the
--- second range has begun, it has a lower priority, all of which its negative time then covers.
+-- Raises the low watermark of a locked key to the first due job in the two ranges of
+-- `_skein_jobs_of_key`. A job of the second range that has begun has a lower priority. Its sort
+-- time is negative, so the watermark then covers that whole priority.
 CREATE OR REPLACE FUNCTION _skein_raise_key_watermark(stored skein_job_limits) RETURNS VOID
 LANGUAGE plpgsql AS $$
 DECLARE

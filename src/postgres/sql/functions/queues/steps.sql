@@ -15,7 +15,8 @@ BEGIN
     RETURN queue_name;
 END $$;
 
--- Makes jobs the children of a locked job. It has created only some; the others hold a unique key.
+-- Makes jobs the children of a locked job. Those that are not among `created_children` existed
+-- already, and hold a unique key that the parent has asked for.
 CREATE OR REPLACE FUNCTION _skein_add_children(clock DOUBLE PRECISION, leased_id BIGINT,
     children BIGINT[], created_children BIGINT[])
 RETURNS VOID LANGUAGE plpgsql AS $$
@@ -141,7 +142,8 @@ BEGIN
     RETURN NEXT;
 END $$;
 
--- Takes the value from a wait for a signal. Returns whether the fence holds.
+-- Reopens a wait for a signal whose value the job could not decode. Returns whether the fence
+-- holds.
 CREATE OR REPLACE FUNCTION _skein_reopen_wait(leased_id BIGINT, job_worker TEXT, attempt BIGINT,
     step_number BIGINT)
 RETURNS BOOLEAN LANGUAGE plpgsql AS $$

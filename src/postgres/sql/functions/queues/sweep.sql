@@ -61,8 +61,8 @@ BEGIN
     RETURN dead_ids;
 END $$;
 
--- Does the same for all past times, and returns what the client reports to its observer.
--- `lapsed_attempt` is 0 for a job that had no worker.
+-- Calls `_skein_dead_letter_expired` for all past times, and returns what the client reports to its
+-- observer. `lapsed_attempt` is 0 for a job that had no worker.
 CREATE OR REPLACE FUNCTION _skein_dead_letter_all_expired(queue_name TEXT, clock DOUBLE PRECISION,
     max_jobs BIGINT)
 RETURNS TABLE (id BIGINT, lapsed_attempt BIGINT, has_expired BOOLEAN) LANGUAGE plpgsql AS $$

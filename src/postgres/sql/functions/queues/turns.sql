@@ -50,7 +50,8 @@ BEGIN
     RETURN locked_ids;
 END $$;
 
--- The same, with a turn for each job except the `arrivals`, which have not waited.
+-- Makes held jobs pending, and returns their ids. Each gets a turn, except the `arrivals`, which
+-- have not waited.
 CREATE OR REPLACE FUNCTION _skein_release_in_turn(ids BIGINT[], arrivals BIGINT[], now BIGINT)
 RETURNS BIGINT[] LANGUAGE plpgsql AS $$
 BEGIN

@@ -60,8 +60,9 @@ BEGIN
     END;
 END $$;
 
--- Replaces those rows with one that also has a change. Drops raise its low watermarks, which hides
--- nothing: a job that is not visible yet is committed together with another row.
+-- Adds a change to a queue's usage, and merges all unlocked rows into one. Drops raise that row's
+-- low watermarks, which hides nothing: a job that is not visible yet is committed together with
+-- another row.
 CREATE OR REPLACE FUNCTION _skein_add_usage(queue_name TEXT, more_jobs BIGINT = 0,
     more_bytes BIGINT = 0, more_letters BIGINT = 0, job_drops BIGINT = 0, letter_drops BIGINT = 0,
     first_new_job BIGINT[] = NULL, first_new_letter BIGINT[] = NULL, drop_time BIGINT = NULL)

@@ -1,4 +1,4 @@
--- Sets the times of jobs again that a wrong clock has stored; see core/true_time.hpp.
+-- Corrects the timestamps of jobs that a wrong clock wrote; see core/true_time.hpp.
 
 -- Restarts the leases that begin in the future, because the clock was set back. Each keeps its
 -- length, so a healthy holder loses no time.
@@ -23,7 +23,7 @@ BEGIN
     END LOOP;
 END $$;
 
--- Begins the lifetimes of jobs again that were created before the clock was set. Returns whether
+-- Restarts the lifetimes of jobs that were created before the clock was set. Returns whether
 -- there were any.
 CREATE OR REPLACE FUNCTION _skein_restart_lifetimes(queue_name TEXT, now BIGINT) RETURNS BOOLEAN
 LANGUAGE plpgsql AS $$

@@ -109,8 +109,9 @@ BEGIN
     LIMIT most;
 END $$;
 
--- Does the same for a transport with more empty groups than one claim removes. It finds free groups
--- through the index of messages, and considers only the first that it meets there.
+-- Locks and returns candidates for a claim from a transport with more empty groups than one claim
+-- removes. It finds free groups through the index of messages, and considers only the first that it
+-- meets there.
 CREATE OR REPLACE FUNCTION _skein_harel_choose_by_message(most BIGINT, min_priority BIGINT,
     routing_keys TEXT[], or_without_key BOOLEAN)
 RETURNS TABLE (place TID, group_id TEXT, turn BIGINT, had_lapsed BOOLEAN)

@@ -1,4 +1,4 @@
--- Sets the times of groups again that a wrong clock has stored; see core/true_time.hpp.
+-- Corrects the timestamps of groups that a wrong clock wrote; see core/true_time.hpp.
 --
 -- Any number of groups may be parked, so claims do not search them for such times. They record the
 -- time in `skein_harel_clock` once a minute, and search only when the clock is far from that.
