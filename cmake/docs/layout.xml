@@ -2,8 +2,8 @@
 <doxygenlayout version="1.0">
   <navindex>
     <tab type="mainpage" title="Overview"/>
-    <tab type="pages" title="Contents" intro="The guide and the manuals."/>
-    <tab type="modules" title="Reference" intro="The public interface, by topic."/>
+    <tab type="pages" title="Contents" intro="The guide and the reference."/>
+    <tab type="modules" title="C++ API" intro="The public interface, by topic."/>
     <tab type="usergroup" title="Index">
       <tab type="classlist" title="Types"/>
       <tab type="namespacelist" title="Namespaces"/>

@@ -285,6 +285,8 @@ def mentions_in(path):
     """Yields what follows "skein" wherever that word begins a command."""
     text = path.read_text(errors="replace").replace("\\\n", "")
     text = re.sub(r'"\n\s*"', "", text) if path.suffix in (".cpp", ".hpp") else text
+    if path.suffix == ".md":  # joins the lines of each paragraph, but not those of code blocks
+        text = re.sub(r"(?s)(\n```.*?```|\n\n+(?!```))|\n *", lambda part: part[1] or " ", text)
     rest = r"skein ([a-z-](?:'[^'\n]*'|[^`|;&#<()\n])*)"
     yield from re.findall(r"(?:`|\$ |\$\(|/bin/|<code>)" + rest, text)
     scripts = [text] if path.suffix == ".sh" else re.findall(r"```sh\n(.*?)```", text, re.S)

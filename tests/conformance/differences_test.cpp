@@ -1,4 +1,5 @@
-// What differs between the engines. Each test is one line of the table in src/postgres/README.md.
+// What differs between the engines. Each test is one line of the table in
+// examples/reference/postgresql.md.
 
 #include "support/manual_fixture.hpp"
 #include "support/odd_names.hpp"

@@ -1,16 +1,16 @@
 #!/usr/bin/env python3
-"""Tests that the guide's tables of defaults are complete, and agree with the sources."""
+"""Tests that the reference's tables of defaults are complete, and agree with the sources."""
 
 import re
 import unittest
 
-from documents import GUIDE, ROOT, prose_of
+from documents import ROOT, prose_of
 
 OPTIONS = re.compile(r"(?ms)^struct (\w+_options|\w+_settings|backoff|skip_after) \{$(.*?)^\};")
 MEMBER = re.compile(r"(?m)^    (?!friend|using|static)\w[^=;]* (\w+) =\s+([^;]+);")
 UNITS = {"milliseconds": "ms", "seconds": "s", "minutes": "min", "hours": "h", "days": "days"}
 
-# The guide may leave out the options that have these values.
+# The reference may leave out the options that have these values.
 UNSET = {"none", "false", "0"}
 
 # Defaults that no struct shows: the source, a pattern for the number, and its unit.
@@ -33,7 +33,7 @@ ELSEWHERE = {
 }
 
 
-def as_in_the_guide(initializer):
+def as_in_the_reference(initializer):
     if initializer in ("{}", "nullptr") or "left_out" in initializer:
         return "none"
     if initializer == "duration::zero()":
@@ -43,7 +43,7 @@ def as_in_the_guide(initializer):
     if size := re.fullmatch(r"std::size_t\{(\d+)\} \* 1024", initializer):
         return f"{int(size[1]) / 1024:g} MiB"
     if backoff := re.fullmatch(r"\{\.initial = (.*),\s+\.max = (.*)\}", initializer):
-        return " to ".join(map(as_in_the_guide, backoff.groups()))
+        return " to ".join(map(as_in_the_reference, backoff.groups()))
     return initializer.rpartition("::")[2].strip('"')
 
 
@@ -55,7 +55,7 @@ def defaults_in_the_sources():
         namespace = "" if header.parent.name in ("skein", "inspection") else f"{header.parent.name}::"
         for struct, body in OPTIONS.findall(header.read_text("utf-8")):
             for member, initializer in MEMBER.findall(re.sub(r"//.*", "", body)):
-                defaults[f"{namespace}{struct}::{member}"] = as_in_the_guide(initializer)
+                defaults[f"{namespace}{struct}::{member}"] = as_in_the_reference(initializer)
     for name, value in defaults.items():
         if "()." in value:  # the default of another struct
             defaults[name] = defaults[value.replace("().", "::")]
@@ -65,21 +65,21 @@ def defaults_in_the_sources():
     return defaults
 
 
-def defaults_in_the_guide():
-    rows = re.findall(r"(?m)^\| (`.*?) \| (.*?) \|", prose_of(GUIDE / "20_defaults.md"))
+def defaults_in_the_reference():
+    rows = re.findall(r"(?m)^\| (`.*?) \| (.*?) \|", prose_of(ROOT / "examples/reference/defaults.md"))
     return {name: value.strip("`") for names, value in rows for name in re.findall(r"`(.*?)`", names)}
 
 
 class Defaults(unittest.TestCase):
     def test_each_listed_default_is_the_real_one(self):
         real = defaults_in_the_sources()
-        for name, value in defaults_in_the_guide().items():
+        for name, value in defaults_in_the_reference().items():
             with self.subTest(name):
                 self.assertEqual(value, real.get(name))
 
     def test_each_option_with_a_value_is_listed(self):
         names = {name for name, value in defaults_in_the_sources().items() if value not in UNSET}
-        self.assertEqual(names - set(defaults_in_the_guide()), set())
+        self.assertEqual(names - set(defaults_in_the_reference()), set())
 
 
 unittest.main()

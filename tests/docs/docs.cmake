@@ -5,13 +5,17 @@ set(examples ${PROJECT_SOURCE_DIR}/examples)
 
 skein_test(docs.defaults NEEDS python COMMAND ${here}/defaults_test.py)
 skein_test(docs.documents NEEDS python COMMAND ${here}/documents_test.py)
+skein_test(
+    docs.format EXTENDED NEEDS npm COMMAND ${PROJECT_SOURCE_DIR}/cmake/format_markdown --check
+    PROPERTIES SKIP_RETURN_CODE 77
+)
 
 # skein_test_as_installed(<name> <arguments of skein_test>...): CMake and the shell find the skein
 # that the test consumer.install has installed.
 function(skein_test_as_installed name)
     set(prefix ${CMAKE_CURRENT_BINARY_DIR}/consumer/prefix)
     skein_test(
-        ${name} EXTENDED BUILDS consumer_tests ${ARGN}
+        ${name} EXTENDED BUILDS consumer_tests NEEDS installed_libraries ${ARGN}
         PROPERTIES FIXTURES_REQUIRED installed_skein
     )
     set_property(
@@ -37,12 +41,12 @@ set(recipe_test ${here}/recipe_test.py $<TARGET_FILE:skein_command> $<TARGET_FIL
 foreach(orm django sqlalchemy)
     skein_test(
         docs.${orm} EXTENDED NEEDS orms
-        COMMAND ${recipe_test} ${SKEIN_PYTHON_WITH_ORMS} ${examples}/python/with_${orm}.py
+        COMMAND ${recipe_test} ${SKEIN_PYTHON_WITH_ORMS} ${examples}/languages/python/with_${orm}.py
     )
 endforeach()
 
 skein_test(
     docs.better_sqlite3 NIGHTLY NEEDS npm python
-    COMMAND ${recipe_test} node ${examples}/node/with_better_sqlite3.cjs
+    COMMAND ${recipe_test} node ${examples}/languages/node/with_better_sqlite3.cjs
     PROPERTIES FIXTURES_REQUIRED node_drivers ENVIRONMENT NODE_PATH=${node_folder}/node_modules
 )

@@ -148,7 +148,8 @@ class Site(unittest.TestCase):
         self.assertFalse(plain)
 
     def test_the_first_program_compiles_and_runs(self):
-        program, cmake = code_of(self.pages["index.html"])[:2]
+        program, *others = code_of(self.pages["index.html"])
+        [cmake] = (code for code in others if "add_executable" in code)
         with tempfile.TemporaryDirectory() as folder:
             Path(folder, "main.cpp").write_text(program)
             Path(folder, "CMakeLists.txt").write_text(cmake)
