@@ -191,7 +191,7 @@ TEST_F(LoopBesideALock, LosesNoAttemptToAWaitThatCannotBegin)
     EXPECT_EQ(db_.run(jobs_.find(1)).value().attempts, 0);
 }
 
-TEST_F(LoopBesideALock, TimeThatAStepWaitsForItDoesNotCountTowardTheTimeLimit)
+TEST_F(LoopBesideALock, LockWaitOfAStepDoesNotCountTowardTheTimeLimit)
 {
     unlock_after(0s);
     const auto handler = [&](job& held) -> asio::awaitable<void> {

@@ -98,7 +98,7 @@ TEST_F(CommandQuestion, ConfigureAsksAgainIfMoreWouldBeDropped)
     EXPECT_EQ(output_of("skein configure q --json"), "{\"queue\":\"q\"}\n");
 }
 
-TEST_F(CommandQuestion, ComesBeforeAFileOrAnOffsetIsLost)
+TEST_F(CommandQuestion, IsAskedBeforeAFileOrAnOffsetIsLost)
 {
     output_of("skein stream publish t 1 2; skein stream tail t --consumer c -n 1; skein backup b");
     answer_after("stream forget t c", "has not read 1 event", "true");

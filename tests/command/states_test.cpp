@@ -109,7 +109,7 @@ TEST_F(CommandStates, SayIfADueJobStillCannotRun)
     EXPECT_EQ(output_of("skein change 6 --delay 0"), "1 changed\n");
 }
 
-TEST_F(CommandStates, AllowAnActionWhoseGoalHoldsAlready)
+TEST_F(CommandStates, ActionsAreIdempotent)
 {
     EXPECT_EQ(output_of("skein cancel 5 5 && skein cancel 5 && skein stop 3 && skein stop 3"),
               "1 cancelled\n0 cancelled\n1 asked to stop\n1 asked to stop\n");

@@ -227,7 +227,7 @@ TEST_F(CommandWorkflows, AWaitForJobsShowsItsTimeLimitAndCanBeEnded)
     EXPECT_THAT(output_of("skein why 1"), HasSubstr("it has finished"));
 }
 
-TEST_F(CommandWorkflows, WhyBlamesNeitherARateNorAnExpiryOnceAJobHasBegun)
+TEST_F(CommandWorkflows, WhyIgnoresRateAndExpiryOnceAJobHasBegun)
 {
     time_->set_wall(std::chrono::system_clock::now() - 24h - 10s);
     skein::sync_wait(db_.queue("orders").enqueue("1", {.expires_in = 1h}));

@@ -135,7 +135,7 @@ TEST_P(UnsetClock, LetsNoJobExpire)
     EXPECT_EQ(state_of(left), "dead: expired");
 }
 
-TEST_P(UnsetClock, LetsNoJobExpireThatItHasMoved)
+TEST_P(UnsetClock, DebouncedJobDoesNotExpireAfterTheCorrection)
 {
     const enqueue_options options{.expires_in = 1h, .unique = {.key = "k", .moves_due_time = true}};
     db_.clock().set_wall(true_time_);
@@ -195,7 +195,7 @@ TEST_P(UnsetClock, LosesNoDailyOccurrenceThatTheDeviceHasMissed)
     EXPECT_EQ(live_jobs(), 1U);
 }
 
-TEST_P(UnsetClock, BeginsAParkAgain)
+TEST_P(UnsetClock, CorrectionRestartsTheDelayOfAParkedMessage)
 {
     delay_job_and_message(1h);
     correct_clock();

@@ -105,7 +105,7 @@ TEST(CronOccurrence, SkippedDayFiresRightAfterTheGap)
         << "a year later: 2012-12-30 00:00";
 }
 
-TEST(CronOccurrence, GoesOnByTheRulesOfTodayInFarYears)
+TEST(CronOccurrence, UsesCurrentZoneRulesInTheFarFuture)
 {
     constexpr std::int64_t year_2060 = 2840140800;
     EXPECT_EQ(next("CRON_TZ=Europe/Berlin 0 8 1 7 *", year_2060), 2855887200) << "summer time";

@@ -114,7 +114,7 @@ TEST(TimeZone, NeverChangesItsClocksTwiceWithinTwoDays)
     }
 }
 
-TEST(TimeZone, GoesOnByItsRuleWhereItsFileEnds)
+TEST(TimeZone, UsesItsRuleAfterTheLastStoredTransition)
 {
     constexpr std::int64_t new_year = 1767225600; // of 2026
     for (const std::string name : {"Europe/Berlin", "America/New_York", "Australia/Lord_Howe",
@@ -181,7 +181,7 @@ TEST(TimeZone, IsReadFromTheFolderThatTzdirNames)
     unsetenv("TZDIR");
 }
 
-TEST(TimeZone, IsThatOfTheProcessWhenItHasNoName)
+TEST(TimeZone, DefaultsToTheZoneOfTheProcess)
 {
     const process_zone zone("Asia/Kolkata");
     EXPECT_EQ(find_time_zone("").offset_at(0), 19800);
@@ -189,7 +189,7 @@ TEST(TimeZone, IsThatOfTheProcessWhenItHasNoName)
     EXPECT_EQ(find_time_zone("").offset_at(0), 10800);
 }
 
-TEST(TimeZone, KnowsWhenItsClocksShowATime)
+TEST(TimeZone, ConvertsLocalTimeToInstants)
 {
     const time_zone berlin = find_time_zone("Europe/Berlin");
     using enum local_time_lookup::kind;

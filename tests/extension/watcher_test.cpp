@@ -91,7 +91,7 @@ TEST_P(Watcher, IsWokenByACommitAfterAnExclusiveLock)
     EXPECT_EQ(wait(during), "1");
 }
 
-TEST_P(Watcher, IsWokenWhenTheLogIsMovedIntoTheFile)
+TEST_P(Watcher, IsWokenByACheckpoint)
 {
     commit();
     EXPECT_EQ(wait(id_), "1");

@@ -209,7 +209,7 @@ TEST_F(PowerLoss, LosesNothingOfAnyFeature)
     }
 }
 
-TEST_F(PowerLoss, LosesTheCommitsOfAllFeaturesFromOnePointOnWhereTheyAreNotSynced)
+TEST_F(PowerLoss, WithoutSyncLosesOnlyTheLatestCommits)
 {
     for (const power_cut& cut : cut_during(skein::durability::normal, 1, &use_everything)) {
         SCOPED_TRACE(cut.folder.filename().string());

@@ -18,7 +18,7 @@ TEST(PostgresExecutor, IsTheOneThatTheDatabaseWasGiven)
     EXPECT_EQ(alone.get_executor(), asio::any_io_executor(asio::system_executor()));
 }
 
-TEST(PostgresExecutor, IsNotKeptAtWorkByAClosedDatabase)
+TEST(PostgresExecutor, RunsOutOfWorkAfterTheDatabaseCloses)
 {
     asio::io_context context;
     const skein::database db = skein::postgres::open(

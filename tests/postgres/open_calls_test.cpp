@@ -372,7 +372,7 @@ TEST_F(PostgresOpenCall, OfEachOperationOfTheLibraryDelaysNoOtherWork)
     }
 }
 
-TEST_F(PostgresOpenCall, OfEachOperationOfAnOutboxDelaysNoOtherWork)
+TEST_F(PostgresOpenCall, OutboxOperationsDelayNoOtherWork)
 {
     set_scene(roomy_limits, roomy_rate);
     const postgres::outbox outbox(other_.handle(), {.schema = schema_});
@@ -404,7 +404,7 @@ TEST_F(PostgresOpenCall, OfEachOperationOfAnOutboxDelaysNoOtherWork)
     }
 }
 
-TEST_F(PostgresOpenCall, ThatDelaysAQueueDoesNotDelayTheNextOneOfAChoice)
+TEST_F(PostgresOpenCall, BlockedQueueDoesNotDelayTheNextQueueOfAChoice)
 {
     set_scene(roomy_rate, roomy_rate);
     other_.sql(R"(BEGIN; SELECT skein_replace_key_settings('q', 'own', '{}'),

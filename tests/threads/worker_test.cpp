@@ -165,7 +165,7 @@ TEST_F(WorkerThreads, EndWithTheDatabase)
 }
 
 /// The program of the README: a signal stops workers whose context has four threads.
-TEST_F(WorkerThreads, AreStoppedByASignalAsTheReadmeHasIt)
+TEST_F(WorkerThreads, AreStoppedByASignal)
 {
     enqueue(4);
     asio::io_context io;

@@ -635,7 +635,7 @@ TEST_F(PostgresTransfer, KeepsWhenMessagesWerePublished)
     });
 }
 
-TEST_F(PostgresTransfer, TakesAlongTheTransportsOfOtherPrograms)
+TEST_F(PostgresTransfer, IncludesTheTransportsOfOtherPrograms)
 {
     other_.sql("CREATE SCHEMA \"" + schema_ + "\"; SET search_path TO \"" + schema_ +
                "\";"

@@ -184,7 +184,7 @@ TEST_F(Locks, CanBeRenewedByHand)
     EXPECT_EQ(db_.run(lock_.holder())->leased_until, guard.leased_until());
 }
 
-TEST_F(Locks, AreLostWhenTheWallClockLeapsBeyondTheirTime)
+TEST_F(Locks, AreLostWhenTheWallClockJumpsPastTheirExpiry)
 {
     const lock_guard guard = acquire();
     db_.clock().set_wall(db_.now() + 1h);

@@ -146,7 +146,7 @@ TEST_F(JobSearch, RefusesWrongArguments)
                             [&] { step({.ignores_contents = true, .payload_contains = "x"}); });
 }
 
-TEST_F(JobSearch, AndEveryFilterMatchPayloadsAsStoredAndDecoded)
+TEST_F(JobSearch, SearchAndFiltersMatchStoredAndDecodedPayloads)
 {
     const dead_letters letters = queue_.dead_letters();
     enqueue(R"("M\u00f6ller a\\/b")", {.due = 1h});

@@ -135,7 +135,7 @@ TEST_F(JobStates, SayWhatASuspendedJobWaitsFor)
     EXPECT_EQ(info_of(follower_).wait, for_jobs);
 }
 
-TEST_F(JobStates, NoJobClaimsToWaitForWhatHasHappened)
+TEST_F(JobStates, FinishedWaitIsNotReportedAsOpen)
 {
     signal("approval", "1");
     fail_other();

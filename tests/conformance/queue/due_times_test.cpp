@@ -57,7 +57,7 @@ TEST_F(DueTimes, EndTheWaitOfAClaim)
     EXPECT_TRUE(waiting.is_done());
 }
 
-TEST_F(DueTimes, AreShownExactlyUntilTheyHaveCome)
+TEST_F(DueTimes, KeepFullPrecisionUntilTheJobIsDue)
 {
     const clock::wall_time start = db_.now();
     const std::int64_t first = enqueue("1", {.due = 200ms});

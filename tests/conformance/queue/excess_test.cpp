@@ -17,7 +17,7 @@ protected:
     }
 };
 
-TEST_F(QueueExcess, IsWhatTheNextEnqueueDrops)
+TEST_F(QueueExcess, PredictsHowManyJobsTheNextEnqueueDrops)
 {
     const queue_settings one_job{.max_jobs = 1, .when_full = drop_oldest};
     EXPECT_EQ(excess_under(one_job), queue_excess());
@@ -45,7 +45,7 @@ TEST_F(QueueExcess, IsWhatTheNextEnqueueDrops)
     EXPECT_EQ(excess_under(few_bytes), queue_excess());
 }
 
-TEST_F(QueueExcess, IsWhatTheNextDeathDropsBesidesItsOwnRoom)
+TEST_F(QueueExcess, PredictsHowManyExtraDeadLettersAreDropped)
 {
     for (int count = 0; count != 5; ++count) {
         make_dead_letter();

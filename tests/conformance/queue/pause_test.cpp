@@ -56,7 +56,7 @@ TEST_F(Pausing, OtherQueuesGoOn)
     EXPECT_TRUE(db_.run(other.try_claim()));
 }
 
-TEST_F(Pausing, LargeQueuesAreHeldWhole)
+TEST_F(Pausing, HoldsEveryJobOfALargeQueue)
 {
     add(1300);
     EXPECT_TRUE(db_.run(queue_.pause()));

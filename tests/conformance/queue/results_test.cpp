@@ -49,7 +49,7 @@ TEST_F(Results, AreKeptByteForByteForAnyJobId)
     EXPECT_EQ(get(8), "none");
 }
 
-TEST_F(Results, AreThereUntilTheirTimeIsOver)
+TEST_F(Results, AreKeptUntilTheyExpire)
 {
     save(7, "1", 60s);
     db_.advance(59s);

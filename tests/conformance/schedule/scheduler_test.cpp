@@ -146,7 +146,7 @@ TEST_F(Scheduler, LeavesMissedOccurrencesOut)
     EXPECT_EQ(jobs(), 2U);
 }
 
-TEST_F(Scheduler, LeavesAnOccurrenceOutWhileItsLastJobIsThere)
+TEST_F(Scheduler, SkipsAnOccurrenceWhileThePreviousJobIsLive)
 {
     add("s", "@every 10s", {.overlap = overlap_policy::skip});
     const auto running = serve();

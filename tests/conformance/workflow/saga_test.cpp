@@ -160,7 +160,7 @@ TEST_F(Sagas, CatchingAnUndeclaredTypeFailsBeforeAnyEffectUntilTheTypeIsDeclared
     EXPECT_THAT(effects_, ElementsAre("sold out no wool"));
 }
 
-TEST_F(Sagas, DoNotCompensateForTroubleThatIsNotTheStepsAnswer)
+TEST_F(Sagas, DoNotCompensateForInfrastructureErrors)
 {
     for (const std::exception_ptr& trouble :
          {std::make_exception_ptr(error(errc::unavailable, "down")),
@@ -264,7 +264,7 @@ TEST_F(Sagas, LoopTriesFiveTimesAndThenCompensates)
     EXPECT_THAT(effects_, ElementsAre("1", "2", "3", "4", "5", "refund"));
 }
 
-TEST_F(Sagas, ClauseThatCompensatesInTheLastAttemptDoesSoInEveryLaterCall)
+TEST_F(Sagas, CompensationInTheLastAttemptResumesAfterASuspension)
 {
     workflow_ = [this](job& held) -> asio::awaitable<void> {
         try {

@@ -41,7 +41,7 @@ TEST_F(FileIdentity, IsLostWhenAnotherFileTakesTheName)
     EXPECT_TRUE(identity.is_replaced());
 }
 
-TEST_F(FileIdentity, IsLostWhileTheNameLeadsNowhere)
+TEST_F(FileIdentity, IsLostWhileThePathDoesNotExist)
 {
     const file_identity identity(path_);
     std::filesystem::rename(path_, directory_ / "away.db");

@@ -6,7 +6,7 @@ namespace {
 
 using skein::sqlite::has_wal_reset_bug;
 
-TEST(WalResetBug, IsInEveryVersionWithALogUntilItsRepair)
+TEST(WalResetBug, AffectsEveryWalVersionBeforeTheFix)
 {
     for (const int version : {3007000, 3040001, 3044000, 3044005, 3045000, 3046001, 3050000,
                               3050006, 3051000, 3051002}) {

@@ -293,7 +293,7 @@ TEST(FileReplacedElsewhere, IsNoticedInEveryJournalMode)
     }
 }
 
-TEST(FileReplacedElsewhere, IsNoticedOnAThreadOfTheDatabasesOwn)
+TEST(FileReplacedElsewhere, IsNoticedOnTheDatabaseThread)
 {
     const skein::support::temporary_directory directory;
     const auto clock = std::make_shared<skein::testing::manual_clock>();

@@ -229,7 +229,7 @@ TEST_F(HybridWatch, StopsPollingOftenAfterItsOwnCommit)
     EXPECT_FALSE(waiting.is_done());
 }
 
-TEST_F(HybridWatch, LooksSeldomWhileNothingHappens)
+TEST_F(HybridWatch, PollsRarelyWhileIdle)
 {
     auto waiting = wait();
     for (int iteration = 0; iteration < 200; ++iteration) {
@@ -304,7 +304,7 @@ TEST_F(HybridWatch, GoesOnAfterOthersHaveClosedTheFile)
     EXPECT_EQ(waiting.result().payload(), "a");
 }
 
-TEST_F(HybridWatch, FollowsTheLogThatTheNextOpeningMakes)
+TEST_F(HybridWatch, WatchesNewWalAfterReopen)
 {
     process_.process().close_input();
     process_.process().wait();
@@ -336,7 +336,7 @@ TEST_F(HybridWatch, LeavesNoInotifyInstanceAfterClosing)
     EXPECT_EQ(instances().size(), 0u);
 }
 
-TEST_F(HybridWatch, MayBeUnderWayWhenTheContextEnds)
+TEST_F(HybridWatch, ContextMayBeDestroyedDuringAWatch)
 {
     std::optional<skein::database> database;
     {
@@ -351,7 +351,7 @@ TEST_F(HybridWatch, MayBeUnderWayWhenTheContextEnds)
     EXPECT_EQ(instances().size(), 0u);
 }
 
-TEST_F(HybridWatch, WorksOnAThreadOfTheDatabasesOwn)
+TEST_F(HybridWatch, WorksOnTheDatabaseThread)
 {
     const skein::database database(
         db_.path(), {.clock = db_.clock_to_share(), .sqlite = {.watch = skein::watch::hybrid}});

@@ -32,7 +32,7 @@ private:
     int& disconnected_;
 };
 
-TEST(IdleReadingThread, EndsWithItsConnectionAndIsMadeAgain)
+TEST(IdleReadingThread, ClosesItsConnectionAndRestartsOnDemand)
 {
     const skein::support::temporary_directory directory;
     asio::io_context context;

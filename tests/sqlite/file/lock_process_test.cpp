@@ -58,7 +58,7 @@ constexpr const char* whose = "SELECT owner = 'sql' FROM _honker_locks WHERE nam
 constexpr const char* release_in_sql =
     "DELETE FROM _honker_locks WHERE name = 'l' AND owner = 'sql'";
 
-TEST_F(LockBetweenProcesses, ComesFromAProgramThatSpeaksSql)
+TEST_F(LockBetweenProcesses, IsHandedOverByASqlClient)
 {
     acquire(); // makes the tables
     other_process other(path_);
@@ -74,7 +74,7 @@ TEST_F(LockBetweenProcesses, ComesFromAProgramThatSpeaksSql)
     EXPECT_TRUE(wait.result().is_held());
 }
 
-TEST_F(LockBetweenProcesses, GoesToAProgramThatSpeaksSql)
+TEST_F(LockBetweenProcesses, IsHandedOverToASqlClient)
 {
     lock_guard guard = acquire();
     other_process other(path_);

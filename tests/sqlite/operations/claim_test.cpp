@@ -21,7 +21,7 @@ protected:
     }
 };
 
-TEST_F(QueueClaim, WritesWhoHasTheJobAndUntilWhen)
+TEST_F(QueueClaim, StoresTheWorkerAndLeaseEnd)
 {
     enqueue();
     const job claimed = claim({.worker = "w1", .visibility = 7s});

@@ -129,7 +129,7 @@ protected:
     }
 };
 
-TEST_F(DeadLetterSlices, ArePurgedInSlicesThatOthersGetBetween)
+TEST_F(DeadLetterSlices, PurgeLetsOtherWritesRunBetweenSlices)
 {
     write_letters(2300);
     const support::plain_connection between(db_.path());

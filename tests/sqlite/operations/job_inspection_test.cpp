@@ -44,7 +44,7 @@ protected:
     }
 };
 
-TEST_F(QueueInspection, ReportsNoStartThatTheClaimingProgramHasNotWritten)
+TEST_F(QueueInspection, OmitsTheStartTimeOfAForeignClaim)
 {
     const std::int64_t id = lease(30s);
     other_.sql("UPDATE _honker_live SET claimed_at = NULL");
@@ -118,7 +118,7 @@ TEST_F(QueueInspection, KeepsNoWriterWaitingAndWaitsForNone)
 
 class QueueList : public on_file::with_queue_tables<conformance::list_fixture> {};
 
-TEST_F(QueueList, NeitherRepeatsNorSkipsJobsOfFractionsOfASecond)
+TEST_F(QueueList, NeitherRepeatsNorSkipsJobsWithFractionalTimes)
 {
     other_.sql("INSERT INTO _honker_live (id, queue, payload, state, run_at) VALUES"
                " (1, 'q', '1', 'scheduled', 200.75), (2, 'q', '1', 'scheduled', 200.25),"
@@ -130,7 +130,7 @@ TEST_F(QueueList, NeitherRepeatsNorSkipsJobsOfFractionsOfASecond)
     EXPECT_EQ(list(live_state::scheduled)[1].run_at, at(201)) << "it is not due before";
 }
 
-TEST_F(QueueList, HasJobsOfPrioritiesThatAreNoWholeNumbersOnceEach)
+TEST_F(QueueList, ListsJobsWithNonIntegerPrioritiesOnce)
 {
     other_.sql("INSERT INTO _honker_live (id, queue, payload, priority, run_at) VALUES"
                " (1, 'q', '1', 2, 50), (2, 'q', '1', 2.5, 40), (3, 'q', '1', 2.25, 60),"

@@ -266,7 +266,7 @@ TEST_F(UnusedFeatures, InstallNoTrigger)
         << "it runs when a job is given back uncounted; the other one is installed by a delay";
 }
 
-TEST_F(UnusedFeatures, CostAHeartbeatOnlyTheLooksForAStopRequestAndAGrace)
+TEST_F(UnusedFeatures, HeartbeatQueriesOnlyStopRequestsAndGrace)
 {
     enqueue("1");
     job running = claim({.visibility = 30s});

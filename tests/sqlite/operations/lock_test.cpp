@@ -172,7 +172,7 @@ TEST_F(Guard, IsRenewedDespiteABriefWriteLockOfAnotherProcess)
     EXPECT_GT(guard.leased_until().time_since_epoch(), 150s);
 }
 
-TEST_F(Guard, IsLostAtItsTimeWhenItCannotBeRenewed)
+TEST_F(Guard, IsLostAtExpiryIfRenewalFails)
 {
     const lock_guard guard = acquire();
     other_.sql("BEGIN IMMEDIATE");
@@ -187,7 +187,7 @@ TEST_F(Guard, IsLostAtItsTimeWhenItCannotBeRenewed)
     EXPECT_FALSE(guard.is_held());
 }
 
-TEST_F(Guard, IsRenewedAgainAfterAnErrorThatPasses)
+TEST_F(Guard, IsRenewedAfterATransientError)
 {
     const lock_guard guard = acquire();
     other_.sql("CREATE TRIGGER refused BEFORE UPDATE ON _honker_locks"
@@ -276,7 +276,7 @@ TEST_F(Locking, IsWaitedForAsLongAsItIsRenewed)
     EXPECT_TRUE(wait.is_done());
 }
 
-TEST_F(Locking, ReportsNoHolderWhoseTimeIsOver)
+TEST_F(Locking, ReportsNoHolderAfterExpiry)
 {
     other_.sql("INSERT INTO _honker_locks (name, owner, expires_at) VALUES ('l', 'other', 100)");
     EXPECT_FALSE(db_.run(lock_.holder()));

@@ -332,7 +332,7 @@ TEST_F(ObservedCheckpoint, IsReportedWithItsPages)
     EXPECT_THAT(told, Not(Contains("checkpoint of 0 pages in 0 ms")));
 }
 
-TEST_F(ObservedCheckpoint, ReportsWhenAReaderKeepsTheLogFromBeginningAnew)
+TEST_F(ObservedCheckpoint, ReportsWhenAReaderBlocksAWalRestart)
 {
     other_.sql("BEGIN; SELECT * FROM t");
     write_much();

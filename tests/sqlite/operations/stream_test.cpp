@@ -368,7 +368,7 @@ TEST_F(StreamPruning, AgeLimitStopsAtTheFirstRecentEvent)
     EXPECT_THAT(left(), ElementsAre(2, 3));
 }
 
-TEST_F(StreamPruning, WorksInSlicesThatOthersGetBetween)
+TEST_F(StreamPruning, LetsOtherWritesRunBetweenSlices)
 {
     publish_many(2300);
     const support::plain_connection between(db_.path());

@@ -43,7 +43,7 @@ TEST_F(ScheduleSchema, IsMadeInAnEmptyFile)
     EXPECT_EQ(file_.value("PRAGMA schema_version"), version);
 }
 
-TEST_F(ScheduleSchema, UpgradesATableThatKnewNeitherPausesNorAttempts)
+TEST_F(ScheduleSchema, UpgradeAddsThePauseAndAttemptColumns)
 {
     file_.sql(oldest);
     file_.sql(
@@ -55,7 +55,7 @@ TEST_F(ScheduleSchema, UpgradesATableThatKnewNeitherPausesNorAttempts)
                 ElementsAre("a|1|3"));
 }
 
-TEST_F(ScheduleSchema, UpgradesATableThatKnewNoAttempts)
+TEST_F(ScheduleSchema, UpgradeAddsTheAttemptColumn)
 {
     file_.sql(oldest);
     file_.sql("ALTER TABLE _honker_scheduler_tasks ADD COLUMN enabled INTEGER NOT NULL DEFAULT 1");

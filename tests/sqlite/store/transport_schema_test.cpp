@@ -92,7 +92,7 @@ TEST_F(TransportSchema, LeavesTheApplicationsVersionNumbersAlone)
     EXPECT_EQ(client.file().value("PRAGMA application_id"), "7");
 }
 
-TEST_F(TransportSchema, IsNotWrittenAgainWhenAllIsThere)
+TEST_F(TransportSchema, CompleteSchemaIsNotRewritten)
 {
     const store_client first(path_);
     const std::string before = first.file().value("PRAGMA schema_version");
@@ -101,7 +101,7 @@ TEST_F(TransportSchema, IsNotWrittenAgainWhenAllIsThere)
     EXPECT_TRUE(second.is_current());
 }
 
-TEST_F(TransportSchema, StandsBesideTablesOfTheApplicationThatLookAlike)
+TEST_F(TransportSchema, CoexistsWithSimilarApplicationTables)
 {
     plain_connection(path_).sql("CREATE TABLE messages (x); CREATE TABLE groups (x);"
                                 "CREATE TABLE transport_messages (x)");
@@ -170,7 +170,7 @@ TEST_F(TransportSchema, IsCurrentForNonOwnersOnceTheOwnerHasCreatedIt)
     EXPECT_TRUE(store_client(path_, schema_owner::somebody_else).is_current());
 }
 
-TEST_F(TransportSchema, IsMadeWholeWhenPartOfItWasDropped)
+TEST_F(TransportSchema, IsRepairedAfterAnObjectIsDropped)
 {
     const store_client before(path_);
     for (const std::string& object :
