@@ -7,6 +7,19 @@ project(
     LANGUAGES CXX
 )
 set(skein_full_version ${PROJECT_VERSION}-rc.1) # a final release has no suffix
+# For Debian and pkg-config, a release candidate sorts before its release only with a tilde.
+string(REPLACE "-" "~" skein_package_version ${skein_full_version})
+
+if((CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 12)
+   OR (CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+)
+    message(
+        FATAL_ERROR
+        "${CMAKE_CXX_COMPILER} is version ${CMAKE_CXX_COMPILER_VERSION}, which is too old for "
+        "skein. Install g++ 12, clang 19 or newer from your distribution or from conda-forge "
+        "(gxx), name it in the environment variable CXX, and use a new build folder."
+    )
+endif()
 
 option(SKEIN_BUILD_EXTENSION "Build the loadable extension" ${PROJECT_IS_TOP_LEVEL})
 option(SKEIN_INSTALL "Install the library, its headers and its packages" ${PROJECT_IS_TOP_LEVEL})
@@ -17,12 +30,11 @@ set(has_libpq OFF) # a project around skein may have found libpq for itself
 if(PROJECT_IS_TOP_LEVEL)
     find_package(PostgreSQL QUIET)
     find_package(CLI11 2.1 QUIET)
-    find_package(restinio QUIET)
     set(has_libpq ${PostgreSQL_FOUND})
 endif()
 option(SKEIN_BUILD_POSTGRES "Build skein::postgres, which needs libpq" ${has_libpq})
 option(SKEIN_BUILD_COMMAND "Build the program skein, which needs CLI11" ${CLI11_FOUND})
-option(SKEIN_BUILD_WEB "Build skein::web, which needs RESTinio" ${restinio_FOUND})
+# The default of SKEIN_BUILD_WEB depends on Asio, so cmake/dependencies.cmake declares it.
 
 if(WIN32 AND (SKEIN_BUILD_POSTGRES OR PROJECT_IS_TOP_LEVEL))
     message(STATUS "skein::postgres is left out. It needs Linux or macOS.")
@@ -38,8 +50,11 @@ elseif(NOT LINUX AND (SKEIN_BUILD_COMMAND OR PROJECT_IS_TOP_LEVEL))
     message(STATUS "The program skein is left out. It needs Linux.")
     set(SKEIN_BUILD_COMMAND OFF)
 elseif(PROJECT_IS_TOP_LEVEL AND NOT SKEIN_BUILD_COMMAND AND NOT CLI11_FOUND)
-    message(STATUS "The program skein is left out. It needs CLI11 (libcli11-dev).")
+    message(STATUS "The program skein is left out. It needs CLI11 2.1 or newer (libcli11-dev).")
 endif()
+
+# skein has no modules. A project around it may have turned on the search for them, which is slow.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 
 # Many sources at a time compile several times as fast. A project around skein keeps its own way.
 if(NOT DEFINED CMAKE_UNITY_BUILD)
@@ -177,12 +192,13 @@ if(SKEIN_BUILD_COMMAND)
     add_subdirectory(src/command)
 endif()
 
-if(SKEIN_INSTALL AND skein_fetched)
-    install(
-        CODE "message(FATAL_ERROR \"skein cannot be installed, since programs would not find the \
-libraries that it has fetched: ${skein_fetched_names}. Install these first.\")"
-        ALL_COMPONENTS
+if(SKEIN_INSTALL AND skein_fetched_names)
+    set(refusal
+        "This build of skein cannot be installed, since programs would not find the libraries that \
+it has fetched: ${skein_fetched_names}. To install skein, install them first and configure again."
     )
+    message(NOTICE "${refusal}")
+    install(CODE "message(FATAL_ERROR \"${refusal}\")" ALL_COMPONENTS)
 elseif(SKEIN_INSTALL)
     include(cmake/install.cmake)
 endif()
@@ -235,6 +251,9 @@ if(PROJECT_IS_TOP_LEVEL)
     endif()
     if(SKEIN_BUILD_EXAMPLES)
         add_subdirectory(examples)
+        if(SKEIN_BUILD_TESTS)
+            add_subdirectory(tests/example)
+        endif()
     endif()
     if(SKEIN_BUILD_BENCHMARKS)
         add_subdirectory(benchmarks)

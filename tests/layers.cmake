@@ -70,10 +70,8 @@ set(platform_macros
 set(folders_for_either_asio "^(src|tests)/")
 set(folders_for_one_asio "^(src/(command|web)|tests/(consumer|refusals))/")
 
-# Programs that test parts without a public interface, or that use the helpers of the tests.
-set(may_include_internals
-    benchmarks/cron_occurrence.cpp tests/example/simulated_device_main.cpp
-)
+# Benchmarks of parts that have no public interface.
+set(may_include_internals benchmarks/cron_occurrence.cpp)
 
 # A public header includes the standard library, its neighbours and these. JSON is opt-in.
 set(public_headers_may_include "^([a-z_0-9]+|skein/.+)$")

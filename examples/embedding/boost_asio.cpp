@@ -1,9 +1,6 @@
 // A Beast server that forwards webhooks. Its request handler enqueues, and its job handler awaits
 // an HTTP call. Both run on one io_context. skein must be built with -DSKEIN_USE_BOOST_ASIO=ON.
 
-#include "../rethrow.hpp"
-#include "../temporary_directory.hpp"
-
 #include <skein/skein.hpp>
 
 #include <boost/asio/co_spawn.hpp>
@@ -150,12 +147,18 @@ asio::awaitable<void> act_as_clients(tcp::endpoint server, skein::database db,
     std::cout << "job " << last.body() << " waits for the next start\n";
 }
 
-int main(int argc, char* argv[])
+/// Throws a coroutine's exception out of `io_context::run`. `asio::detached` would swallow it.
+void rethrow(std::exception_ptr failure)
 {
-    const temporary_directory directory(argc, argv);
+    if (failure) {
+        std::rethrow_exception(failure);
+    }
+}
 
+int main()
+{
     asio::io_context io;
-    const skein::database db(directory.path() / "app.db");
+    const skein::database db("boost_asio.db");
     const skein::queue webhooks = db.queue("webhooks");
 
     tcp::acceptor acceptor(io, tcp::endpoint(asio::ip::address_v4::loopback(), 0));

@@ -1,6 +1,5 @@
-// Claim loops in a server with several threads. It stops itself, as a deploy would.
-
-#include "temporary_directory.hpp"
+// Claim loops in a server with several threads. It sends itself SIGTERM to show a
+// graceful shutdown.
 
 #include <skein/json.hpp>
 #include <skein/skein.hpp>
@@ -69,7 +68,7 @@ asio::awaitable<void> book_all(skein::transport accounts, std::stop_token stop)
     }
 }
 
-/// Stands for the requests of clients.
+/// Stands in for the requests of clients.
 asio::awaitable<void> serve(skein::queue emails, skein::transport accounts)
 {
     const email welcome{"ann@example.org"};
@@ -81,13 +80,10 @@ asio::awaitable<void> serve(skein::queue emails, skein::transport accounts)
     std::raise(SIGTERM);
 }
 
-int main(int argc, char* argv[])
+int main()
 {
-    const temporary_directory directory(argc, argv);
-    const std::filesystem::path file = directory.path() / "app.db";
-
     asio::io_context io;
-    const skein::database db{file};
+    const skein::database db{"claim_loops.db"};
     skein::task_group tasks;
     for (int loop = 0; loop != 8; ++loop) {
         tasks.start([&](std::stop_token stop) { return deliver_all(db.queue("emails"), stop); });

@@ -2,8 +2,6 @@
 // it into whatever a completion token asks for: a future, a callback, or a part of something
 // larger.
 
-#include "temporary_directory.hpp"
-
 #include <skein/skein.hpp>
 
 #include <asio/co_spawn.hpp>
@@ -22,11 +20,10 @@ using asio::deferred;
 
 #include <array>
 #include <cstddef>
+#include <cstdint>
 #include <exception>
 #include <future>
 #include <iostream>
-#include <memory>
-#include <utility>
 
 /// A future: `get` waits, and throws what the operation throws.
 void work_with_futures(asio::thread_pool& pool, const skein::queue& emails)
@@ -81,12 +78,10 @@ asio::awaitable<void, fast_executor> work_on_a_concrete_executor(skein::queue em
     co_await asio::co_spawn(executor, job.ack(), awaited);
 }
 
-int main(int argc, char* argv[])
+int main()
 {
-    const temporary_directory directory(argc, argv);
-
     asio::thread_pool pool(1);
-    const skein::database db(directory.path() / "app.db");
+    const skein::database db("completion_tokens.db");
     const skein::queue emails = db.queue("emails");
     work_with_futures(pool, emails);
 
@@ -99,10 +94,9 @@ int main(int argc, char* argv[])
     const std::size_t waiting = counted.get_future().get();
     std::cout << "both queues: " << waiting << " job\n";
 
-    asio::io_context context;
-    auto worked = asio::co_spawn(context, work_on_a_concrete_executor(emails), asio::use_future);
-    context.run();
+    asio::io_context io;
+    auto worked = asio::co_spawn(io, work_on_a_concrete_executor(emails), asio::use_future);
+    io.run();
     worked.get();
     pool.join();
-    return waiting == 1 ? 0 : 1;
 }

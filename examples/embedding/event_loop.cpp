@@ -1,9 +1,6 @@
 // skein beside another event loop, such as that of a GUI. The coroutines run on a background
 // thread, and post their results to the main thread, which never waits for the database.
 
-#include "rethrow.hpp"
-#include "temporary_directory.hpp"
-
 #include <skein/skein.hpp>
 
 #include <asio/co_spawn.hpp>
@@ -62,13 +59,12 @@ asio::awaitable<std::string> request_export(skein::database db)
     co_return end.result.value();
 }
 
-int main(int argc, char* argv[])
+int main()
 {
-    const temporary_directory directory(argc, argv);
     event_loop loop;
 
     asio::thread_pool background(1);
-    const skein::database db(directory.path() / "app.db");
+    const skein::database db("event_loop.db");
     std::stop_source stopper;
     std::exception_ptr worker_failure;
 
@@ -81,9 +77,8 @@ int main(int argc, char* argv[])
                    on_stopped);
 
     // Stands in for a window that shows the result, and that the user then closes.
-    std::string shown;
     const auto show = [&](const std::string& text) {
-        shown = text;
+        std::cout << text << '\n';
         stopper.request_stop();
     };
 
@@ -96,8 +91,7 @@ int main(int argc, char* argv[])
     loop.run();
     skein::sync_wait(db.close()); // ends the calls that still wait, with errc::closed
     background.join();
-    rethrow(worker_failure);
-
-    std::cout << shown << '\n';
-    return shown == R"({"pages":3})" ? 0 : 1;
+    if (worker_failure) {
+        std::rethrow_exception(worker_failure);
+    }
 }

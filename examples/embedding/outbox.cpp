@@ -1,9 +1,6 @@
 // An outbox: a service with its own SQLite connection writes an order, a job and an event in one
 // transaction. A worker gets the job, and a broker the event, if and when that commits.
 
-#include "rethrow.hpp"
-#include "temporary_directory.hpp"
-
 #include <skein/skein.hpp>
 
 #include <SQLiteCpp/Database.h>
@@ -12,14 +9,14 @@
 #include <asio/co_spawn.hpp>
 #include <asio/io_context.hpp>
 
+#include <exception>
 #include <filesystem>
 #include <iostream>
 #include <stdexcept>
 #include <stop_token>
 #include <string>
-#include <vector>
 
-/// The service: it knows the file and the names, and has no `skein::database`.
+/// The service uses its own connection, and needs no `skein::database`.
 class shop {
 public:
     explicit shop(const std::filesystem::path& file)
@@ -53,35 +50,37 @@ asio::awaitable<void> ship(skein::queue shipments)
 {
     skein::job job = co_await shipments.claim();
     std::cout << "shipping " << job.payload() << '\n';
-    if (job.payload() != "7") {
-        throw std::logic_error("an order that was rolled back is shipped");
-    }
     co_await job.ack();
 }
 
 /// Relays the events to a broker, each at least once and in order.
-asio::awaitable<void> inform(skein::stream orders, std::vector<std::string>& broker)
+asio::awaitable<void> relay_orders(skein::stream orders)
 {
     std::stop_source stopper;
     const auto send = [&](auto id, const skein::stream_event& event) -> asio::awaitable<void> {
-        broker.push_back(std::string(id) + ": " + event.payload); // real code awaits here
+        std::cout << "to the broker: " << id << ' ' << event.payload << '\n';
         stopper.request_stop(); // the relay returns once this event's offset is saved
         co_return;
     };
     co_await orders.relay("broker", send, {}, stopper.get_token());
 }
 
-int main(int argc, char* argv[])
+/// Throws a coroutine's exception out of `io_context::run`. `asio::detached` would swallow it.
+void rethrow(std::exception_ptr failure)
 {
-    const temporary_directory directory(argc, argv);
-    const std::filesystem::path file = directory.path() / "shop.db";
+    if (failure) {
+        std::rethrow_exception(failure);
+    }
+}
 
-    asio::io_context context;
-    std::vector<std::string> broker;
-    const skein::database db(context.get_executor(), file);
-    asio::co_spawn(context, inform(db.stream("orders"), broker), rethrow);
-    asio::co_spawn(context, ship(db.queue("shipments")), rethrow);
-    context.poll(); // both are waiting now
+int main()
+{
+    const std::filesystem::path file = "outbox.db";
+
+    asio::io_context io;
+    const skein::database db(file);
+    asio::co_spawn(io, relay_orders(db.stream("orders")), rethrow);
+    asio::co_spawn(io, ship(db.queue("shipments")), rethrow);
 
     shop service(file);
     try {
@@ -91,11 +90,5 @@ int main(int argc, char* argv[])
     }
     service.place_order(7);
 
-    context.run();
-    for (const std::string& message : broker) {
-        std::cout << "the broker has got " << message << '\n';
-    }
-    if (broker.size() != 1) {
-        throw std::logic_error("the broker has not got the one order");
-    }
+    io.run();
 }

@@ -1,15 +1,12 @@
 // A program without coroutines and without an io_context: each call blocks until it is done.
 
-#include "temporary_directory.hpp"
-
 #include <skein/skein.hpp>
 
 #include <iostream>
 
-int main(int argc, char* argv[])
+int main()
 {
-    const temporary_directory directory(argc, argv);
-    const skein::database db(directory.path() / "app.db"); // runs on its own thread
+    const skein::database db("synchronous_program.db"); // runs on its own thread
     const skein::queue emails = db.queue("emails");
 
     skein::sync_wait(emails.enqueue(R"({"to":"ann@example.org"})"));

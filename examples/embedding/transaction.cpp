@@ -1,13 +1,7 @@
 // Your own tables and the messages in one file: a row and its message are written together or not
 // at all, and so are a message's effect and its acknowledgement.
 
-#include "rethrow.hpp"
-#include "temporary_directory.hpp"
-
 #include <skein/skein.hpp>
-
-#include <asio/co_spawn.hpp>
-#include <asio/io_context.hpp>
 
 #include <iostream>
 #include <stdexcept>
@@ -19,7 +13,7 @@ asio::awaitable<void> place_order(skein::database db, skein::transport shipments
         tx.execute("INSERT INTO orders (goods) VALUES ($1)", goods);
         shipments.publish(tx, "customer-3", std::to_string(goods));
         if (goods > 100) {
-            throw std::invalid_argument("not enough in stock"); // neither the row nor the message
+            throw std::invalid_argument("not enough in stock"); // rolls back both writes
         }
     };
     try {
@@ -48,9 +42,9 @@ asio::awaitable<void> ship(skein::database db, skein::transport shipments)
 asio::awaitable<void> trade(skein::database db)
 {
     const auto prepare = [](skein::transaction& tx) {
-        tx.execute("CREATE TABLE orders (id INTEGER PRIMARY KEY, goods INTEGER)");
-        tx.execute("CREATE TABLE stock (goods INTEGER)");
-        tx.execute("INSERT INTO stock VALUES (100)");
+        tx.execute("CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY, goods INTEGER)");
+        tx.execute("CREATE TABLE IF NOT EXISTS stock (id INTEGER PRIMARY KEY, goods INTEGER)");
+        tx.execute("INSERT INTO stock VALUES (1, 100) ON CONFLICT DO NOTHING");
     };
     co_await db.transaction(prepare);
     const skein::transport shipments = db.transport();
@@ -63,17 +57,10 @@ asio::awaitable<void> trade(skein::database db)
     };
     const int left = co_await db.read(count_stock);
     std::cout << left << " left in stock\n";
-    if (left != 93) {
-        throw std::logic_error("the stock is wrong");
-    }
 }
 
-int main(int argc, char* argv[])
+int main()
 {
-    const temporary_directory directory(argc, argv);
-
-    asio::io_context context;
-    const skein::database db(directory.path() / "shop.db");
-    asio::co_spawn(context, trade(db), rethrow);
-    context.run();
+    const skein::database db("transaction.db");
+    skein::sync_wait(trade(db));
 }

@@ -1,8 +1,5 @@
 // CPU-heavy work: a plain function runs on a thread pool, and gives up when its stop token fires.
 
-#include "rethrow.hpp"
-#include "temporary_directory.hpp"
-
 #include <skein/json.hpp>
 #include <skein/skein.hpp>
 
@@ -12,7 +9,7 @@
 
 #include <chrono>
 #include <cstdint>
-#include <cstdlib>
+#include <exception>
 #include <iostream>
 #include <stdexcept>
 #include <stop_token>
@@ -43,7 +40,7 @@ std::int64_t count_primes(std::int64_t limit, const std::stop_token& stop)
     return primes;
 }
 
-asio::awaitable<void> use(skein::database db, std::stop_source stopper)
+asio::awaitable<void> enqueue_and_wait(skein::database db, std::stop_source stopper)
 {
     const skein::queue counts = db.queue("counts");
     const skein::results results = db.results();
@@ -57,12 +54,19 @@ asio::awaitable<void> use(skein::database db, std::stop_source stopper)
     stopper.request_stop();
 }
 
-int main(int argc, char* argv[])
+/// Throws a coroutine's exception out of `io_context::run`. `asio::detached` would swallow it.
+void rethrow(std::exception_ptr failure)
 {
-    const temporary_directory directory(argc, argv);
+    if (failure) {
+        std::rethrow_exception(failure);
+    }
+}
+
+int main()
+{
     asio::thread_pool pool(2);
     asio::io_context io;
-    const skein::database db(directory.path() / "counts.db");
+    const skein::database db("blocking_handler.db");
     const std::stop_source stopper;
 
     const auto handler = skein::blocking(pool, count_primes);
@@ -70,7 +74,6 @@ int main(int argc, char* argv[])
                    skein::run(db.queue("counts"), handler, {.concurrency = 2, .time_limit = 1s},
                               stopper.get_token()),
                    rethrow);
-    asio::co_spawn(io, use(db, stopper), rethrow);
+    asio::co_spawn(io, enqueue_and_wait(db, stopper), rethrow);
     io.run();
-    return EXIT_SUCCESS;
 }

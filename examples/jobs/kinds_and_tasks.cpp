@@ -1,9 +1,6 @@
 // A service with several tasks: a worker for jobs of two kinds, with a middleware that times them,
 // and the schedules. They run together until a signal stops them or one of them fails.
 
-#include "rethrow.hpp"
-#include "temporary_directory.hpp"
-
 #include <skein/json.hpp>
 #include <skein/skein.hpp>
 
@@ -14,6 +11,7 @@
 #include <chrono>
 #include <csignal>
 #include <cstdint>
+#include <exception>
 #include <functional>
 #include <iostream>
 #include <memory>
@@ -82,7 +80,7 @@ const auto timed = [](skein::job& job, const auto& next) -> asio::awaitable<void
     co_await next();
 };
 
-asio::awaitable<void> use(skein::database db)
+asio::awaitable<void> enqueue_and_wait(skein::database db)
 {
     const skein::queue work = db.queue("work");
     const email outgoing{"ann@example.org"};
@@ -96,11 +94,18 @@ asio::awaitable<void> use(skein::database db)
     std::raise(SIGTERM); // as an administrator would
 }
 
-int main(int argc, char* argv[])
+/// Throws a coroutine's exception out of `io_context::run`. `asio::detached` would swallow it.
+void rethrow(std::exception_ptr failure)
 {
-    const temporary_directory directory(argc, argv);
+    if (failure) {
+        std::rethrow_exception(failure);
+    }
+}
+
+int main()
+{
     asio::io_context io;
-    const skein::database db(directory.path() / "app.db");
+    const skein::database db("kinds_and_tasks.db");
 
     const auto bill = std::bind_front(&accountant::bill, std::make_shared<accountant>());
     const auto by_kind = skein::handlers(deliver, bill);
@@ -114,6 +119,6 @@ int main(int argc, char* argv[])
     signals.async_wait([&](asio::error_code, int) { tasks.request_stop(); });
 
     asio::co_spawn(io, tasks.join(), rethrow);
-    asio::co_spawn(io, use(db), rethrow);
+    asio::co_spawn(io, enqueue_and_wait(db), rethrow);
     io.run();
 }

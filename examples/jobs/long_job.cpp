@@ -1,9 +1,6 @@
 // A long job: it reads its tenant from its headers, reports progress, and resumes from its
 // checkpoint after a failed attempt.
 
-#include "rethrow.hpp"
-#include "temporary_directory.hpp"
-
 #include <skein/json.hpp>
 #include <skein/skein.hpp>
 
@@ -11,7 +8,8 @@
 #include <asio/io_context.hpp>
 
 #include <chrono>
-#include <cstdlib>
+#include <cstdint>
+#include <exception>
 #include <iostream>
 #include <optional>
 #include <stdexcept>
@@ -21,7 +19,7 @@
 using namespace std::chrono_literals;
 
 // The first attempt fails at the fourth of five pages. The second one resumes there.
-asio::awaitable<void> import(skein::job& job)
+asio::awaitable<void> import_pages(skein::job& job)
 {
     constexpr int pages = 5;
     for (int page = job.checkpoint<int>().value_or(0); page < pages; ++page) {
@@ -33,21 +31,21 @@ asio::awaitable<void> import(skein::job& job)
         const int done = page + 1;
         const bool is_ours = co_await job.save_checkpoint(done);
         if (!is_ours) {
-            co_return; // another worker has it now
+            co_return; // another worker has the job now
         }
     }
 }
 
-// Any process that uses the database can do this.
+// Any process that uses the database can follow the progress of a job.
 asio::awaitable<void> follow(skein::results results, std::int64_t id)
 {
     std::optional<skein::job_progress> progress;
     while ((progress = co_await results.next_progress(id, progress))) {
-        std::cout << "at least " << progress->fraction * 100 << " % are done\n";
+        std::cout << "at least " << progress->fraction * 100 << " % done\n";
     }
 }
 
-asio::awaitable<void> use(skein::database db, std::stop_source& stopper)
+asio::awaitable<void> start_import(skein::database db, std::stop_source& stopper)
 {
     const skein::queue imports = db.queue("imports");
     const skein::headers metadata{{"tenant", "7"}};
@@ -56,17 +54,23 @@ asio::awaitable<void> use(skein::database db, std::stop_source& stopper)
     stopper.request_stop();
 }
 
-int main(int argc, char* argv[])
+/// Throws a coroutine's exception out of `io_context::run`. `asio::detached` would swallow it.
+void rethrow(std::exception_ptr failure)
 {
-    const temporary_directory directory(argc, argv);
+    if (failure) {
+        std::rethrow_exception(failure);
+    }
+}
+
+int main()
+{
     asio::io_context io;
-    const skein::database db(directory.path() / "imports.db");
+    const skein::database db("long_job.db");
     std::stop_source stopper;
-    asio::co_spawn(
-        io,
-        skein::run(db.queue("imports"), import, {.backoff = {.initial = 1s}}, stopper.get_token()),
-        rethrow);
-    asio::co_spawn(io, use(db, stopper), rethrow);
+    asio::co_spawn(io,
+                   skein::run(db.queue("imports"), import_pages, {.backoff = {.initial = 1s}},
+                              stopper.get_token()),
+                   rethrow);
+    asio::co_spawn(io, start_import(db, stopper), rethrow);
     io.run();
-    return EXIT_SUCCESS;
 }

@@ -1,5 +1,5 @@
 // An order from payment to shipping, as a saga: one coroutine that refunds if it cannot finish, and
-// that may outlive any number of processes. 29_workflow.cpp runs it.
+// that may outlive any number of processes. workflow.cpp runs it.
 
 #pragma once
 

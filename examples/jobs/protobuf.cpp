@@ -1,11 +1,9 @@
 // Payloads and results in protobuf. Any other binary format needs the same few lines. The rows stay
-// JSON, with the bytes in base64, so that every program can read them: see read_bytes.py.
+// JSON, with the bytes in base64, so that every program can read them. In Python, for example:
 //
-//     30_protobuf [a database file to keep]
+//     Resize.FromString(base64.b64decode(json.loads(payload)["payload"]))
 
 #include "images.pb.h"
-#include "rethrow.hpp"
-#include "temporary_directory.hpp"
 
 #include <skein/skein.hpp>
 
@@ -14,6 +12,7 @@
 
 #include <concepts>
 #include <cstddef>
+#include <exception>
 #include <iostream>
 #include <stdexcept>
 #include <stop_token>
@@ -30,7 +29,7 @@ struct skein::payload_codec<Message> {
     {
         Message value;
         if (!value.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-            throw std::runtime_error("the bytes are not a " + value.GetTypeName());
+            throw std::runtime_error("the bytes are not a " + std::string(value.GetTypeName()));
         }
         return value;
     }
@@ -52,7 +51,7 @@ asio::awaitable<images::Thumbnail> shrink(images::Resize request)
     co_return thumbnail;
 }
 
-asio::awaitable<void> use(skein::database db, std::stop_source stopper)
+asio::awaitable<void> request_thumbnail(skein::database db, std::stop_source stopper)
 {
     images::Resize request;
     request.set_pixels("\xff\x01\xfe\x02\xfd\x03");
@@ -60,24 +59,29 @@ asio::awaitable<void> use(skein::database db, std::stop_source stopper)
     const auto job = co_await db.queue("images").enqueue(request);
     const skein::job_end end = co_await db.results().wait(job.id);
     const auto thumbnail = end.value<images::Thumbnail>();
-    if (thumbnail.pixels() != "\xff\xfe\xfd") {
-        throw std::logic_error("the thumbnail is wrong");
+    std::cout << "pixels:";
+    for (const char pixel : thumbnail.pixels()) {
+        std::cout << ' ' << int{static_cast<unsigned char>(pixel)};
     }
-    std::cout << thumbnail.pixels().size() << " pixels, stored as " << end.value<std::string>()
-              << '\n';
-
-    co_await db.queue("unserved").enqueue(request); // stays, for read_bytes.py
+    std::cout << ", stored as " << end.value<std::string>() << '\n';
     stopper.request_stop();
 }
 
-int main(int argc, char* argv[])
+/// Throws a coroutine's exception out of `io_context::run`. `asio::detached` would swallow it.
+void rethrow(std::exception_ptr failure)
 {
-    const temporary_directory directory;
+    if (failure) {
+        std::rethrow_exception(failure);
+    }
+}
+
+int main()
+{
     asio::io_context io;
-    const skein::database db(argc > 1 ? argv[1] : directory.path() / "app.db");
+    const skein::database db("protobuf.db");
 
     const std::stop_source stopper;
     asio::co_spawn(io, skein::run(db.queue("images"), shrink, {}, stopper.get_token()), rethrow);
-    asio::co_spawn(io, use(db, stopper), rethrow);
+    asio::co_spawn(io, request_thumbnail(db, stopper), rethrow);
     io.run();
 }

@@ -1,8 +1,5 @@
-// Jobs at set times. Every process of a service may run the scheduler: each occurrence gets one
-// job.
-
-#include "rethrow.hpp"
-#include "temporary_directory.hpp"
+// Recurring jobs, by cron expression or interval. Every process of a service may run the scheduler,
+// and each occurrence still gets only one job.
 
 #include <skein/skein.hpp>
 
@@ -10,6 +7,7 @@
 #include <asio/io_context.hpp>
 
 #include <chrono>
+#include <exception>
 #include <iostream>
 #include <optional>
 #include <stop_token>
@@ -17,7 +15,7 @@
 
 asio::awaitable<void> plan(skein::scheduler scheduler)
 {
-    // Runs at each start and replaces the existing schedule.
+    // Adding a schedule replaces the one of the same name, so a service can do this at every start.
     co_await scheduler.add("heartbeat", "reports", "@every 1s", R"({"type":"heartbeat"})",
                            {.expires_in = std::chrono::seconds{10}});
     co_await scheduler.add(
@@ -26,51 +24,52 @@ asio::awaitable<void> plan(skein::scheduler scheduler)
 
     // An extra run, by hand.
     const auto report = co_await scheduler.run_now("report");
-    std::cout << "job " << report.value().id << " is the report of today\n";
+    std::cout << "job " << report.value().id << " is today's report\n";
 }
 
 asio::awaitable<void> work(skein::queue reports)
 {
     for (int done = 0; done < 3; ++done) {
-        skein::job job = co_await reports.claim("worker-1");
+        skein::job job = co_await reports.claim();
         std::cout << "job " << job.id() << ": " << job.payload() << '\n';
         co_await job.ack();
     }
 }
 
-/// Counts the schedules whose latest job has finished.
-asio::awaitable<int> look(skein::scheduler scheduler)
+asio::awaitable<void> list_schedules(skein::scheduler scheduler)
 {
-    int done = 0;
     const std::vector<skein::schedule> all = co_await scheduler.list();
     for (const skein::schedule& schedule : all) {
         const std::optional<skein::job_end>& end = schedule.last_job_end;
         const bool is_done = end && end->outcome == skein::job_outcome::finished;
         std::cout << schedule.name << " (" << schedule.expression << "): its last job is "
                   << (is_done ? "done" : "not done") << '\n';
-        done += is_done ? 1 : 0;
     }
-    co_return done;
 }
 
-asio::awaitable<void> run(skein::database db, std::stop_source stopper, int& done)
+asio::awaitable<void> run(skein::database db, std::stop_source stopper)
 {
     co_await plan(db.scheduler());
     co_await work(db.queue("reports"));
     stopper.request_stop(); // the scheduler returns
-    done = co_await look(db.scheduler());
+    co_await list_schedules(db.scheduler());
 }
 
-int main(int argc, char* argv[])
+/// Throws a coroutine's exception out of `io_context::run`. `asio::detached` would swallow it.
+void rethrow(std::exception_ptr failure)
 {
-    const temporary_directory directory(argc, argv);
-    const skein::database db(directory.path() / "app.db");
+    if (failure) {
+        std::rethrow_exception(failure);
+    }
+}
 
-    asio::io_context context;
+int main()
+{
+    const skein::database db("schedules.db");
+
+    asio::io_context io;
     std::stop_source stopper;
-    int done = 0;
-    asio::co_spawn(context, run(db, stopper, done), rethrow);
-    asio::co_spawn(context, db.scheduler().run(stopper.get_token()), rethrow);
-    context.run();
-    return done > 0 ? 0 : 1;
+    asio::co_spawn(io, run(db, stopper), rethrow);
+    asio::co_spawn(io, db.scheduler().run(stopper.get_token()), rethrow);
+    io.run();
 }

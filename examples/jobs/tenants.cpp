@@ -1,21 +1,14 @@
 // Tenants that take turns, under limits that the database stores, and bounded queues.
 
-#include "rethrow.hpp"
-#include "temporary_directory.hpp"
-
 #include <skein/skein.hpp>
 
-#include <asio/co_spawn.hpp>
-#include <asio/io_context.hpp>
-
 #include <chrono>
-#include <cstdlib>
 #include <iostream>
 #include <optional>
 
 using namespace std::chrono_literals;
 
-/// Any process may do this at any time. `skein configure` and the dashboard do the same.
+/// Any process may change the limits at any time, and so may `skein configure` and the dashboard.
 asio::awaitable<void> set_limits(skein::queue exports)
 {
     // Eight exports at once, and two for each tenant.
@@ -45,7 +38,7 @@ asio::awaitable<void> work(skein::queue exports)
     std::cout << counts.held << " exports wait for a permit\n";
 }
 
-asio::awaitable<void> bound(skein::database db)
+asio::awaitable<void> bound_queues(skein::database db)
 {
     // Back-pressure: producers wait while the queue holds 10,000 jobs or 50 MB.
     const skein::queue imports = db.queue("imports");
@@ -68,15 +61,11 @@ asio::awaitable<void> show(skein::database db)
     co_await set_limits(exports);
     co_await enqueue(exports);
     co_await work(exports);
-    co_await bound(db);
+    co_await bound_queues(db);
 }
 
-int main(int argc, char* argv[])
+int main()
 {
-    const temporary_directory directory(argc, argv);
-    asio::io_context context;
-    const skein::database db(directory.path() / "tenants.db");
-    asio::co_spawn(context, show(db), rethrow);
-    context.run();
-    return EXIT_SUCCESS;
+    const skein::database db("tenants.db");
+    skein::sync_wait(show(db));
 }

@@ -1,9 +1,6 @@
 // A rate limit for each host. Jobs that wait for a permit hold no slot, so the backlog of one
 // host does not delay another, even with a single slot.
 
-#include "rethrow.hpp"
-#include "temporary_directory.hpp"
-
 #include <skein/json.hpp>
 #include <skein/skein.hpp>
 
@@ -12,7 +9,7 @@
 
 #include <chrono>
 #include <cstdint>
-#include <cstdlib>
+#include <exception>
 #include <iostream>
 #include <stop_token>
 #include <string>
@@ -54,15 +51,21 @@ asio::awaitable<void> crawl(skein::database db, std::stop_source stopper)
     stopper.request_stop();
 }
 
-int main(int argc, char* argv[])
+/// Throws a coroutine's exception out of `io_context::run`. `asio::detached` would swallow it.
+void rethrow(std::exception_ptr failure)
 {
-    const temporary_directory directory(argc, argv);
+    if (failure) {
+        std::rethrow_exception(failure);
+    }
+}
+
+int main()
+{
     asio::io_context io;
-    const skein::database db(directory.path() / "crawler.db");
+    const skein::database db("throttled_worker.db");
     const std::stop_source stopper;
 
     asio::co_spawn(io, work(db, stopper.get_token()), rethrow);
     asio::co_spawn(io, crawl(db, stopper), rethrow);
     io.run();
-    return EXIT_SUCCESS;
 }

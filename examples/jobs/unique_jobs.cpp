@@ -1,16 +1,10 @@
-// Unique keys: debounce and throttle. Queue control: pause, change, request a stop.
-
-#include "rethrow.hpp"
-#include "temporary_directory.hpp"
+// Unique jobs: a key prevents duplicates, which lets you debounce or throttle work.
 
 #include <skein/skein.hpp>
 
-#include <asio/co_spawn.hpp>
-#include <asio/io_context.hpp>
-
 #include <chrono>
-#include <cstdlib>
 #include <iostream>
+#include <string_view>
 
 using namespace std::chrono_literals;
 
@@ -48,35 +42,14 @@ asio::awaitable<void> throttle(skein::queue reminders)
     }
 }
 
-asio::awaitable<void> control(skein::queue emails)
-{
-    const auto email = co_await emails.enqueue(R"("hello")");
-    co_await emails.pause(); // for all processes, until `resume`
-    const auto nothing = co_await emails.try_claim();
-    std::cout << "claimed while paused: " << (nothing ? "a job" : "nothing") << '\n';
-    co_await emails.change(email.id, {.payload = R"("hello again")", .priority = 5});
-    co_await emails.resume();
-
-    skein::job running = co_await emails.claim();
-    co_await emails.request_stop(running.id()); // from any process
-    co_await running.extend(60s);               // the heartbeat of its worker
-    std::cout << running.payload() << (running.stop_requested() ? " was asked to stop\n" : "\n");
-    co_await running.ack();
-}
-
 asio::awaitable<void> show(skein::database db)
 {
     co_await debounce(db.queue("indexing"));
     co_await throttle(db.queue("reminders"));
-    co_await control(db.queue("emails"));
 }
 
-int main(int argc, char* argv[])
+int main()
 {
-    const temporary_directory directory(argc, argv);
-    asio::io_context context;
-    const skein::database db(directory.path() / "keys.db");
-    asio::co_spawn(context, show(db), rethrow);
-    context.run();
-    return EXIT_SUCCESS;
+    const skein::database db("unique_jobs.db");
+    skein::sync_wait(show(db));
 }

@@ -1,8 +1,5 @@
-// A worker as a service runs it: parallel handlers, retries, and a stop by SIGTERM that leaves
-// nothing half done.
-
-#include "rethrow.hpp"
-#include "temporary_directory.hpp"
+// A worker as a service runs it: concurrent handlers, results, retries, dead letters, and a
+// graceful shutdown on SIGTERM.
 
 #include <skein/json.hpp>
 #include <skein/skein.hpp>
@@ -13,6 +10,7 @@
 
 #include <chrono>
 #include <csignal>
+#include <exception>
 #include <iostream>
 #include <stdexcept>
 #include <stop_token>
@@ -36,7 +34,6 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(receipt, text)
 // The return value is the job's result, stored in the commit that removes the job.
 asio::awaitable<receipt> deliver(skein::job& job, email outgoing)
 {
-    co_await asio::this_coro::executor; // a real handler would call a server here
     if (outgoing.to.empty()) {
         throw skein::permanent_failure("nobody to send it to"); // a dead letter at once
     }
@@ -46,7 +43,7 @@ asio::awaitable<receipt> deliver(skein::job& job, email outgoing)
     co_return receipt{"attempt " + std::to_string(job.attempt()) + ": sent to " + outgoing.to};
 }
 
-asio::awaitable<void> use(skein::database db)
+asio::awaitable<void> send_greetings(skein::database db)
 {
     const skein::queue emails = db.queue("emails");
     for (const char* name : {"ann@example.org", "ben@example.org", ""}) {
@@ -60,15 +57,20 @@ asio::awaitable<void> use(skein::database db)
     std::raise(SIGTERM); // as an administrator or a system shutdown would
 }
 
-int main(int argc, char* argv[])
+/// Throws a coroutine's exception out of `io_context::run`. `asio::detached` would swallow it.
+void rethrow(std::exception_ptr failure)
 {
-    const temporary_directory directory(argc, argv);
+    if (failure) {
+        std::rethrow_exception(failure);
+    }
+}
 
+int main()
+{
     asio::io_context io;
-    const skein::database db(directory.path() / "app.db");
+    const skein::database db("worker.db");
 
-    // The first signal requests a stop, from any thread; `run` returns once its handlers have
-    // ended.
+    // After a signal, `run` claims no more jobs, and returns once its handlers have ended.
     std::stop_source stopper;
     asio::signal_set signals(io, SIGINT, SIGTERM);
     signals.async_wait([&](asio::error_code, int) { stopper.request_stop(); });
@@ -79,7 +81,7 @@ int main(int argc, char* argv[])
                                         .result_ttl = 1h};
     asio::co_spawn(io, skein::run(db.queue("emails"), deliver, options, stopper.get_token()),
                    rethrow);
-    asio::co_spawn(io, use(db), rethrow);
+    asio::co_spawn(io, send_greetings(db), rethrow);
 
     std::vector<std::jthread> threads;
     for (int i = 0; i < 4; ++i) {

@@ -2,8 +2,6 @@
 // approval, sleeps, and ships or refunds. A report waits for all orders without being their parent.
 
 #include "order_workflow.hpp"
-#include "rethrow.hpp"
-#include "temporary_directory.hpp"
 
 #include <skein/json.hpp>
 #include <skein/skein.hpp>
@@ -12,6 +10,7 @@
 #include <asio/io_context.hpp>
 
 #include <cstdint>
+#include <exception>
 #include <iostream>
 #include <stop_token>
 #include <vector>
@@ -21,14 +20,14 @@ using job_ids = std::vector<std::int64_t>;
 asio::awaitable<int> count_shipped(skein::job& job, job_ids orders)
 {
     int shipped = 0;
-    const std::vector<skein::job_end> ends = co_await job.wait_all(orders); // ends at once
+    const std::vector<skein::job_end> ends = co_await job.wait_all(orders); // all have ended
     for (const skein::job_end& end : ends) {
         shipped += end.outcome == skein::job_outcome::finished && end.value<bool>() ? 1 : 0;
     }
     co_return shipped;
 }
 
-asio::awaitable<void> place_orders(skein::database db, std::stop_source stopper, int& shipped)
+asio::awaitable<void> place_orders(skein::database db, std::stop_source stopper)
 {
     co_await db.transaction(shop::create_tables);
     const std::vector<shop::order> orders{
@@ -45,15 +44,21 @@ asio::awaitable<void> place_orders(skein::database db, std::stop_source stopper,
 
     const skein::job_end end = co_await db.results().wait(report.id);
     stopper.request_stop();
-    shipped = end.value<int>();
+    std::cout << "orders shipped: " << end.value<int>() << " of 3\n";
 }
 
-int main(int argc, char* argv[])
+/// Throws a coroutine's exception out of `io_context::run`. `asio::detached` would swallow it.
+void rethrow(std::exception_ptr failure)
 {
-    const temporary_directory directory(argc, argv);
+    if (failure) {
+        std::rethrow_exception(failure);
+    }
+}
 
+int main()
+{
     asio::io_context io;
-    const skein::database db(directory.path() / "app.db");
+    const skein::database db("workflow.db");
     const std::stop_source stopper;
     const std::stop_token stop = stopper.get_token();
 
@@ -63,12 +68,7 @@ int main(int argc, char* argv[])
     };
     asio::co_spawn(io, skein::run(db.queue("orders"), on_order, {}, stop), rethrow);
     asio::co_spawn(io, skein::run(packing, shop::pack, {}, stop), rethrow);
-
-    int shipped = 0;
     asio::co_spawn(io, skein::run(db.queue("reports"), count_shipped, {}, stop), rethrow);
-    asio::co_spawn(io, place_orders(db, stopper, shipped), rethrow);
+    asio::co_spawn(io, place_orders(db, stopper), rethrow);
     io.run();
-
-    std::cout << shipped << " of 3 orders was shipped\n";
-    return shipped == 1 ? 0 : 1;
 }

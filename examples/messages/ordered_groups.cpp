@@ -1,13 +1,11 @@
 // Messages are published to a group, wait in a file, and are claimed in order.
 
-#include "rethrow.hpp"
-#include "temporary_directory.hpp"
-
 #include <skein/skein.hpp>
 
 #include <asio/co_spawn.hpp>
 #include <asio/io_context.hpp>
 
+#include <exception>
 #include <iostream>
 
 asio::awaitable<void> publish(skein::transport orders)
@@ -25,13 +23,19 @@ asio::awaitable<void> work(skein::transport orders)
     }
 }
 
-int main(int argc, char* argv[])
+/// Throws a coroutine's exception out of `io_context::run`. `asio::detached` would swallow it.
+void rethrow(std::exception_ptr failure)
 {
-    const temporary_directory directory(argc, argv);
+    if (failure) {
+        std::rethrow_exception(failure);
+    }
+}
 
-    asio::io_context context;
-    const skein::database db(directory.path() / "orders.db");
-    asio::co_spawn(context, work(db.transport()), rethrow);
-    asio::co_spawn(context, publish(db.transport()), rethrow);
-    context.run();
+int main()
+{
+    asio::io_context io;
+    const skein::database db("ordered_groups.db");
+    asio::co_spawn(io, work(db.transport()), rethrow);
+    asio::co_spawn(io, publish(db.transport()), rethrow);
+    io.run();
 }

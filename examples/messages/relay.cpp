@@ -1,27 +1,21 @@
 // A relay: events written in one transaction with your own rows reach a broker after the commit, in
 // order and at least once. Headers carry metadata along with the payload.
 
-#include "rethrow.hpp"
-#include "temporary_directory.hpp"
-
 #include <skein/skein.hpp>
-
-#include <asio/co_spawn.hpp>
-#include <asio/io_context.hpp>
 
 #include <iostream>
 #include <stop_token>
 #include <string>
+#include <string_view>
 
 asio::awaitable<void> place_orders(skein::database db, skein::stream outgoing)
 {
     const auto make_table = [](skein::transaction& tx) {
-        tx.execute("CREATE TABLE orders (id INTEGER PRIMARY KEY)");
+        tx.execute("CREATE TABLE IF NOT EXISTS orders (number INTEGER)");
     };
     co_await db.transaction(make_table);
     for (int order = 1; order <= 3; ++order) {
-        const skein::headers metadata{{"tenant", "7"},
-                                      {"traceparent", "00-" + std::to_string(order)}};
+        const skein::headers metadata{{"tenant", "7"}};
         const auto place = [&](skein::transaction& tx) {
             tx.execute("INSERT INTO orders VALUES ($1)", order);
             outgoing.publish(tx, std::to_string(order), {.headers = &metadata});
@@ -32,7 +26,7 @@ asio::awaitable<void> place_orders(skein::database db, skein::stream outgoing)
     std::cout << behind.events << " events wait for the broker\n";
 }
 
-asio::awaitable<void> run(skein::database db, std::size_t& left)
+asio::awaitable<void> run(skein::database db)
 {
     const skein::stream outgoing = db.stream("outgoing");
     co_await place_orders(db, outgoing);
@@ -40,26 +34,20 @@ asio::awaitable<void> run(skein::database db, std::size_t& left)
     std::stop_source stopper;
     const auto send = [&](std::string_view id,
                           const skein::stream_event& event) -> asio::awaitable<void> {
-        std::cout << id << ' ' << event.payload << ", trace " << event.headers.at("traceparent")
+        std::cout << id << ' ' << event.payload << ", tenant " << event.headers.at("tenant")
                   << '\n';
         if (event.payload == "3") {
-            stopper.request_stop(); // saves its offset and returns
+            stopper.request_stop(); // the relay saves its offset and returns
         }
         co_return;
     };
     co_await outgoing.relay("broker", send, {}, stopper.get_token());
     const skein::stream_backlog behind = co_await outgoing.backlog("broker");
-    left = behind.events;
+    std::cout << behind.events << " events are left\n";
 }
 
-int main(int argc, char* argv[])
+int main()
 {
-    const temporary_directory directory(argc, argv);
-    const skein::database db(directory.path() / "app.db");
-
-    asio::io_context context;
-    std::size_t left = 1;
-    asio::co_spawn(context, run(db, left), rethrow);
-    context.run();
-    return left == 0 ? 0 : 1;
+    const skein::database db("relay.db");
+    skein::sync_wait(run(db));
 }

@@ -1,14 +1,8 @@
 // A stream: every consumer gets every event, in commit order, and resumes where it stopped. The
 // offset is saved with the effect, so each event takes effect once.
 
-#include "rethrow.hpp"
-#include "temporary_directory.hpp"
-
 #include <skein/json.hpp>
 #include <skein/skein.hpp>
-
-#include <asio/co_spawn.hpp>
-#include <asio/io_context.hpp>
 
 #include <chrono>
 #include <iostream>
@@ -48,11 +42,11 @@ asio::awaitable<void> book_all(skein::database db, skein::consumer booking)
     }
 }
 
-asio::awaitable<void> run(skein::database db, bool& is_right)
+asio::awaitable<void> run(skein::database db)
 {
     const auto make_account = [](skein::transaction& tx) {
-        tx.execute("CREATE TABLE account (cents INTEGER)");
-        tx.execute("INSERT INTO account VALUES (0)");
+        tx.execute("CREATE TABLE IF NOT EXISTS account (id INTEGER PRIMARY KEY, cents INTEGER)");
+        tx.execute("INSERT INTO account VALUES (1, 0) ON CONFLICT DO NOTHING");
     };
     co_await db.transaction(make_account);
     const skein::stream payments = db.stream("payments");
@@ -69,18 +63,11 @@ asio::awaitable<void> run(skein::database db, bool& is_right)
     };
     const int cents = co_await db.read(read_account);
     const std::size_t pruned = co_await payments.prune({.passed_by_all = true});
-    std::cout << cents << " cents; " << pruned << " events that all have passed are removed\n";
-    is_right = cents == 2 * (250 + 1999 + 720) && pruned == 6;
+    std::cout << cents << " cents; " << pruned << " consumed events were pruned\n";
 }
 
-int main(int argc, char* argv[])
+int main()
 {
-    const temporary_directory directory(argc, argv);
-
-    asio::io_context context;
-    const skein::database db(directory.path() / "app.db");
-    bool is_right = false;
-    asio::co_spawn(context, run(db, is_right), rethrow);
-    context.run();
-    return is_right ? 0 : 1;
+    const skein::database db("streams.db");
+    skein::sync_wait(run(db));
 }

@@ -1,6 +1,6 @@
 // The dashboard inside a service that has an HTTP server already: http://127.0.0.1:8080/queues/
 //
-//     27_dashboard [port]
+//     example_dashboard [port]
 
 #include <skein/skein.hpp>
 #include <skein/web/dashboard.hpp>
@@ -19,7 +19,7 @@ int main(int argc, char* argv[])
 {
     const int port = argc > 1 ? std::atoi(argv[1]) : 8080;
     asio::io_context io;
-    const skein::database db{"shop.db"};
+    const skein::database db{"dashboard.db"};
     skein::sync_wait(db.queue("emails").enqueue(R"({"to":"ann@example.org"})"));
 
     const skein::web::dashboard queues(io.get_executor(), db);

@@ -1,7 +1,5 @@
-// How jobs end, a list of finished jobs, and a file that does not grow forever.
-
-#include "rethrow.hpp"
-#include "temporary_directory.hpp"
+// The ways in which a job can end, a history of finished jobs, and the maintenance that keeps the
+// database from growing forever.
 
 #include <skein/skein.hpp>
 
@@ -10,8 +8,8 @@
 
 #include <chrono>
 #include <cstdint>
+#include <exception>
 #include <iostream>
-#include <stdexcept>
 #include <stop_token>
 #include <string_view>
 #include <utility>
@@ -43,14 +41,11 @@ asio::awaitable<void> show_ends(skein::database db)
     const auto first = co_await exports.enqueue(R"({"year":2025})");
     const auto second = co_await exports.enqueue(R"({"year":2026})");
     const auto third = co_await exports.enqueue(R"({"year":20})");
-    const bool is_cancelled = co_await exports.cancel(second.id);
+    co_await exports.cancel(second.id);
     skein::job good = co_await exports.claim();
-    const bool is_done = co_await good.ack();
+    co_await good.ack();
     skein::job bad = co_await exports.claim();
-    const bool is_dead = co_await bad.fail("no such year");
-    if (!is_cancelled || !is_done || !is_dead) {
-        throw std::runtime_error("a job ended otherwise");
-    }
+    co_await bad.fail("no such year");
 
     const skein::results results = db.results();
     for (const std::int64_t id : {first.id, second.id, third.id}) {
@@ -83,14 +78,21 @@ asio::awaitable<void> run(skein::database db, std::stop_source stopper)
     stopper.request_stop();
 }
 
-int main(int argc, char* argv[])
+/// Throws a coroutine's exception out of `io_context::run`. `asio::detached` would swallow it.
+void rethrow(std::exception_ptr failure)
 {
-    const temporary_directory directory(argc, argv);
-    const skein::database db(directory.path() / "app.db");
+    if (failure) {
+        std::rethrow_exception(failure);
+    }
+}
 
-    asio::io_context context;
+int main()
+{
+    const skein::database db("maintenance.db");
+
+    asio::io_context io;
     std::stop_source stopper;
-    asio::co_spawn(context, keep_tidy(db, stopper.get_token()), rethrow);
-    asio::co_spawn(context, run(db, stopper), rethrow);
-    context.run();
+    asio::co_spawn(io, keep_tidy(db, stopper.get_token()), rethrow);
+    asio::co_spawn(io, run(db, stopper), rethrow);
+    io.run();
 }

@@ -1,16 +1,11 @@
-// Metrics: an observer counts what the database does with prometheus-cpp, and prints it.
+// Metrics: an observer records what the database does in prometheus-cpp.
 
 #include "prometheus_observer.hpp"
-#include "rethrow.hpp"
-#include "temporary_directory.hpp"
 
 #include <skein/json.hpp>
 #include <skein/skein.hpp>
 
-#include <SQLiteCpp/SQLiteCpp.h>
-#include <asio/co_spawn.hpp>
-#include <asio/io_context.hpp>
-
+#include <chrono>
 #include <iostream>
 #include <memory>
 
@@ -35,33 +30,18 @@ asio::awaitable<void> work(skein::queue emails)
     }
 }
 
-/// Reading many rows would block everybody else, so it runs on its own thread.
-asio::awaitable<void> report(skein::database db)
-{
-    const auto longest_payload = [](const SQLite::Database& file) {
-        SQLite::Statement find(file, "SELECT max(length(payload)) FROM _honker_dead");
-        return find.executeStep() ? find.getColumn(0).getInt() : 0;
-    };
-    const int length = co_await db.read_long(longest_payload);
-    std::cout << "# the longest dead letter has " << length << " bytes\n";
-}
-
 asio::awaitable<void> run(skein::database db)
 {
     const skein::queue emails = db.queue("emails");
     co_await enqueue(emails);
     co_await work(emails);
-    co_await report(db);
+    co_await db.close();
 }
 
-int main(int argc, char* argv[])
+int main()
 {
-    const temporary_directory directory(argc, argv);
-
     const auto metrics = std::make_shared<prometheus_observer>();
-    asio::io_context context;
-    const skein::database db(directory.path() / "app.db", {.observer = metrics});
-    asio::co_spawn(context, run(db), rethrow);
-    context.run();
+    const skein::database db("metrics.db", {.observer = metrics});
+    skein::sync_wait(run(db));
     std::cout << metrics->text(); // a server answers GET /metrics with this
 }

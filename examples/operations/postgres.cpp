@@ -1,9 +1,7 @@
 // A worker on PostgreSQL, for services that have outgrown one host. Only two things differ from
 // SQLite: the line that opens the database, and the definitions of your own tables.
 //
-//     SKEIN_SERVER="host=db.internal dbname=app" 26_postgres
-
-#include "rethrow.hpp"
+//     SKEIN_SERVER="host=db.internal dbname=app" example_postgres
 
 #include <skein/json.hpp>
 #include <skein/skein.hpp>
@@ -14,6 +12,7 @@
 #include <chrono>
 #include <cstdint>
 #include <cstdlib>
+#include <exception>
 #include <iostream>
 #include <stop_token>
 #include <string>
@@ -32,11 +31,10 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(delivery, text)
 
 asio::awaitable<delivery> deliver(email outgoing)
 {
-    co_await asio::this_coro::executor; // a real handler would call an email server here
     co_return delivery{"sent to " + outgoing.to};
 }
 
-/// Writes an order and the job for its receipt, both or neither. Returns the job.
+/// Writes an order and the job for its receipt, both or neither. Returns the job's id.
 asio::awaitable<std::int64_t> order(skein::database db, skein::queue emails, email receipt)
 {
     const auto place = [&](skein::transaction& tx) {
@@ -48,7 +46,7 @@ asio::awaitable<std::int64_t> order(skein::database db, skein::queue emails, ema
 }
 
 /// Any host may enqueue, any host may do the work, and any host may wait for the result.
-asio::awaitable<void> use(skein::database db, std::stop_source& stopper)
+asio::awaitable<void> place_orders(skein::database db, std::stop_source& stopper)
 {
     const auto prepare = [](skein::transaction& tx) {
         tx.execute("CREATE TABLE IF NOT EXISTS orders (customer TEXT)");
@@ -62,6 +60,14 @@ asio::awaitable<void> use(skein::database db, std::stop_source& stopper)
         std::cout << "job " << job << ": " << end.value<delivery>().text << '\n';
     }
     stopper.request_stop();
+}
+
+/// Throws a coroutine's exception out of `io_context::run`. `asio::detached` would swallow it.
+void rethrow(std::exception_ptr failure)
+{
+    if (failure) {
+        std::rethrow_exception(failure);
+    }
 }
 
 int main()
@@ -78,6 +84,6 @@ int main()
     const skein::worker_options options{.concurrency = 20, .result_ttl = 1h};
     asio::co_spawn(io, skein::run(db.queue("emails"), deliver, options, stopper.get_token()),
                    rethrow);
-    asio::co_spawn(io, use(db, stopper), rethrow);
+    asio::co_spawn(io, place_orders(db, stopper), rethrow);
     io.run();
 }

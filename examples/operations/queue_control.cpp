@@ -1,18 +1,15 @@
-// Filtered lists of jobs, page by page, and operations on all jobs that a filter selects.
-
-#include "rethrow.hpp"
-#include "temporary_directory.hpp"
+// Controlling a queue: listing jobs page by page; cancelling, changing or redriving all jobs that
+// match a filter; pausing the queue; and asking a running job to stop.
 
 #include <skein/skein.hpp>
 
-#include <asio/co_spawn.hpp>
-#include <asio/io_context.hpp>
-
-#include <cstdlib>
+#include <chrono>
 #include <iostream>
 #include <optional>
 #include <string>
 #include <vector>
+
+using namespace std::chrono_literals;
 
 asio::awaitable<void> fill(skein::queue emails)
 {
@@ -26,7 +23,7 @@ asio::awaitable<void> fill(skein::queue emails)
     co_await emails.enqueue(R"({"template":"invoice"})", {.priority = 5});
 }
 
-/// All jobs of a customer, one page at a time.
+/// Lists all jobs of a customer, one page at a time.
 asio::awaitable<void> show_customer(skein::queue emails)
 {
     std::optional<std::string> next;
@@ -40,21 +37,8 @@ asio::awaitable<void> show_customer(skein::queue emails)
     } while (next);
 }
 
-/// Both jobs are acknowledged together with the row that records it, or neither is.
-asio::awaitable<void> finish_together(skein::database db, skein::queue emails)
-{
-    const std::vector<skein::job> sent = co_await emails.claim_many(2);
-    auto finish = [&](skein::transaction& tx) {
-        tx.execute("CREATE TABLE IF NOT EXISTS sent (emails INTEGER)");
-        tx.execute("INSERT INTO sent VALUES (2)");
-        return emails.ack_many(tx, sent);
-    };
-    const std::vector<bool> is_ours = co_await db.transaction(finish);
-    std::cout << is_ours.size() << " sent\n";
-}
-
 /// The email server was down: retry the jobs that failed for that reason.
-asio::awaitable<void> repair(skein::queue emails)
+asio::awaitable<void> redrive(skein::queue emails)
 {
     std::vector<skein::job> failing = co_await emails.claim_many(2);
     for (skein::job& job : failing) {
@@ -63,6 +47,22 @@ asio::awaitable<void> repair(skein::queue emails)
     const std::size_t redriven =
         co_await emails.dead_letters().redrive_many({.error_contains = "connection refused"});
     std::cout << redriven << " tried again\n";
+}
+
+asio::awaitable<void> pause_and_stop(skein::queue emails)
+{
+    const auto email = co_await emails.enqueue(R"("hello")");
+    co_await emails.pause(); // for all processes, until `resume`
+    const auto nothing = co_await emails.try_claim();
+    std::cout << "claimed while paused: " << (nothing ? "a job" : "nothing") << '\n';
+    co_await emails.change(email.id, {.payload = R"("hello again")", .priority = 5});
+    co_await emails.resume();
+
+    skein::job running = co_await emails.claim();
+    co_await emails.request_stop(running.id()); // from any process
+    co_await running.extend(60s);               // the worker learns of it when it renews the lease
+    std::cout << running.payload() << (running.stop_requested() ? " was asked to stop\n" : "\n");
+    co_await running.ack();
 }
 
 asio::awaitable<void> show(skein::database db)
@@ -75,16 +75,12 @@ asio::awaitable<void> show(skein::database db)
     const std::size_t changed =
         co_await emails.change_many({.payload_contains = "offer"}, {.priority = -1});
     std::cout << changed << " can wait\n";
-    co_await finish_together(db, emails);
-    co_await repair(emails);
+    co_await redrive(emails);
+    co_await pause_and_stop(db.queue("greetings"));
 }
 
-int main(int argc, char* argv[])
+int main()
 {
-    const temporary_directory directory(argc, argv);
-    asio::io_context context;
-    const skein::database db(directory.path() / "emails.db");
-    asio::co_spawn(context, show(db), rethrow);
-    context.run();
-    return EXIT_SUCCESS;
+    const skein::database db("queue_control.db");
+    skein::sync_wait(show(db));
 }

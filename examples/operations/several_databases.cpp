@@ -1,9 +1,6 @@
 // Queues that are spread over several databases by their name, and a worker for each database. Here
 // the databases are files; PostgreSQL servers, or some of each, work the same way.
 
-#include "rethrow.hpp"
-#include "temporary_directory.hpp"
-
 #include <skein/skein.hpp>
 
 #include <asio/co_spawn.hpp>
@@ -11,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <exception>
 #include <iostream>
 #include <map>
 #include <stop_token>
@@ -35,12 +33,19 @@ asio::awaitable<void> fill(std::vector<skein::queue> queues)
     }
 }
 
-int main(int argc, char* argv[])
+/// Throws a coroutine's exception out of `io_context::run`. `asio::detached` would swallow it.
+void rethrow(std::exception_ptr failure)
 {
-    const temporary_directory directory(argc, argv);
+    if (failure) {
+        std::rethrow_exception(failure);
+    }
+}
+
+int main()
+{
     asio::io_context io;
-    const std::vector<skein::database> databases{skein::database(directory.path() / "1.db"),
-                                                 skein::database(directory.path() / "2.db")};
+    const std::vector<skein::database> databases{skein::database("shard_1.db"),
+                                                 skein::database("shard_2.db")};
     const std::vector<std::string_view> customers{"ann", "ben", "cho", "dan"};
     std::map<std::size_t, std::vector<skein::queue>> queues_by_database;
     for (const std::string_view customer : customers) {

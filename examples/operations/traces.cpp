@@ -14,14 +14,9 @@
 // Each span gets its parent as an argument. OpenTelemetry keeps the active span for each thread, so
 // a `trace::Scope` that lasts across a co_await would also adopt the spans of other jobs.
 
-#include "rethrow.hpp"
-#include "temporary_directory.hpp"
-
 #include <skein/skein.hpp>
 #include <skein/testing/drain.hpp>
 
-#include <asio/co_spawn.hpp>
-#include <asio/io_context.hpp>
 #include <opentelemetry/context/propagation/text_map_propagator.h>
 #include <opentelemetry/exporters/ostream/span_exporter_factory.h>
 #include <opentelemetry/sdk/resource/resource.h>
@@ -210,14 +205,11 @@ void print_spans()
     sdk::Provider::SetTracerProvider(provider);
 }
 
-int main(int argc, char* argv[])
+int main()
 {
-    const temporary_directory directory(argc, argv);
     print_spans();
     for (const auto part : {take_order, work}) { // they share nothing but the file
-        asio::io_context io;
-        const skein::database db(directory.path() / "app.db");
-        asio::co_spawn(io, part(db), rethrow);
-        io.run();
+        const skein::database db("traces.db");
+        skein::sync_wait(part(db));
     }
 }

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Tests how package_log handles its input, and how it exits.
-# Usage: test.sh PROGRAM SAMPLE
+# Usage: package_log_test.sh PROGRAM SAMPLE
 set -u
 
 program=$1

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Drives the server as customers and administrators do, and kills it in the middle of its work.
 
-    test.py <server>
+    server_test.py <server>
 
 Fails unless every order that was confirmed is emailed in the end, and a graceful shutdown succeeds.
 """

@@ -1,8 +1,8 @@
 #!/bin/sh
-# Runs the three programs as their users do: test.sh <folder of skein>
+# Runs the three programs as their users do: shell_test.sh <folder of skein>
 set -eu
 PATH=$1:$PATH
-programs=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
+programs=$(CDPATH='' cd -- "$(dirname -- "$0")/../../examples/languages/shell" && pwd)
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 cd "$folder"

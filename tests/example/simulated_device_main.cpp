@@ -1,9 +1,9 @@
-// The agent with a manual clock that starts in 1970, on a disk that can lose its power. test.py
+// The agent with a manual clock that starts in 1970, on a disk that can lose its power. The test
 // sends it commands, each a word and a number. It answers each with the size of its backlog.
 //
 //     simulated_device <database> <socket of the broker> <folder for what survives a power cut>
 
-#include "../agent.hpp"
+#include "../../examples/applications/store_and_forward/agent.hpp"
 
 #include "support/forgetful_disk.hpp"
 

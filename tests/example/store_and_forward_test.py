@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Tests the agent on a small disk, against a real broker.
 
-    test.py <store_and_forward> <simulated_device> <mosquitto>
+    store_and_forward_test.py <store_and_forward> <simulated_device> <mosquitto>
 
 The agent reaches the broker through a symbolic link to its Unix socket. Without that link, it is
 offline. The report of the n-th simulated reading is the number n, padded to a realistic size.

@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Checks the spans that the tracing example prints: check_trace.py <25_traces>"""
+"""Checks the spans that the tracing example prints: traces_test.py <example_traces>"""
 
 import re
 import subprocess
 import sys
+import tempfile
 import unittest
 
 
@@ -13,7 +14,8 @@ def fields(text):
 
 class Trace(unittest.TestCase):
     def setUp(self):
-        printed = subprocess.check_output([PROGRAM], text=True)
+        with tempfile.TemporaryDirectory() as folder:
+            printed = subprocess.check_output([PROGRAM], cwd=folder, text=True)
         self.spans = [fields(text) | {"link": fields(text.partition("  links")[2]).get("span_id")}
                       for text in re.findall(r"^\{\n(.*?)^\}", printed, re.M | re.S)]
 

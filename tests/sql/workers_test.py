@@ -72,7 +72,7 @@ class WorkerFixture(Fixture):
         return self.rows(f"{columns} FROM pg_stat_activity WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()")
 
     def start_example(self, lease_seconds=600):
-        return self.start(*INTERPRETER, ROOT / "examples" / LANGUAGE / FILE_NAME, *self.address,
+        return self.start(*INTERPRETER, ROOT / "examples/languages" / LANGUAGE / FILE_NAME, *self.address,
                           env=os.environ | {"LEASE_SECONDS": str(lease_seconds)})
 
     def start_worker(self, lease_seconds=600, deadlines="600 600", address=None, **options):

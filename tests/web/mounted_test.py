@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Reads the dashboard of a service that has mounted it: mounted_test.py <examples/27_dashboard>"""
+"""Reads the dashboard of a service that has mounted it: mounted_test.py <example_dashboard>"""
 
 import http.cookiejar
 import subprocess

@@ -1,10 +1,10 @@
 #include "demo.hpp"
 
-#include "../rethrow.hpp"
-#include "../temporary_directory.hpp"
 #include "publisher.hpp"
 #include "queue.hpp"
+#include "rethrow.hpp"
 #include "scratch_schema.hpp"
+#include "temporary_directory.hpp"
 #include "worker_process.hpp"
 
 #include <asio/co_spawn.hpp>

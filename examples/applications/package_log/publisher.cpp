@@ -1,7 +1,7 @@
 #include "publisher.hpp"
 
-#include "../rethrow.hpp"
 #include "queue.hpp"
+#include "rethrow.hpp"
 
 #include <asio/co_spawn.hpp>
 

@@ -1,8 +1,8 @@
 #include "worker.hpp"
 
-#include "../rethrow.hpp"
 #include "ledger.hpp"
 #include "queue.hpp"
+#include "rethrow.hpp"
 #include "scratch_schema.hpp"
 
 #include <asio/co_spawn.hpp>
@@ -25,7 +25,7 @@ using namespace std::chrono_literals;
 
 constexpr int coroutines = 64;
 
-/// Stands for work outside the database: a request, an email.
+/// Stands in for work outside the database: a request, an email.
 constexpr auto other_work = 2ms;
 
 asio::awaitable<void> do_other_work()

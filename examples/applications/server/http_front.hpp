@@ -2,7 +2,7 @@
 
 #include "orders.hpp"
 
-#include "../prometheus_observer.hpp"
+#include "../../operations/prometheus_observer.hpp"
 
 #include <asio/io_context.hpp>
 
@@ -13,8 +13,8 @@
 ///
 ///     POST /orders              {"item": "wool", "email": "ann@example.org"} -> 201 {"id": 7}
 ///     GET  /orders/7            the order, or 404
-///     GET  /orders/7/events     its events as they happen, until it is emailed (server-sent
-///     events) GET  /metrics             what the database does, for Prometheus
+///     GET  /orders/7/events     its changes as server-sent events, until it is emailed
+///     GET  /metrics             what the database does, for Prometheus
 class http_front {
 public:
     /// Serves on 127.0.0.1; port 0 means any free port. The arguments must outlive this object.

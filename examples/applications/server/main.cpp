@@ -7,8 +7,6 @@
 #include "mailer.hpp"
 #include "orders.hpp"
 
-#include "../rethrow.hpp"
-
 #include <asio/co_spawn.hpp>
 #include <asio/io_context.hpp>
 #include <asio/signal_set.hpp>
@@ -23,6 +21,14 @@
 #include <utility>
 
 namespace {
+
+/// Throws a coroutine's exception out of `io_context::run`. `asio::detached` would swallow it.
+void rethrow(std::exception_ptr failure)
+{
+    if (failure) {
+        std::rethrow_exception(failure);
+    }
+}
 
 void warn(skein::log_level level, std::string_view text)
 {

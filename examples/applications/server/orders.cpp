@@ -1,7 +1,5 @@
 #include "orders.hpp"
 
-#include <SQLiteCpp/SQLiteCpp.h>
-
 namespace {
 
 std::string topic_of(std::int64_t id)
@@ -16,8 +14,8 @@ order_book::order_book(skein::database db) : db_(std::move(db)), emails_(db_.que
 asio::awaitable<void> order_book::open()
 {
     const auto create = [](skein::transaction& tx) {
-        tx.sqlite().exec("CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY,"
-                         " item TEXT NOT NULL, email TEXT NOT NULL, state TEXT NOT NULL)");
+        tx.execute("CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY,"
+                   " item TEXT NOT NULL, email TEXT NOT NULL, state TEXT NOT NULL)");
     };
     co_await db_.transaction(create);
 }
@@ -25,12 +23,10 @@ asio::awaitable<void> order_book::open()
 asio::awaitable<std::int64_t> order_book::place(order new_order)
 {
     const auto write = [&](skein::transaction& tx) {
-        SQLite::Statement insert(tx.sqlite(), "INSERT INTO orders (item, email, state)"
-                                              " VALUES (?, ?, 'placed')");
-        insert.bind(1, new_order.item);
-        insert.bind(2, new_order.email);
-        insert.exec();
-        const std::int64_t id = tx.sqlite().getLastInsertRowid();
+        const auto inserted = tx.execute(
+            "INSERT INTO orders (item, email, state) VALUES ($1, $2, 'placed') RETURNING id",
+            new_order.item, new_order.email);
+        const auto id = inserted.one().get<std::int64_t>("id");
         const order_email email{id, new_order.email, "Thank you for your order: " + new_order.item};
         emails_.enqueue(tx, email);
         note(tx, id, "placed");
@@ -42,16 +38,15 @@ asio::awaitable<std::int64_t> order_book::place(order new_order)
 
 asio::awaitable<std::optional<std::string>> order_book::find(std::int64_t id)
 {
-    const auto query = [&](const SQLite::Database& file) -> std::optional<std::string> {
-        SQLite::Statement select(file, "SELECT item, email, state FROM orders WHERE id = ?");
-        select.bind(1, id);
-        if (!select.executeStep()) {
+    const auto query = [&](skein::read_transaction& tx) -> std::optional<std::string> {
+        const auto rows = tx.execute("SELECT item, email, state FROM orders WHERE id = $1", id);
+        if (rows.empty()) {
             return std::nullopt;
         }
         const nlohmann::json found{{"id", id},
-                                   {"item", select.getColumn(0).getString()},
-                                   {"email", select.getColumn(1).getString()},
-                                   {"state", select.getColumn(2).getString()}};
+                                   {"item", rows.one().get<std::string>("item")},
+                                   {"email", rows.one().get<std::string>("email")},
+                                   {"state", rows.one().get<std::string>("state")}};
         return found.dump();
     };
     std::optional<std::string> found = co_await db_.read(query);
@@ -60,9 +55,7 @@ asio::awaitable<std::optional<std::string>> order_book::find(std::int64_t id)
 
 void order_book::note_emailed(skein::transaction& tx, std::int64_t id)
 {
-    SQLite::Statement update(tx.sqlite(), "UPDATE orders SET state = 'emailed' WHERE id = ?");
-    update.bind(1, id);
-    update.exec();
+    tx.execute("UPDATE orders SET state = 'emailed' WHERE id = $1", id);
     note(tx, id, "emailed");
 }
 

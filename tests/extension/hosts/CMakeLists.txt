@@ -78,6 +78,7 @@ skein_test(
 
 skein_host_test(
     python.with_sqlite3 python
+    ${SKEIN_PYTHON} ${PROJECT_SOURCE_DIR}/tests/example/output_test.py with_sqlite3
     ${SKEIN_PYTHON} ${PROJECT_SOURCE_DIR}/examples/languages/python/with_sqlite3.py ${library}
 )
 skein_host_test(python.closing python ${SKEIN_PYTHON} ${here}/closing.py ${library})

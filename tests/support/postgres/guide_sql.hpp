@@ -10,7 +10,8 @@
 
 namespace skein::support {
 
-/// The statements of a file in examples/operations/roles, which the guide quotes, for another schema and role.
+/// The statements of a file in examples/operations/roles, which the guide quotes, for another
+/// schema and role.
 [[nodiscard]] inline std::string guide_sql(const char* name, const std::string& schema,
                                            const std::string& role)
 {
