@@ -154,8 +154,8 @@ struct definition {
     std::shared_ptr<host_connection> host;
 };
 
-/// Keeps the error code of a lock, so that the program knows when to retry, and that of an
-/// interrupt, which it has requested.
+/// Preserves the error codes that the program acts on: a lock tells it to retry, and an interrupt
+/// is its own request.
 int code_to_report(const sqlite::api_error& failure)
 {
     const int code = failure.primary_code();
@@ -215,7 +215,7 @@ void define(const std::shared_ptr<host_connection>& host, const std::vector<func
     const sqlite::connection connection = host->connection();
     for (const function& signature : functions) {
         for (std::size_t omitted = 0; omitted <= signature.optional_count; ++omitted) {
-            // SQLite frees it, even when it refuses the function.
+            // SQLite frees the definition, even when it refuses the function.
             auto owned = std::make_unique<definition>(definition{signature, host});
             const int code = sqlite3_create_function_v2(
                 connection.handle(), signature.name,

@@ -65,7 +65,7 @@ public:
     [[nodiscard]] std::int64_t integer(std::size_t index) const;
     /// Any finite number, with or without a fraction.
     [[nodiscard]] double number(std::size_t index) const;
-    /// Nothing for NULL.
+    /// These return `nullopt` if the argument is NULL.
     [[nodiscard]] std::optional<std::string_view> text_or_null(std::size_t index) const;
     [[nodiscard]] std::optional<std::int64_t> integer_or_null(std::size_t index) const;
 
@@ -76,8 +76,8 @@ public:
     /// `atomically` of the host, because waiting for the lock may take longer than the lease.
     [[nodiscard]] std::int64_t now();
 
-    /// The same with microseconds. It also fixes `now`. Call it first, since `now` reads no
-    /// fraction.
+    /// The time of this call, with microseconds. Call it before `now`: the clock is read only once,
+    /// and `now` reads no fraction.
     [[nodiscard]] core::exact_time exact_now();
 
     void result(std::int64_t value) noexcept { sqlite3_result_int64(context_, value); }

@@ -17,8 +17,8 @@ namespace {
 /// The oldest SQLite that all statements were tested with.
 constexpr int oldest_sqlite = 3040000;
 
-/// Makes the program's SQLite the one to call. Its version is read through `routines`, since one
-/// that is refused must not be adopted.
+/// Routes all calls to the host program's SQLite, unless that is too old. The version is read
+/// through `routines`, because the choice cannot be undone.
 void adopt(const sqlite3_api_routines& routines)
 {
     if (routines.libversion_number() < oldest_sqlite) {

@@ -47,7 +47,7 @@ public:
     /// function fails with "no such table".
     [[nodiscard]] sqlite::session& tables();
 
-    /// The same for a function that only reads. It never changes the file.
+    /// The session in which a function reads the main schema. It never changes the file.
     [[nodiscard]] sqlite::session& tables_to_read();
 
     /// Finalizes the statements, which would keep the connection from closing. From now on, none
@@ -57,12 +57,12 @@ public:
     /// The result of `unixepoch()` in SQL, which programs may replace at any time.
     [[nodiscard]] std::int64_t read_clock() const;
 
-    /// The same with microseconds. It has whole seconds if the program has replaced `unixepoch()`
-    /// with another time. A function that writes must call it under the write lock, see
-    /// `function_call::now`.
+    /// The current time, with microseconds. It has whole seconds if the program has replaced
+    /// `unixepoch()` with another time. A function that writes must call it under the write lock,
+    /// see `function_call::now`.
     [[nodiscard]] core::exact_time read_exact_time() const;
 
-    /// That time as the tables of transports store it.
+    /// The result of `read_exact_time` in fractional epoch seconds, as transports store it.
     [[nodiscard]] double read_exact_clock() const;
 
     /// Throws `bad_argument` where `atomically` does.
@@ -95,8 +95,8 @@ public:
     /// transaction that has read.
     void take_write_lock();
 
-    /// Runs `work` under the write lock: a single statement, or several of which the first may
-    /// stand alone. Costs nothing more in a transaction that has the lock.
+    /// Runs `work` under the write lock: if the transaction already has the lock, no savepoint is
+    /// opened. So the data must be consistent after each statement of `work`.
     template <class Work>
     auto with_write_lock(Work work)
     {
@@ -114,13 +114,14 @@ public:
         });
     }
 
-    /// The check of `add`, for a function that has taken the write lock in another way.
+    /// Throws `sqlite::api_error` if the disk has no room to add `bytes`. Needs the write lock.
     void require_room(std::size_t bytes);
 
-    /// The same for a job, which may take the place of another.
+    /// Like `require_room`, for a job. A full `drop_oldest` queue needs less room, because the new
+    /// job replaces an old one.
     void require_room_for_job(std::string_view queue, std::size_t bytes);
 
-    /// Tells a session how to save space, and returns it.
+    /// Sets the session's `write_limits` from the free disk space, and returns the session.
     [[nodiscard]] sqlite::session& with_limits(sqlite::session& db);
 
     /// When the last claim should be repeated, in epoch seconds; see `skein_next_claim_in`. Absent

@@ -4,9 +4,9 @@ struct sqlite3_api_routines;
 
 namespace skein::extension {
 
-/// Makes the SQLite that loads the extension the one to call, for as long as the process lives.
-/// Returns false if another SQLite came first: connections would be handed to the wrong library.
-/// Thread-safety: safe from any thread.
+/// Routes all calls to the SQLite library that loads the extension, for as long as the process
+/// lives. Returns false if another SQLite came first: connections would be handed to the wrong
+/// library. Thread-safety: safe from any thread.
 [[nodiscard]] bool adopt_sqlite(const sqlite3_api_routines* routines) noexcept;
 
 /// Whether there is a SQLite to call.

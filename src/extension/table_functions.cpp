@@ -19,7 +19,8 @@ struct table_definition {
     std::shared_ptr<host_connection> host;
 };
 
-/// SQLite connects one when a statement first names the function.
+/// The virtual table behind a table function. SQLite connects it when a statement first names the
+/// function.
 struct function_table : sqlite3_vtab {
     function_table(table_definition target, std::string_view schema)
         : sqlite3_vtab(), function(std::move(target)), is_temporary(schema == "temp")
@@ -210,7 +211,7 @@ sqlite3_module make_module(int (*disconnect)(sqlite3_vtab*))
 void create_module(const sqlite3_module& module, const table_definition& target)
 {
     const sqlite::connection connection = target.host->connection();
-    // SQLite frees it, even when it refuses the module.
+    // SQLite frees the definition, even when it refuses the module.
     auto owned = std::make_unique<table_definition>(target);
     const auto destroy = [](void* data) { delete static_cast<table_definition*>(data); };
     if (sqlite3_create_module_v2(connection.handle(), target.signature.name, &module,

@@ -24,7 +24,7 @@ struct file_lookup {
     bool is_missing = false; ///< false after other failures, such as a lack of rights
 };
 
-/// Leaves the locks alone that this process holds on the file.
+/// Looks up a file without releasing the locks that this process holds on it.
 [[nodiscard]] file_lookup look_up_file(const std::string& name) noexcept;
 
 /// Whether the file that is mapped at this address has been deleted. Only Linux reports this.
@@ -40,8 +40,8 @@ struct file_lookup {
 /// Whether this process may use the blocks that a file system keeps back for its administrator.
 [[nodiscard]] bool may_use_reserved_blocks() noexcept;
 
-/// Whether the owner of a file could write the files that SQLite creates beside it in this process.
-/// They get its permissions, but only an administrator can give them its owner.
+/// Whether the owner of a database could write to `-wal` and `-shm` files that this process
+/// creates. SQLite copies the database's permissions to them, but only root can copy its owner.
 [[nodiscard]] bool can_create_files_for_owner_of(const std::string& name);
 
 /// Makes a rename survive a power failure, if the file system supports that.

@@ -82,7 +82,7 @@ void posix::name_thread(std::thread& thread, const char* name) noexcept
     pthread_setname_np(thread.native_handle(), name);
 }
 
-/// The linker flag `-z nodelete` has done it.
+/// The linker flag `-z nodelete` already keeps the library loaded.
 void keep_library_loaded() noexcept {}
 
 bool has_peer_closed(int socket) noexcept

@@ -37,13 +37,13 @@ bool is_mounted_alone(const std::string& /*name*/) noexcept
     return false;
 }
 
-/// Here, `fsync` leaves the data in the drive's cache. Some file systems offer nothing better.
+/// On macOS, `fsync` leaves the data in the drive's cache. Some file systems offer nothing better.
 bool posix::flush_to_disk(int descriptor) noexcept
 {
     return ::fcntl(descriptor, F_FULLFSYNC) == 0 || ::fsync(descriptor) == 0;
 }
 
-/// Here, a thread can name only itself.
+/// On macOS, a thread can name only itself.
 void posix::name_thread(std::thread& /*thread*/, const char* /*name*/) noexcept {}
 
 void keep_library_loaded() noexcept

@@ -1,4 +1,4 @@
-// Living inside somebody else's program, which may fork, handle signals and unload libraries.
+// Support for running inside a host program, which may fork, handle signals and unload libraries.
 
 #pragma once
 

@@ -1,4 +1,5 @@
-// The functions of honker's contract, and `skein_transport_bootstrap`; README.md lists them.
+// The functions of honker's contract, and `skein_transport_bootstrap`.
+// examples/reference/extension.md lists them.
 // The functions that both engines have are in `interface`, except those for schedules.
 
 #pragma once

@@ -21,7 +21,7 @@ struct numbered_watcher {
     bool is_waited_for = false;
 };
 
-/// The watchers by the numbers that SQL has for them, on all connections of the process.
+/// The open watchers of all connections of the process, by the id that SQL callers pass.
 struct numbered_watchers {
     std::map<std::int64_t, numbered_watcher> by_id;
     std::int64_t last_id = 0;
@@ -29,7 +29,7 @@ struct numbered_watchers {
 
 per_process<numbered_watchers> watchers;
 
-/// A wait for a watcher, which allows one at a time.
+/// Reserves a watcher for one wait, because each watcher allows only one wait at a time.
 class numbered_wait {
 public:
     explicit numbered_wait(std::int64_t id) : id_(id)
@@ -84,7 +84,8 @@ wait_result wait_on(const host_connection& host, update_watcher& watcher,
     return result;
 }
 
-/// Null when there is none. Do not destroy the result under `hold_forks`.
+/// Removes and returns the watcher; null for an unknown id. Do not destroy the result under
+/// `hold_forks`.
 std::shared_ptr<update_watcher> remove(std::int64_t id)
 {
     const auto no_fork = hold_forks();

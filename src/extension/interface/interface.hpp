@@ -1,5 +1,5 @@
-// The SQL interface that both engines have, which examples/reference/sql.md describes. These functions
-// check their arguments, and leave all rules to the store.
+// The SQL interface that both engines have, which examples/reference/sql.md describes. These
+// functions check their arguments, and leave all rules to the store.
 
 #pragma once
 

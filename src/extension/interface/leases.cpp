@@ -55,7 +55,8 @@ result_rows claim(function_call& call)
     });
 }
 
-/// The limit is how far a server looks ahead. On a file, it bounds the effect of a clock's step.
+/// The result is capped as on PostgreSQL. On SQLite, the cap bounds how long a worker oversleeps
+/// after the clock has jumped.
 void next_claim_in(function_call& call)
 {
     constexpr double max_seconds = 5;

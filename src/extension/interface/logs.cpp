@@ -16,7 +16,7 @@ namespace {
 
 using store::log_kind;
 
-/// Reads the first argument.
+/// Returns the topic or channel that the first argument names.
 store::log_id log_of(const function_call& call, log_kind kind)
 {
     return {kind, checked_name(kind == log_kind::events ? "topic" : "channel", call.text(0))};

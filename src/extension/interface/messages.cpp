@@ -58,7 +58,7 @@ void publish_message(function_call& call)
 }
 
 /// When a lease or a delay next ends, in epoch seconds. It still holds at its very end, so the
-/// result is one step of SQLite's clock later.
+/// result is one tick of SQLite's clock later.
 std::optional<double> next_lapse(sqlite::session& db, double now)
 {
     constexpr double clock_step = 0.001;

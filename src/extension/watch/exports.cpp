@@ -101,7 +101,7 @@ extern "C" SKEIN_EXTENSION_EXPORT void* honker_watcher_open(const char* path, co
     return skein::extension::open(path, backend, std::nullopt, error, size);
 }
 
-/// The same with an interval in milliseconds, which must not be zero.
+/// Like `honker_watcher_open`, with an interval in milliseconds, which must not be zero.
 extern "C" SKEIN_EXTENSION_EXPORT void* honker_watcher_open_v2(const char* path,
                                                                const char* backend,
                                                                std::uint64_t interval, char* error,

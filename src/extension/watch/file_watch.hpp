@@ -80,13 +80,13 @@ public:
     file_watch& operator=(const file_watch&) = delete;
     ~file_watch();
 
-    /// From its return on, the flag is woken after every commit, and ended when the path of the
-    /// request leads to another file or to none. Returns false if the thread has already ended;
-    /// then nothing has happened. Throws `sqlite::api_error`, but not for locks, and
+    /// Adds a member. From then on, its flag is woken after every commit, and ended when the path
+    /// of the request leads to another file or to none. Returns false if the thread has already
+    /// ended; then nothing has happened. Throws `sqlite::api_error`, but not for locks, and
     /// `std::system_error`.
     [[nodiscard]] bool join(const watcher_request& request, const std::shared_ptr<wake_flag>& flag);
 
-    /// Afterwards, the flag is no longer used.
+    /// Removes a member. Its flag is not used after this returns.
     void leave(const wake_flag& flag) noexcept;
 
 private:

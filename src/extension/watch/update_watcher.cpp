@@ -120,7 +120,7 @@ wait_result wake_flag::wait(std::chrono::milliseconds timeout)
 
 namespace {
 
-/// By the canonical names of their files.
+/// The running watches, by the canonical names of their files.
 using watches = std::map<std::string, std::weak_ptr<file_watch>>;
 
 per_process<watches> all_watches;
@@ -140,7 +140,7 @@ std::shared_ptr<file_watch> watch_of(const std::string& file,
     return watch;
 }
 
-/// The same name for every path that leads to the file.
+/// Resolves a path, so that all paths to one file share a watch.
 std::string canonical_name(const std::string& path)
 {
     const std::string name = sqlite::full_name(path);

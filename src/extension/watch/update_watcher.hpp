@@ -67,8 +67,8 @@ class file_watch;
 /// Thread-safety: safe from any thread.
 class update_watcher {
 public:
-    /// From its return on, every commit is reported. Throws `sqlite::api_error` when the file
-    /// cannot be read, and `std::system_error`.
+    /// Reports every commit that happens after the constructor has returned. Throws
+    /// `sqlite::api_error` when the file cannot be read, and `std::system_error`.
     explicit update_watcher(const watcher_request& request);
     update_watcher(const update_watcher&) = delete;
     update_watcher& operator=(const update_watcher&) = delete;

@@ -9,7 +9,7 @@ namespace skein::extension {
 
 namespace {
 
-/// Between two attempts to open a file that SQLite has refused.
+/// The pause between two attempts to open a file that SQLite has refused.
 constexpr std::chrono::milliseconds retry_interval{100};
 
 bool exists(const std::string& path)

@@ -1,4 +1,5 @@
-// Apart from none.cpp, because the extension has no Asio.
+// For systems without inotify. This file is separate from none.cpp, because the extension has no
+// Asio.
 
 #include "platform/file_events/wal_hint.hpp"
 

@@ -24,7 +24,7 @@ constexpr int blocked_before_warning = 4;
 
 constexpr std::int64_t megabyte = std::int64_t{1024} * 1024;
 
-// More than a burst of writes leaves behind, and still little for a disk.
+// The size of the log at the first warning. A burst of writes stays below it.
 constexpr std::int64_t first_warning = 64 * megabyte;
 
 std::string text_of_current_exception()
@@ -127,7 +127,8 @@ void checkpointer::make_room()
     }
     space_.measure();
     const bool is_copied = run(checkpoint_guard::mode::with_write_lock).code == SQLITE_OK;
-    // Otherwise the log keeps its file, since the program that fills the disk would take the space.
+    // Truncate the log only if that is necessary, since another program that fills the disk would
+    // take the freed space.
     if ((space_.take_refused_growth() || space_.is_log_file_wasteful()) && is_copied) {
         static_cast<void>(run(checkpoint_guard::mode::truncating));
     }

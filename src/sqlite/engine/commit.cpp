@@ -270,7 +270,8 @@ void committer::serve_queues(wait_list& waiters, batch& batch)
     });
 }
 
-/// A step of its own, whose failure fails no operation.
+/// Corrects the timestamps that a wrong clock wrote. This is a separate step, so that its failure
+/// fails no operation.
 void committer::correct_times(wait_source& source, batch& batch)
 {
     const std::int64_t now = runtime::to_seconds(batch.now());

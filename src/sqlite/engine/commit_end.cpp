@@ -1,4 +1,4 @@
-// The end of a batch: its commit, and what its operations learn of that.
+// Commits a batch, and then completes or requeues its operations.
 
 #include "sqlite/engine/commit.hpp"
 #include "sqlite/engine/engine.hpp"

@@ -18,7 +18,8 @@ namespace skein::sqlite::engine {
 
 namespace {
 
-// A queue must grow for a while before a query plan for a small one becomes slow.
+// How often to look for the statistics of ANALYZE. A plan for a small queue becomes slow only after
+// the queue has grown for a while.
 constexpr std::chrono::seconds statistics_check_interval{1};
 
 } // namespace
@@ -118,8 +119,8 @@ void file_engine::withdraw(const std::shared_ptr<runtime::operation>& op)
     op->complete(runtime::cancelled_failure());
 }
 
-/// Called again once the reads on other threads have ended, for each attempt to take the lock, and
-/// for each later decision.
+/// Runs repeatedly until the database is closed: when the reads on other threads have ended, for
+/// each attempt to take the lock, and for each ack or other decision that arrives meanwhile.
 void file_engine::shut_down()
 {
     self_ = shared_from_this(); // the last handle may be gone

@@ -67,7 +67,8 @@ error lost_batch_error(const std::exception_ptr& failure, sqlite::connection con
     if (!failure) {
         return {errc::storage_failure, file + ": SQLite ended the transaction inside a callback"};
     }
-    const char* const explanation = "another operation of the batch ended its transaction";
+    const char* const explanation =
+        "another operation of the same group commit ended the transaction";
     try {
         std::rethrow_exception(failure);
     } catch (const error& reason) {

@@ -50,7 +50,8 @@ std::optional<double> grant_grace(session& db, std::string_view kind,
         return std::nullopt;
     }
     if (had_lapsed.value_or(false)) {
-        // A later end shows that the grace period began after the step. The second is for rounding.
+        // A later end means that the grace period began after the clock jumped. One second is added
+        // to allow for rounding.
         const double moved_end = row.ends_at + times.step;
         if (moved_end < times.now || moved_end > times.new_end + 1) {
             return std::nullopt;

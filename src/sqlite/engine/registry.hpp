@@ -49,7 +49,7 @@ public:
         return false;
     }
 
-    /// Sets those times again, or one slice of them.
+    /// Corrects one slice of the timestamps that a wrong clock wrote.
     virtual void correct_times(batch& /*batch*/) {}
 
     [[nodiscard]] bool is_check_due(std::int64_t now) noexcept { return check_.is_due(now); }

@@ -141,7 +141,7 @@ void wait_list::count_out(const waiter& member) noexcept
     }
 }
 
-/// Also works for a queue whose registration failed halfway.
+/// Erases a queue, even one whose registration failed halfway.
 void wait_list::erase_queue(wait_queue& queue) noexcept
 {
     make_clean(queue);
@@ -483,7 +483,7 @@ void wait_alarm::set(runtime::steady_time latest)
     const clock::wall_time wall = clock_.wall_now();
     const runtime::steady_time steady = clock_.steady_now();
     runtime::steady_time at = std::min(latest, steady + max_sleep);
-    // What is due already waits for the end of the pause, or the alarm would ring without end.
+    // During a pause, work that is already due must wait too, or the alarm would ring continuously.
     const bool is_pausing = latest != runtime::steady_time::max();
     if (const auto due = waiters_.next_due(tables_, wall); due && (*due > wall || !is_pausing)) {
         at = std::min({at, steady + sleep_until(*due, wall), steady + clock_check_interval});

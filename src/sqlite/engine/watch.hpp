@@ -24,9 +24,9 @@ namespace skein::sqlite::engine {
 
 using platform::wal_hint;
 
-/// The connection must already have read its database, because from then on the log stays the same
-/// file. Returns null, and sets `reason`, if there is no write-ahead log or the system cannot
-/// provide hints.
+/// Watches the write-ahead log. The connection must already have read its database, because from
+/// then on the log stays the same file. Returns null, and sets `reason`, if there is no write-ahead
+/// log or the system cannot provide hints.
 [[nodiscard]] std::unique_ptr<wal_hint> make_wal_hint(const asio::any_io_executor& executor,
                                                       sqlite::connection connection,
                                                       std::string& reason);

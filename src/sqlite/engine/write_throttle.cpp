@@ -24,8 +24,8 @@ constexpr double doublings_per_half = 16;
 void write_throttle::begin_step(batch& batch)
 {
     write_limits limits = space_.begin_write();
-    // A batch that does not fit is repeated. But it must not take the room of earlier pages, which
-    // a reader may have kept in the log.
+    // A batch may usually try more rows than surely fit, because it is repeated if it fails. The
+    // exception is while the log has pages that the file still needs room for.
     const bool is_cautious =
         limits.max_rows < std::min(max_rows_, full_size_rows) && space_.has_growth_at_risk();
     limits.max_rows = is_cautious ? std::min(limits.max_rows, max_rows_) : max_rows_;

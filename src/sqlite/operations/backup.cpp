@@ -34,7 +34,7 @@ public:
           handle_(database_.getHandle())
     {
         if (options.sqlite.on_open) {
-            // It may attach a file that others write.
+            // `on_open` may attach a file that another process has locked.
             database_.setBusyTimeout(
                 static_cast<int>(std::min(options.sqlite.busy_timeout.count() * 1000, 2e9)));
             options.sqlite.on_open(database_, connection_role::backup);

@@ -86,8 +86,8 @@ public:
     void run_together(std::span<engine::write_op* const> group, engine::batch& batch) override = 0;
 };
 
-/// Makes a step whose slices are `work(batch, range)`. A slice may run again after a rollback.
-/// It counts as a removal, unless `work` notes another purpose.
+/// Makes a step whose slices are `work(batch, range)`. A slice may run again after a rollback. On a
+/// full disk it may use all the room, as a removal does, unless `work` notes another purpose.
 template <class Work>
 [[nodiscard]] backend::bulk_step make_bulk_step(Work work)
 {
@@ -99,7 +99,8 @@ template <class Work>
     }};
 }
 
-/// Like the overload above, with an upper bound that `find_last(batch)` returns.
+/// Makes a step whose slices are `work(batch, range)`, up to the bound that `find_last(batch)`
+/// returns.
 template <class FindLast, class Work>
 [[nodiscard]] backend::bulk_step make_bulk_step(FindLast find_last, Work work)
 {
@@ -128,7 +129,7 @@ template <class Remove>
     });
 }
 
-/// Like the overload above, but calls `remove(batch, last, limit)` for the rows up to the id that
+/// Makes a step that calls `remove(batch, last, limit)` for the rows up to the id that
 /// `find_last(batch)` returns, if it returns one.
 template <class FindLast, class Remove>
 [[nodiscard]] backend::bulk_step make_removal(FindLast find_last, Remove remove)
@@ -145,8 +146,8 @@ template <class FindLast, class Remove>
         });
 }
 
-/// Makes the step that precedes a removal by age. It calls `redate(db, now, limit)`, which dates
-/// the rows again that were written before the clock was set. They do not count as removed.
+/// Makes the step that precedes a removal by age. It calls `redate(db, now, limit)`, which corrects
+/// the timestamps of rows that were written before the clock was set. They do not count as removed.
 template <class Redate>
 [[nodiscard]] backend::bulk_step make_redating(Redate redate)
 {

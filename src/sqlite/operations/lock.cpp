@@ -86,7 +86,8 @@ backend::lock_time lock_time_of(std::int64_t leased_until, runtime::steady_time 
                                 clock::wall_time now)
 {
     const clock::wall_time end = runtime::from_seconds(leased_until);
-    // Limited first: a wall clock that counts microseconds has a wider range than nanoseconds.
+    // Clamp before converting: a wall clock that counts microseconds has a wider range than
+    // nanoseconds.
     constexpr auto longest = std::chrono::floor<clock::wall_time::duration>(backend::longest_hold);
     return {leased_until, since + std::min(std::max(end, now) - now, longest), end};
 }

@@ -18,7 +18,7 @@ public:
     runtime::request<std::optional<lock_guard>> acquire(runtime::timeout timeout) const override;
     runtime::request<std::optional<lock_holder>> holder() const override;
 
-    /// The source of those who wait for any lock of the database.
+    /// The wait source for all locks of the database.
     [[nodiscard]] engine::wait_source& source() const noexcept { return *source_; }
 
 private:

@@ -28,7 +28,7 @@ public:
 
     // For operations, on the strand.
 
-    /// The source of those who wait for any rate limit of the database.
+    /// The wait source for all rate limits of the database.
     [[nodiscard]] engine::wait_source& source() const noexcept { return *source_; }
 
     /// Returns when to try for a permit, or nothing to try now. Reads without the write lock.

@@ -41,7 +41,7 @@ void announce_scheduled_job(engine::batch& batch, const std::string& queue_name,
     }
 }
 
-/// The source of those who wait for any schedule.
+/// The wait source for all schedules.
 class schedule_source final : public engine::wait_source {
 public:
     bool has_wrong_times(store::file_tables& file, std::int64_t now) override

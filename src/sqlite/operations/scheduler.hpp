@@ -16,7 +16,7 @@ class file_scheduler final : public backend::scheduler {
 public:
     explicit file_scheduler(const std::shared_ptr<engine::file_engine>& engine);
 
-    /// The source of those who wait for any schedule of the database.
+    /// The wait source for all schedules of the database.
     [[nodiscard]] engine::wait_source& source() const noexcept { return *source_; }
 
     runtime::request<void> add(backend::new_schedule definition) const override;

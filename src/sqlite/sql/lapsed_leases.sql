@@ -1,4 +1,5 @@
--- Gives the holders of leases a moment; see runtime/lease_grace.hpp. Times are epoch seconds.
+-- Grants a grace period to holders that could not renew their leases in time; see
+-- runtime/lease_grace.hpp. Times are epoch seconds.
 --
 -- Written for the default prefix `harel`; C++ substitutes the prefix of the transport.
 
@@ -18,7 +19,7 @@ DELETE FROM _skein_lease_graces
 WHERE kind = 'job' AND ends_at IS NOT (SELECT claim_expires_at FROM _honker_live WHERE id = lease);
 
 -- name: forget_job_grace(id: int)
--- A holder may renew its lease to the very end that the grace period has set.
+-- Pruning would miss a renewal that happens to end at the same time as the grace period.
 DELETE FROM _skein_lease_graces WHERE kind = 'job' AND lease = :id;
 
 -- name: forget_job_graces(ids: int[])
@@ -31,8 +32,8 @@ FROM _honker_live INDEXED BY _honker_live_processing_deadline
 WHERE state = 'processing' AND claim_expires_at >= :first_end AND claim_expires_at < :new_end;
 
 -- name: renew_job(id: int, now: int, new_end: int)
--- After a long step, a claim is dated by the new clock, so that wrong_clock.sql finds it if that
--- clock is set back.
+-- After the clock has jumped far ahead, claimed_at moves too, so that wrong_clock.sql finds it if
+-- that clock is set back.
 UPDATE _honker_live
 SET claim_expires_at = :new_end,
     claimed_at = iif(claim_expires_at < :now - :MAX_CLOCK_SKEW, :now, claimed_at)

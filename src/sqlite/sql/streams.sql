@@ -58,7 +58,7 @@ SELECT min(offset) FROM _honker_stream_consumers WHERE topic = :topic;
 -- The last event that is not among the `kept` newest. The cost grows with `kept`.
 SELECT offset FROM _honker_stream WHERE topic = :topic ORDER BY offset DESC LIMIT 1 OFFSET :kept;
 
--- An earlier time was stored before the clock was set.
+-- Timestamps below this bound were written before the clock was set.
 -- fragment: first_true_time
 iif(:now >= :EARLIEST_TRUE_TIME, :EARLIEST_TRUE_TIME, :MIN_INTEGER)
 

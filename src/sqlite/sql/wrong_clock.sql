@@ -1,11 +1,11 @@
--- Sets the times again that a wrong clock has stored; see core/true_time.hpp. Times are epoch
+-- Corrects the timestamps that a wrong clock wrote; see core/true_time.hpp. Times are epoch
 -- seconds.
 --
 -- Written for the default prefix `harel`; C++ substitutes the prefix of the transport.
 
 -- ---- The clock was set back --------------------------------------------------------------------
--- What has begun in the future begins now, and keeps its length. If it ends before it begins, a
--- program that stores no beginning has renewed it since.
+-- A lease or park that starts in the future restarts now, and keeps its length. If it ends before
+-- it begins, a program that stores no beginning has renewed it since.
 
 -- fragment: future_leases
 _honker_live INDEXED BY _honker_live_processing_deadline

@@ -34,7 +34,7 @@ constexpr std::uint64_t small_disk = 512'000 * kilobyte;
 constexpr std::uint32_t pages_between_measurements = 1024;
 constexpr std::uint64_t unmeasured_margin = 128'000 * kilobyte;
 
-// For what other programs write.
+// Other programs use the disk too, so a measurement also expires with time.
 constexpr std::chrono::seconds time_between_measurements{1};
 
 std::uint64_t size_on_disk(const std::filesystem::path& file) noexcept
@@ -76,8 +76,8 @@ void preallocate_log(sqlite::connection connection, std::uint64_t bytes)
     log->pMethods->xFileControl(log, SQLITE_FCNTL_CHUNK_SIZE, &no_chunks);
 }
 
-/// A ring has a limit of its own. While it is nearly full or nearly empty, it cannot take much more
-/// room. In between, its limit may be more than the disk can hold.
+/// A `drop_oldest` queue that is nearly full or nearly empty cannot take much more room, so it may
+/// use the reserve. In between, it may grow towards a limit that the disk cannot hold.
 write_purpose purpose_of_enqueue(session& db, std::string_view queue, std::uint64_t bytes)
 {
     constexpr std::int64_t small_load = 64'000;
@@ -252,8 +252,9 @@ std::uint64_t disk_space::read_largest_payload() const
     return static_cast<std::uint64_t>(sql::disk_space::find_largest_payload(db).value_or(0));
 }
 
-/// The reserve has room for smaller payloads anyway. A record ends once the database is too small
-/// to hold its payload, and it is bounded because that may never happen.
+/// Stores the size of a payload that is too large for the usual reserve. The record is removed once
+/// the database is too small to hold that payload. Its size is capped, because that may never
+/// happen.
 void disk_space::record_largest_payload()
 {
     const bool is_outdated = write_.before.size != 0 && write_.before.used() < largest_payload_;
@@ -282,7 +283,7 @@ void disk_space::begin_transaction()
         return;
     }
     largest_payload_ = read_largest_payload();
-    // The other half is for the pages that the file gains.
+    // Leave half of the room for the growth of the database file.
     const std::uint64_t size = std::min(kept_log_size(), (usable_bytes() + log_file_size_) / 2);
     if (size_on_disk(log_file_) < size) {
         preallocate_log(connection_, size);
@@ -403,7 +404,7 @@ std::uint64_t disk_space::usable_bytes() const noexcept
     return platform::may_use_reserved_blocks() ? disk_->free : disk_->available;
 }
 
-/// Enough for a worker to go on when the disk has no byte left.
+/// The size of the log file that lets a worker continue when the disk has no byte left.
 std::uint64_t disk_space::kept_log_size() const noexcept
 {
     return std::min(8 * smallest_log, usual_log_size()) + 2 * largest_payload_;

@@ -13,7 +13,8 @@
 
 namespace skein::sqlite::store {
 
-/// What a write is for, which decides how much room it must leave. Of several, the last one counts.
+/// What a write is for, which decides how much room it must leave. If a write has several purposes,
+/// the one that is declared last applies.
 enum class write_purpose : std::uint8_t {
     finishing,  ///< claims, acks and removals, which are the way out of a full disk
     exchange,   ///< replaces a row with a similar one: a snooze, a dead letter, a full ring's job
@@ -25,8 +26,8 @@ enum class write_purpose : std::uint8_t {
 
 /// Keeps a full disk from becoming a trap. Finishing, cancelling and purging jobs are writes too,
 /// so the way out of a full disk needs some of that disk. The rule is that each write leaves room
-/// for those that are more urgent; sqlite/README.md has the table. *Room* is the free space of the
-/// disk, the log's file, and the free pages of the database.
+/// for those that are more urgent; examples/reference/sqlite.md has the table. *Room* is the free
+/// space of the disk, the log's file, and the free pages of the database.
 ///
 /// While the disk has ample room, this class asks the system once a second and runs no statement,
 /// except to record a very large payload. The functions that refuse a write throw
@@ -36,13 +37,13 @@ public:
     /// For `log_size`, see `sqlite_options::log_size`.
     explicit disk_space(sqlite::connection connection, std::optional<std::uint64_t> log_size = {});
 
-    /// Asks the system again.
+    /// Measures the free disk space and the size of the log.
     void measure() noexcept;
 
-    /// As of the last measurement.
+    /// Whether the last measurement found so much room that no write needs a check.
     [[nodiscard]] bool is_ample() const noexcept { return is_ample_; }
 
-    /// What the lack of room prevents, in words. Empty if new work is accepted.
+    /// Describes for users which writes the full disk prevents. Empty if new work is accepted.
     [[nodiscard]] std::string describe_shortage();
 
     // ---- One write: begin it, note what it does, and check it -----------------------------------
@@ -84,10 +85,11 @@ public:
     /// Otherwise the log could never start again, and every later write would fail.
     void check_transaction();
 
-    /// Whether `check_transaction` has refused one since the last call.
+    /// Whether `check_transaction` has refused a transaction since the last call.
     [[nodiscard]] bool take_refused_growth() noexcept;
 
-    /// Whether the log has new pages, on a disk so small that their room could be gone at any time.
+    /// Whether the next checkpoint must enlarge the file, on a disk that another program could fill
+    /// at any time.
     [[nodiscard]] bool has_growth_at_risk() const noexcept;
 
     /// The size in bytes at which the log should be checkpointed, as of the last measurement.
@@ -114,7 +116,7 @@ private:
         std::uint64_t size = 0;
         std::uint64_t free = 0;
         std::uint64_t growth = 0; ///< of the file, once the log is copied into it
-        std::uint64_t room = 0;   ///< after that
+        std::uint64_t room = 0;   ///< what is left after that growth
 
         [[nodiscard]] std::uint64_t used() const noexcept { return size - free; }
     };

@@ -52,6 +52,17 @@ bool check_pages(sqlite::connection connection, const std::string& pragma,
     }
 }
 
+/// An earlier release may define skein's own indexes differently. That is not damage, and the first
+/// write upgrades them.
+std::vector<std::string> altered_indexes_of(const catalog& file, const schema& target)
+{
+    std::vector<std::string> altered = plan_upgrade(file, target).altered_indexes;
+    if (file.version_of(target.record.name) < target.record.version) {
+        std::erase_if(altered, [](const std::string& name) { return name.starts_with("_skein_"); });
+    }
+    return altered;
+}
+
 } // namespace
 
 file_facts read_file_facts(sqlite::connection connection)
@@ -114,11 +125,11 @@ std::vector<std::string> find_altered_indexes(sqlite::connection connection)
 {
     session db(connection);
     const catalog file(db);
-    std::vector<std::string> altered = plan_upgrade(file, main_schema()).altered_indexes;
+    std::vector<std::string> altered = altered_indexes_of(file, main_schema());
     std::erase(altered, "_honker_live_expiry"); // other programs create it with one column fewer
     for (const std::string& prefix : transport_prefixes(connection)) {
-        const upgrade_plan plan = plan_upgrade(file, transport_schema(prefix));
-        altered.insert(altered.end(), plan.altered_indexes.begin(), plan.altered_indexes.end());
+        const std::vector<std::string> names = altered_indexes_of(file, transport_schema(prefix));
+        altered.insert(altered.end(), names.begin(), names.end());
     }
     return altered;
 }

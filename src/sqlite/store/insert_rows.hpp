@@ -77,8 +77,9 @@ std::int64_t insert_numbered(session& db, const query<Parameters, core::changes>
     return insert_numbered(db, static_cast<const core::query_text&>(insert), arguments.values());
 }
 
-/// The same for many items. Returns their numbers, in order. Make the payload the last parameter:
-/// the others are bound only once if they are the same in all rows.
+/// Inserts a row for each item into a table with AUTOINCREMENT. Returns their numbers, in order.
+/// Make the payload the last parameter: the others are bound only once if they are the same in all
+/// rows.
 template <class Parameters, class Items, class ArgumentsFor>
 std::vector<std::int64_t> insert_numbered(session& db,
                                           const query<Parameters, core::changes>& insert,

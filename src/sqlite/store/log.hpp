@@ -36,7 +36,8 @@ struct new_entry {
 /// Adds an entry with its headers, and returns its number.
 std::int64_t append(session& db, log_kind kind, const new_entry& entry, std::int64_t now);
 
-/// The same for many entries, of any logs of one kind. Returns their numbers, in order.
+/// Adds several entries, which may belong to different logs of one kind. Returns their numbers, in
+/// order.
 [[nodiscard]] std::vector<std::int64_t>
 append(session& db, log_kind kind, std::span<const new_entry> entries, std::int64_t now);
 

@@ -54,11 +54,11 @@ std::int64_t prune_windows(session& db, std::int64_t older_than, std::int64_t ma
 // burst will be available again. Its times are epoch *microseconds*; times and bursts beyond some
 // 140,000 years count as that long.
 //
-// The same name with two paces denotes two limits, because an arrival that is valid at one pace may
-// be too far ahead at the other and would be clamped.
+// One name with two paces denotes two limits, because an arrival that is valid at one pace may be
+// too far ahead at the other and would be clamped.
 
-/// Takes a permit if there is one. `require_pace` must accept `pace`. Commit the transaction even
-/// without a permit, to keep an arrival that was clamped.
+/// Takes a permit if there is one. Commit the transaction even without a permit, to keep an arrival
+/// that was clamped.
 permit_attempt take_paced_permit(session& db, std::string_view name, const core::pace& pace,
                                  std::int64_t now);
 

@@ -83,7 +83,7 @@ slice_outcome run_slice(sqlite::connection connection, std::int64_t limit, Step 
     return slice;
 }
 
-/// The same, and on fewer rows if the disk is short of room.
+/// Runs a slice within the session's `write_limits`, which allow fewer rows on a full disk.
 template <class Step>
 slice_outcome run_slice(session& db, std::int64_t limit, Step step)
 {

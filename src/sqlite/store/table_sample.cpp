@@ -25,7 +25,7 @@ struct rowid_stretch {
         return static_cast<std::uint64_t>(last) - static_cast<std::uint64_t>(first);
     }
 
-    /// The roundest rowid after the first, which does not move with the ends.
+    /// Splits at a round rowid, so that the split stays in place when the ends move a little.
     [[nodiscard]] std::int64_t middle() const noexcept
     {
         const std::uint64_t bit = std::bit_floor(static_cast<std::uint64_t>(first ^ last));

@@ -56,7 +56,8 @@ void correct_misdated_blocks(session& db, double now)
     for (const auto& block : blocks) {
         correct_block(db, block, now);
     }
-    // These have no limit, because the claim that follows would take the rest for due.
+    // All parks are corrected at once, because the next claim would treat the remaining ones as
+    // over.
     const auto parks = sql::wrong_clock::list_outdated_parks(
         db, {.now = now, .parked = core::parked_marker, .limit = -1});
     for (const auto& park : parks) {

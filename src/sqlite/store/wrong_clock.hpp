@@ -12,10 +12,10 @@ namespace skein::sqlite::store {
 
 [[nodiscard]] bool has_future_job_leases(session& db, std::string_view queue, std::int64_t now);
 
-/// Restarts one slice of them. Needs a write transaction.
+/// Restarts one slice of the job leases that begin in the future. Needs a write transaction.
 void restart_future_job_leases(session& db, std::string_view queue, std::int64_t now);
 
-/// The same for the groups of a transport that are leased or parked. Parks follow
+/// These detect and correct the wrong times of a transport's leased or parked groups. Parks follow
 /// `core::corrected_start`, so they are also corrected after the clock has been set forward.
 [[nodiscard]] bool has_misdated_blocks(session& db, double now);
 void correct_misdated_blocks(session& db, double now);

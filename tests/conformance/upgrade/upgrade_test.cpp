@@ -60,7 +60,9 @@ TEST_P(StoredDatabase, IsReadWithoutAChange)
     const job_info held =
         db_.run(database_.queue("limited").list({.state = live_state::held})).at(0);
     EXPECT_FALSE(db_.run(database_.explain_job(held.id)).reasons.empty());
-    static_cast<void>(db_.run(database_.check()));
+    for (const finding& found : db_.run(database_.check())) {
+        EXPECT_NE(found.kind, finding_kind::altered_index);
+    }
 
     EXPECT_EQ(stored_->schema(), schema);
     EXPECT_EQ(stored_->rows(), rows);

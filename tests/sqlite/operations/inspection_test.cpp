@@ -168,6 +168,10 @@ TEST_F(Check, FindsAnIndexWithAnotherDefinitionWhichTheNextStartRebuilds)
     manual_database restarted(db_.path());
     restarted.run(restarted.database().queue("mails").try_claim());
     EXPECT_EQ(other.value(query), own_value);
+
+    other.sql("DROP INDEX _skein_dead_by_time;"
+              "CREATE INDEX _skein_dead_by_time ON _honker_dead (queue)");
+    EXPECT_THAT(check(), ElementsAre(found(log_level::warning, "index _skein_dead_by_time")));
 }
 
 TEST_F(Check, FindsTheSignsOfAnOlderHonkerWhoseUpgradeIsLogged)

@@ -33,7 +33,7 @@ void emit_enqueued(engine::batch& batch, const queue_source& queue, std::int64_t
 void emit_cancelled(engine::batch& batch, const std::optional<backend::reported_job>& job);
 
 /// Call it after adding or enlarging jobs. If the queue has dropped any, it logs that, and wakes
-/// those who wait for them. Returns whether it has.
+/// those who wait for them. Returns whether jobs were dropped.
 bool announce_drops(engine::batch& batch, const std::string& queue);
 
 /// Finds the jobs that full queues drop, for the observer. Construct it before adding or enlarging
@@ -55,7 +55,7 @@ void emit_lapsed(engine::batch& batch, const queue_source& queue,
                  const std::vector<core::claimed_job>& jobs);
 
 /// Reports the jobs that a sweep has dead-lettered, and logs those whose last lease lapsed. If
-/// other jobs depend on them, it also wakes those who wait for these.
+/// other jobs depend on them, it also wakes the waiters for those jobs.
 void emit_swept(engine::batch& batch, const queue_source& queue,
                 const std::vector<store::swept_job>& jobs);
 

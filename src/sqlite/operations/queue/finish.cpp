@@ -151,7 +151,7 @@ store::write_purpose purpose_of(const job_action& action, retry_outcome outcome)
     return may_add_rows ? store::write_purpose::exchange : store::write_purpose::finishing;
 }
 
-/// Everything that follows the change of the job's own row.
+/// Applies the side effects of an action, after the job's own row has changed.
 void follow_up(engine::batch& batch, const job_lease& lease, const job_action& action,
                retry_outcome outcome)
 {

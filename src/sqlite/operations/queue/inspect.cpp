@@ -18,7 +18,8 @@ namespace skein::sqlite::operations {
 
 namespace {
 
-/// The state in which such a job is stored. States that a live job cannot have count as pending.
+/// Maps a public state to the state in `_honker_live`. States that a live job cannot have count as
+/// pending.
 live_state to_stored_state(job_state state) noexcept
 {
     switch (state) {
@@ -174,7 +175,7 @@ runtime::request<std::optional<clock::wall_time>> file_queue::next_due() const
 {
     const auto read = [queue = self()](session& db, core::exact_time now) {
         const auto next = store::next_job_claim_at(db, queue->name(), now);
-        // Like every time that has come, the present is rounded down.
+        // A due time that has been reached is always reported in whole seconds.
         return next ? std::optional(runtime::from_exact_time(*next > now ? *next : now.second))
                     : std::nullopt;
     };

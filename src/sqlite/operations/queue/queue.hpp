@@ -146,7 +146,7 @@ read_job_texts(engine::file_engine& engine, std::int64_t highest_id, std::int64_
 [[nodiscard]] runtime::request<std::map<std::string, queue_counts>>
 count_queues(engine::file_engine& engine);
 
-/// The same inside a read operation.
+/// Counts the jobs of all queues, inside a read operation.
 [[nodiscard]] std::map<std::string, queue_counts> count_queues(session& db, core::exact_time now);
 
 [[nodiscard]] queue_settings read_queue_settings(session& db, std::string_view queue);

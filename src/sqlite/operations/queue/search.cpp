@@ -1,4 +1,4 @@
-// The step of a search through all queues. It only reads.
+// Reads one page of jobs for a search through all queues.
 
 #include "sqlite/sql/queue/search.hpp"
 #include "backend/job.hpp"

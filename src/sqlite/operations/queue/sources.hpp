@@ -40,7 +40,8 @@ public:
 
     const std::shared_ptr<job_end_source> ends;
     const std::string name;
-    /// Of its claims. It includes the length of the name, so that keys can be concatenated.
+    /// The wait key of the queue's claims. It includes the length of the name, so that keys can be
+    /// concatenated.
     const std::string wait_key;
     /// Whether the queue was at its stored limit when its claims last went to sleep. Only then does
     /// every ack wake them.

@@ -59,7 +59,7 @@ std::optional<clock::wall_time> transport_source::next_due(store::file_tables& f
 
 bool transport_source::has_wrong_times(store::file_tables& file, std::int64_t now)
 {
-    // Rounded up, so that `correct_times` finds all that this finds.
+    // `correct_times` must find every group that this finds, or the waiters would poll forever.
     return file.is_current(schema) &&
            store::has_misdated_blocks(file.to_read(schema), static_cast<double>(now));
 }

@@ -35,8 +35,9 @@ SELECT id, priority, length(CAST(payload AS BLOB)) AS bytes,
 FROM _honker_live WHERE queue = :queue
 
 -- name: count_excess_jobs(queue: text, max_jobs: int?, max_bytes: int?, now: int) -> one int
--- A job goes if the queue is still too full without those before it. The order and the conditions
--- are those of _skein_enforce_capacity, whose table has no rows until the queue has a capacity.
+-- A job is dropped if the queue is still too full after the jobs before it were dropped. The order
+-- and the conditions are those of _skein_enforce_capacity, whose table has no rows until the queue
+-- has a capacity.
 SELECT count(*) FROM (
     SELECT may_be_dropped, count(*) OVER kept AS jobs, sum(bytes) OVER kept AS bytes
     FROM ({{jobs_of_queue}})

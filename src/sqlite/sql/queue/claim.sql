@@ -15,7 +15,7 @@
 -- fragment: is_runnable
 (attempts < max_attempts AND (expires_at IS NULL OR expires_at > :now))
 
--- The same, and the claim does not skip the job as a crash suspect; see core/attempts.hpp.
+-- The job is runnable, and the claim does not skip it as a crash suspect; see core/attempts.hpp.
 -- fragment: may_be_taken
 ({{is_runnable}} AND NOT (:skips_suspects AND attempts + 1 >= max_attempts AND attempts > 0
     AND (state = 'processing' OR EXISTS (SELECT 1 FROM _skein_job_lapses WHERE job_id = id))))
@@ -28,12 +28,12 @@
     SELECT 1 FROM _skein_due_times AS due
     WHERE due.id = _honker_live.id AND due.run_at = _honker_live.run_at AND due.due_at IS NULL))
 
--- In claim order, except that those which have begun go first in their priority.
+-- The index has the claim order, but does not put the jobs that have begun first.
 -- fragment: pending_jobs
 _honker_live INDEXED BY _honker_live_ready
 WHERE state = 'pending' AND queue = :queue AND {{is_due}}
 
--- The plus keeps SQLite from walking through all such jobs.
+-- The unary plus keeps SQLite from scanning _skein_begun_jobs as the outer loop.
 -- fragment: has_begun
 (+id IN (SELECT id FROM _skein_begun_jobs))
 
@@ -71,7 +71,8 @@ iif(
 _honker_live INDEXED BY _honker_live_processing_deadline
 WHERE state = 'processing' AND queue = :queue AND claim_expires_at < :now
 
--- In a paused queue, the search for those that await their turn would walk past the held ones.
+-- The jobs that have begun and can be claimed. In a paused queue, a LIMIT of 0 skips those that
+-- await their turn, because that search would walk past all held jobs.
 -- fragment: claimable_begun_ids
 SELECT id FROM {{first_begun_jobs}}
 UNION ALL
@@ -123,7 +124,7 @@ WHERE EXISTS (
     OR EXISTS (SELECT 1 FROM {{pending_jobs}} AND {{is_runnable}});
 
 -- name: has_dead_job(queue: text, now: int) -> exists
--- The only work of a claim that the queue's settings allow no job.
+-- Whether a claim has jobs to sweep, even if the queue's settings let it take none.
 SELECT 1 WHERE {{has_expired_jobs}}
     OR EXISTS (SELECT 1 FROM {{lapsed_jobs}} AND NOT {{is_runnable}});
 
@@ -205,7 +206,7 @@ WHERE id IN (
 RETURNING id;
 
 -- name: end_lapsed_leases(queue: text, now: int) -> many int
--- In a paused queue, whose triggers then hold the jobs.
+-- Makes the lapsed jobs of a paused queue pending, so that its triggers hold them.
 UPDATE _honker_live
 SET state = 'pending', worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL
 WHERE id IN (SELECT id FROM {{lapsed_jobs}} AND {{is_runnable}})
@@ -242,9 +243,10 @@ WHERE id IN (
 ORDER BY priority DESC, run_at, id LIMIT :limit;
 
 -- name: select_in_turn like select_pending
--- Also reads the jobs that await their turn; see tables/held_jobs.sql. Each of those sorts directly
--- after the pending job that it went behind. The jobs that have begun are removed from the pending
--- ones only after the LIMIT, so that the statement does not walk past all of them.
+-- Merges pending and lapsed jobs with those that await their turn; see tables/held_jobs/turns.sql.
+-- A job that awaits its turn sorts directly after the pending job that it went behind. The jobs
+-- that have begun are removed from the pending ones only after the LIMIT, so that the statement
+-- does not walk past all of them.
 SELECT {{claimable_job}}, {{has_begun}} AS has_begun
 FROM (
     SELECT id AS job_id, priority AS job_priority, 1 AS goes_first, run_at AS at, id AS at_id,

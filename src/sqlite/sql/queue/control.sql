@@ -52,8 +52,8 @@ SELECT attempts, max_attempts FROM _honker_live WHERE id = :id;
 UPDATE _honker_live SET max_attempts = :max_attempts WHERE id = :id;
 
 -- name: set_expiry(id: int, expires_at: int?)
--- A lifetime from before the clock was set begins again, with the length that created_at shows. If
--- that time is true, the length is unknown, so the job gets no expiry rather than an early one.
+-- An expiry that an unset clock has computed is corrected later, by its distance from created_at.
+-- That fails if created_at came from a correct clock, so such a job gets no expiry.
 UPDATE _honker_live
 SET expires_at = iif(
     :expires_at < :EARLIEST_TRUE_TIME AND created_at >= :EARLIEST_TRUE_TIME, NULL, :expires_at)

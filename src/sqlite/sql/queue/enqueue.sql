@@ -8,9 +8,10 @@ INSERT INTO _honker_live (
 VALUES (:queue, :state, :priority, :run_at, :max_attempts, :created_at, :expires_at, :payload);
 
 -- name: find_later_time(queue: text, priority: int, now: int) -> one int
--- The run_at of the last job that is due although the clock is behind it. Such a time is passed on
--- from job to job, and other programs wait for it. So unless the clock is known to be wrong, it
--- counts only up to a day ahead. The only job of a queue may be leased, and about to be given back.
+-- Keeps jobs in order after the clock was set back: returns the run_at of the last ready job, if
+-- that lies in the future. New jobs inherit this time, and other programs wait for it, so it may be
+-- at most a day ahead unless the clock has not been set. The second SELECT covers a queue whose
+-- only job is leased, and may be given back.
 SELECT max(run_at) FROM (
     SELECT * FROM (
         SELECT id FROM _honker_live INDEXED BY _honker_live_ready

@@ -20,10 +20,10 @@ WHERE state = 'processing' AND queue = :queue;
 -- name: count_ahead(queue: text, priority: int, run_at: int, id: int, turn: int, now: int,
 --     limit: int, goes_first: bool)
 --     -> one (ahead: int, checked: int)
--- For a job that is due. Three ranges of the index keep it from reading the pending jobs behind. A
--- job that has a turn also follows the pending job `:id`. Of the jobs that have begun, the two
--- parts for them count only those that the ranges leave out. A job goes first in its priority if it
--- has begun, and awaits no turn.
+-- Counts the jobs that claims take before a due job. Three ranges of the index avoid reading the
+-- pending jobs behind it, and the two SELECTs of begun_peers add those that these ranges miss. If
+-- the job awaits its turn, `:id` is the pending job that it follows. `:goes_first` is true if the
+-- job has begun, and awaits no turn.
 SELECT count(*) FILTER (WHERE is_ahead) AS ahead, count(*) AS checked FROM (
     {{select_ready}} AND priority > :priority
     UNION ALL

@@ -1,14 +1,16 @@
 -- What remains of a job after it has ended: its result, a copy if its queue keeps finished jobs, or
 -- a record that it was removed. Times are epoch seconds. A negative :limit means no limit.
 
--- An earlier time was stored before the clock was set, and ends nothing; see wrong_clock.sql.
+-- Timestamps below this bound were written before the clock was set, so they expire nothing; see
+-- wrong_clock.sql.
 -- fragment: first_true_time
 iif(:now >= :EARLIEST_TRUE_TIME, :EARLIEST_TRUE_TIME, :MIN_INTEGER)
 
 -- ---- Results -----------------------------------------------------------------------------------
 
 -- name: save_result(id: int, value: text, now: int, expires_at: int?)
--- A lifetime from a clock that has not been set must also begin by that clock.
+-- If an unset clock has computed expires_at, created_at must come from that clock too, because
+-- their difference is used to correct the expiry.
 INSERT INTO _honker_results (job_id, value, created_at, expires_at)
 VALUES (:id, :value, :now, :expires_at)
 ON CONFLICT (job_id) DO UPDATE SET value = excluded.value, expires_at = excluded.expires_at,

@@ -185,7 +185,7 @@ WHERE EXISTS (
 -- name: select_keys_from(queue: text, key: text, limit: int) -> many text
 SELECT key FROM _skein_job_limits WHERE queue = :queue AND key >= :key ORDER BY key LIMIT :limit;
 
--- The clock has been set back since these keys got the times of their reviews.
+-- The keys whose next review was scheduled before the clock was set back.
 -- fragment: misdated_keys
 _skein_job_limits INDEXED BY _skein_job_limits_reviewed
 WHERE queue = :queue AND reviewed_at > :time + 1000000

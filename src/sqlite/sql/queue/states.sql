@@ -72,7 +72,7 @@ SELECT id FROM _skein_begun_jobs WHERE state = 'scheduled' AND queue = :queue
 SELECT id FROM {{holds_for_jobs}} AND queue = :queue
 
 -- name: list_possibly_suspended(queue: text, after_id: int) -> many int
--- Finds them beside any number of jobs that are in no workflow.
+-- The cost does not grow with the jobs that are in no workflow.
 {{begun_ids}} AND id > :after_id UNION {{dependent_ids}} AND id > :after_id ORDER BY id;
 
 -- ---- Counts ------------------------------------------------------------------------------------

@@ -69,6 +69,6 @@ SELECT
         AND NOT is_released LIMIT 1) AS resumable_since;
 
 -- name: find_unknown_state(limit: int) -> one (id: int, state: text)
--- No index has such a job. But no claim takes it either, so it becomes one of the oldest.
+-- No index covers unknown states. But no claim takes such a job, so it soon is among the oldest.
 SELECT id, state FROM (SELECT id, state FROM _honker_live ORDER BY id LIMIT :limit)
 WHERE state NOT IN ('pending', 'scheduled', 'processing') LIMIT 1;

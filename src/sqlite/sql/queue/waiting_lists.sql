@@ -32,7 +32,8 @@ SET limit_name = excluded.limit_name, spacing = excluded.spacing, batch = exclud
 WHERE :until_permit IS NOT NULL;
 
 -- name: add_job(queue: text, list: text, id: int, time: int)
--- A place is at least the time, so a new job also goes behind released ones that may return.
+-- A place is never below the current time, so a new job also goes behind released ones that may
+-- return.
 INSERT INTO _skein_holds (id, queue, reason, subject, place, run_at, attempt)
 SELECT id, :queue, 'rate_limit', :list,
     max(:time, coalesce((SELECT max(place) + 1 FROM {{jobs_of_list}}), :time)), run_at, attempts
@@ -61,7 +62,7 @@ WHERE queue = :queue AND {{is_from_the_future}}
 LIMIT 1;
 
 -- name: release_jobs(queue: text, list: text, limit: int)
--- Only with its own run_at is a job still known to be due after the clock is set back; see
+-- Restores each job's original run_at, which keeps the job due after the clock is set back; see
 -- tables/due_times.sql.
 UPDATE _honker_live
 SET state = 'pending', run_at = (SELECT run_at FROM _skein_holds WHERE id = _honker_live.id)

@@ -129,8 +129,8 @@ END;
 -- once, so it is refused instead. `store::is_queue_full` recognizes the beginning of the error.
 --
 -- The LIMIT is the smallest number of other jobs that makes enough room; far above a lowered limit,
--- one slice is enough. If there is no such number, they would go in vain. A change is then refused,
--- and a new job is dropped itself.
+-- one slice is enough. If dropping other jobs cannot make enough room, none of them is dropped. A
+-- change is then refused, and a new job is dropped itself.
 CREATE TRIGGER IF NOT EXISTS _skein_enforce_capacity
 AFTER UPDATE OF new_job, is_deferred ON _skein_capacities
 WHEN NEW.new_job IS NOT NULL AND NOT NEW.is_deferred

@@ -2,7 +2,7 @@
 -- and act on them, whichever program ends a job. They read no clock, and work with any setting of
 -- recursive_triggers.
 --
--- A job that waits has a row in _skein_holds, whose reason says how far it has come:
+-- A job that waits has a row in _skein_holds, whose reason is the state of the wait:
 --
 --                  the last awaited dependency ends
 --     'jobs'  ------------------------------------------>  released: pending, or scheduled if
@@ -14,9 +14,9 @@
 -- With the reason 'jobs', place is when the wait began, in epoch microseconds, and subject is
 -- empty. With 'failed_dependency', place is the id of that dependency, and subject is its outcome.
 --
--- Such a job gets 0 as its expires_at. So no program claims it, and the next sweep of any program
--- makes it a dead letter, to which a trigger gives the true error. That may fail other jobs in
--- turn, without a recursion of triggers.
+-- A job whose dependency has failed gets 0 as its expires_at. So no program claims it, and the next
+-- sweep of any program makes it a dead letter, to which a trigger gives the true error. That may
+-- fail other jobs in turn, without a recursion of triggers.
 
 -- job_id is a live job or a dead letter. is_after marks the jobs of `enqueue_options::after`, and
 -- is_required those of them that must finish.
@@ -162,7 +162,7 @@ BEGIN
 END;
 
 -- ---- The end of the dependent job --------------------------------------------------------------
--- As in job_notes.sql.
+-- The rows stay while the job is live or a dead letter, like those of job_notes.sql.
 
 CREATE TRIGGER IF NOT EXISTS _skein_forget_job_dependencies
 AFTER DELETE ON _honker_live

@@ -1,10 +1,12 @@
--- What run_at cannot say about the due time of a job. A row counts only while its run_at is that of
--- the job, or the one that a hold has put aside, because other programs change jobs without it.
+-- The exact due times of jobs, and the data that corrects them after a wrong clock. A row counts
+-- only while its run_at is that of the job, or the one that a hold has put aside, because other
+-- programs change jobs without it.
 --
 --   due_at      The exact time of a scheduled job, in epoch microseconds. NULL once the job has
 --               fallen due, or if it was given back without a delay: it is then due whatever the
 --               clock says.
---   delayed_at  When the delay of a scheduled job began, in epoch microseconds. NULL for a moment.
+--   delayed_at  When the delay of a scheduled job began, in epoch microseconds. NULL if the job
+--               was scheduled for an absolute time.
 --   true_start  The delayed_at that a clock which was behind has replaced; see core/true_time.hpp.
 --
 -- A pending job whose run_at equals its created_at is due whatever the clock says, too. So a job

@@ -40,8 +40,9 @@ CREATE TABLE IF NOT EXISTS _honker_results (
     expires_at INTEGER
 );
 
--- The format allows exactly these four indexes on live jobs, because every step of a job updates
--- them. skein only adds the column state to the last one, so that a sweep can skip claimed jobs.
+-- The format allows exactly these four indexes on live jobs, because every change of a job's state
+-- updates them. skein only adds the column state to the last one, so that a sweep can skip claimed
+-- jobs.
 CREATE INDEX IF NOT EXISTS _honker_live_ready
 ON _honker_live (queue, priority DESC, run_at, id) WHERE state = 'pending';
 

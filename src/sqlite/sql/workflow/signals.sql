@@ -1,6 +1,7 @@
 -- Signals; see tables/steps.sql. :now is in epoch seconds, and :time in epoch microseconds.
 
--- An earlier time was stored before the clock was set, and ends nothing; see wrong_clock.sql.
+-- Timestamps below this bound were written before the clock was set, so they expire nothing; see
+-- wrong_clock.sql.
 -- fragment: first_true_time
 iif(:now >= :EARLIEST_TRUE_TIME, :EARLIEST_TRUE_TIME, :MIN_INTEGER)
 
@@ -8,7 +9,8 @@ iif(:now >= :EARLIEST_TRUE_TIME, :EARLIEST_TRUE_TIME, :MIN_INTEGER)
 (expires_at IS NULL OR expires_at > :now OR expires_at < {{first_true_time}})
 
 -- name: add(name: text, value: text, time: int, expires_at: int?, now: int, replaces: bool)
--- A lifetime from a clock that has not been set must also begin by that clock.
+-- If an unset clock has computed expires_at, sent_at must come from that clock too, because their
+-- difference is used to correct the expiry.
 INSERT INTO _skein_signals (name, sent_at, expires_at, value)
 VALUES (:name, :time, :expires_at, :value)
 ON CONFLICT (name) DO UPDATE

@@ -8,8 +8,8 @@
 
 namespace skein::sqlite::store {
 
-/// Of a live job or a dead letter. `claims` is its stored `attempts`, from which a caller may
-/// subtract a claim that has not ended. If it is 0, no statement runs.
+/// Returns the attempt history of a live job or a dead letter. `claims` is its stored `attempts`,
+/// from which a caller may subtract a claim that has not ended. If it is 0, no statement runs.
 [[nodiscard]] core::attempt_history find_attempt_history(session& db, std::int64_t id,
                                                          std::int64_t claims);
 

@@ -161,7 +161,7 @@ selection select_jobs(session& db, claim_query& select, const job_claim& claim, 
                       std::int64_t now, std::int64_t permits = claim_allowance().permits)
 {
     selection selected;
-    // The statement sorts all that it returns, so it must not get a limit that the rate rules out.
+    // The statement sorts every row that it returns, so ask for no more jobs than the rate allows.
     std::int64_t max_jobs = limit;
     if (permits < limit) {
         const bool skips_suspects = claim.suspects == core::suspect_rule::skip;

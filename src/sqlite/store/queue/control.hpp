@@ -16,7 +16,7 @@ namespace skein::sqlite::store {
 /// its stale fence. Returns false if there is no such live job.
 bool cancel_job(session& db, std::int64_t id);
 
-/// The same, but only if the job is in this queue.
+/// Deletes the job only if it belongs to `queue`.
 bool cancel_job(session& db, std::string_view queue, std::int64_t id);
 
 /// Changes a job that can still be claimed, whether due or not, and whether held or not. If it
@@ -31,7 +31,8 @@ bool change_job(session& db, std::string_view queue, std::int64_t id,
 /// by default, as many as it had when it was enqueued.
 void renew_job_attempts(session& db, std::int64_t id, std::optional<std::int64_t> allowed);
 
-/// The same for a claimed job, whose present claim then counts as its first attempt.
+/// Stops counting the past attempts of a claimed job, so that its current claim counts as its first
+/// attempt.
 void make_claim_first_attempt(session& db, std::int64_t id);
 
 /// Asks the worker that holds the job to stop. The next claim of the job does not see the request.

@@ -205,7 +205,8 @@ std::optional<time_cursor> newest_dead_job_but(session& db, std::string_view que
 time_cursor last_dead_job_to_prune(session& db, std::string_view queue,
                                    const core::retention_limits& limits, std::int64_t now)
 {
-    // Those that a wrong clock has dated in the future must not take the places of the newest.
+    // Dead letters that a wrong clock has dated in the future must not take the places of the
+    // newest.
     const std::int64_t kept =
         limits.keep
             ? core::saturating_add(

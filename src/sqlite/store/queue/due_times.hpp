@@ -29,7 +29,8 @@ void reschedule_job(session& db, std::int64_t id, const core::job_due& due);
 /// reached again.
 [[nodiscard]] bool has_misdated_delays(session& db, std::string_view queue, core::exact_time now);
 
-/// Applies `core::corrected_start` to one slice of them. Returns whether more may be left.
+/// Applies `core::corrected_start` to one slice of the misdated delays. Returns whether more may be
+/// left.
 bool restart_misdated_delays(session& db, std::string_view queue, core::exact_time now);
 
 /// Rounds down the `run_at` of at most `limit` scheduled jobs whose exact time has come, so that

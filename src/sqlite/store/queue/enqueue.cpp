@@ -26,7 +26,8 @@ namespace enqueue_sql = sql::queue::enqueue;
 
 namespace {
 
-/// When a request makes its job due. `holder` is the job that has its unique key, if there is one.
+/// Returns the due time that an enqueue asks for. `holder` is the job that has its unique key, if
+/// there is one.
 core::job_due due_of_request(session& db, const core::new_job& job, const core::job_keys& keys,
                              std::optional<std::int64_t> holder, core::exact_time now)
 {
@@ -51,8 +52,9 @@ core::job_due due_in_order(session& db, const core::new_job& job, std::int64_t n
     return {.run_at = later.value_or(now)};
 }
 
-/// A job that is due ahead of the clock shows that by its `created_at`, unless that is needed as
-/// the start of its lifetime; see sql/tables/due_times.sql.
+/// After the clock was set back, a ready job may have a future `run_at`. An equal `created_at`
+/// marks it as due. But a job that expires needs its real `created_at`, and so gets a row in
+/// `_skein_due_times` instead.
 bool needs_due_time_row(const core::new_job& job, const core::job_due& due, std::int64_t now)
 {
     return due.scheduled_for || (due.run_at > now && job.expires_in);
@@ -109,7 +111,7 @@ std::vector<dependency> find_predecessors(session& db, const core::job_keys& key
     return jobs;
 }
 
-/// Inserts a job that no other one stands for, with its concurrency key and its dependencies.
+/// Inserts a job that is not a duplicate, with its concurrency key and its dependencies.
 std::int64_t insert_job(session& db, const core::new_job& job, const core::job_keys& keys,
                         std::span<const dependency> predecessors, core::exact_time now)
 {

@@ -18,8 +18,8 @@ namespace skein::sqlite::store {
 /// Adds a job without keys or headers. Returns its id, which is never reused.
 std::int64_t enqueue_job(session& db, const core::new_job& job, core::exact_time now);
 
-/// The same for many jobs, with few statements. Returns their ids, in order. The error of a full
-/// queue names the queue of the first job.
+/// Adds several jobs without keys or headers, in few statements. Returns their ids, in order. The
+/// error of a full queue names the queue of the first job.
 [[nodiscard]] std::vector<std::int64_t>
 enqueue_jobs(session& db, std::span<const core::new_job* const> jobs, core::exact_time now);
 

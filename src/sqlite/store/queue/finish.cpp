@@ -51,8 +51,9 @@ bool change_all(session& db, job_fence_set fences, const Change& change)
     });
 }
 
-/// Without its exact time, the job is due at the next whole second. A workflow keeps that time,
-/// since its sleep must begin again after a wrong clock.
+/// Stores the exact due time, unless the disk is full; the job is then due at the next whole
+/// second. A workflow always gets its exact time, which is needed to correct its sleep after a
+/// wrong clock.
 void record_next_due_time(session& db, std::int64_t id, const core::job_due& due)
 {
     if (db.limits.has_spare_room || has_job_begun(db, id)) {

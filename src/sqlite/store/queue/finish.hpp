@@ -63,8 +63,8 @@ bool save_job_checkpoint(session& db, const core::job_fence& fence, std::string_
 [[nodiscard]] std::optional<std::int64_t> job_leased_until(session& db,
                                                            const core::job_fence& fence);
 
-// The same verbs for several jobs, at about half the cost. Each acts on all of the jobs, or on none
-// and returns false.
+// Finishing several jobs at once, at about half the cost per job. Each acts on all of the jobs, or
+// on none and returns false.
 
 /// All fences must have the same worker and attempt.
 using job_fence_set = std::span<const core::job_fence* const>;

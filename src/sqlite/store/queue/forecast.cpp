@@ -133,7 +133,8 @@ optional_time next_change_while_open(session& db, std::string_view queue, core::
     return earlier(next, next_sweep);
 }
 
-/// The same if they let no job begin, apart from the jobs that have begun.
+/// The next change of a queue whose settings let no new job begin. The caller accounts for the jobs
+/// that have begun.
 optional_time next_change_while_closed(session& db, std::string_view queue, core::exact_time time)
 {
     const std::int64_t now = time.second;

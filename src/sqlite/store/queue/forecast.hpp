@@ -32,8 +32,8 @@ struct queue_forecast {
     bool is_full = false; ///< whether the queue's stored limit lets a claim wait for any ack
 };
 
-/// With `has_skipped_jobs`, the jobs that can be claimed at `now` already do not count, because a
-/// claim has just left them.
+/// With `has_skipped_jobs`, it ignores the jobs that are already claimable, because a claim has
+/// just skipped them.
 [[nodiscard]] queue_forecast forecast_queue(session& db, std::string_view queue,
                                             core::exact_time now, bool has_skipped_jobs = false);
 

@@ -22,7 +22,8 @@ inline constexpr std::int64_t held_until = sql::constants::held_until;
 /// The due time that marks a job which its key has released, and which awaits its turn.
 inline constexpr std::int64_t awaiting_turn = sql::constants::awaiting_turn;
 
-/// The due time to store for `run_at`, so that it is not mistaken for one of these two.
+/// The due time to store for `run_at`, so that it is not mistaken for `held_until` or
+/// `awaiting_turn`.
 [[nodiscard]] constexpr std::int64_t avoid_held_marker(std::int64_t run_at) noexcept
 {
     return run_at == held_until || run_at == awaiting_turn ? run_at - 1 : run_at;

@@ -21,7 +21,7 @@ using stored_metadata = sql::queue::metadata::find_row;
 /// Empty if the job has none.
 [[nodiscard]] stored_metadata find_job_metadata(session& db, std::int64_t id);
 
-/// The same for a dead job. The error that killed it is its latest, unless it merely expired.
+/// The metadata of a dead letter. Its errors end with the one that killed it, unless it expired.
 [[nodiscard]] stored_metadata
 find_dead_job_metadata(session& db, const sql::queue::dead_letters::dead_job_row& job);
 

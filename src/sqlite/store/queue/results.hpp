@@ -24,7 +24,7 @@ namespace skein::sqlite::store {
 void save_job_result(session& db, std::int64_t job_id, std::string_view value, std::int64_t ttl,
                      std::int64_t now);
 
-/// The same, and also prunes up to two expired results, for programs that never sweep. The shared
+/// Saves a result, and prunes up to two expired results, for programs that never sweep. The shared
 /// format does not allow that in `honker_result_save`, because `honker_result_sweep` counts them.
 void save_job_result_and_prune(session& db, std::int64_t job_id, std::string_view value,
                                std::int64_t ttl, std::int64_t now);

@@ -17,9 +17,9 @@
 //
 // A claim applies the queue's limit and rate itself, by asking for fewer jobs. The settings of a
 // key become its number of slots, which the triggers of held jobs enforce for every program. A
-// *review* computes that number: the key's limit, or if those are fewer, its running jobs plus its
-// permits plus its due jobs that have begun. So a key without a permit has no ready job that needs
-// one, and only the key has a time.
+// *review* computes that number: the sum of the key's running jobs, its permits and its due jobs
+// that have begun, capped at its limit. So the jobs that lack a permit are held. The key stores
+// when its next permit is free; those jobs have no due time.
 
 namespace skein::sqlite::store {
 
@@ -59,7 +59,7 @@ bool set_keep_finished(session& db, std::string_view queue, std::optional<std::i
 struct claim_allowance {
     /// How many jobs the queue's limit allows.
     std::int64_t max_jobs = std::numeric_limits<std::int64_t>::max();
-    /// How many of them its rate allows to be jobs that have not begun.
+    /// How many new jobs the queue's rate allows. Jobs that have begun need no permit.
     std::int64_t permits = std::numeric_limits<std::int64_t>::max();
     /// Whether its limit allows none, so that a job must end or lapse first.
     bool is_full = false;

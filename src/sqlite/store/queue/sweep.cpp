@@ -22,7 +22,7 @@ namespace claim_sql = sql::queue::claim;
 
 namespace {
 
-/// For each kind of work.
+/// How many jobs one claim promotes, expires or dead-letters. Each kind is counted separately.
 constexpr std::int64_t max_jobs_per_claim = 1000;
 constexpr std::int64_t no_limit = -1;
 
@@ -82,7 +82,8 @@ std::int64_t dead_letter_once(session& db, decltype(claim_sql::select_expired)& 
     return std::ssize(rows);
 }
 
-/// The same, and goes on with the jobs of the queue that these deaths have failed, and so on.
+/// Dead-letters the jobs that `select` finds, and then the jobs of the queue that depend on them,
+/// directly or indirectly.
 std::int64_t dead_letter_selected(session& db, decltype(claim_sql::select_expired)& select,
                                   const job_sweep& sweep, std::int64_t now, std::int64_t limit,
                                   std::vector<swept_job>& swept)

@@ -9,6 +9,7 @@
 #include "sqlite/store/schedule/schedules.hpp"
 
 #include <algorithm>
+#include <map>
 #include <span>
 
 namespace skein::sqlite::store {
@@ -77,7 +78,7 @@ std::optional<enqueued_job> enqueue_if_room(session& db, const core::schedule& s
     return enqueued_job{.outcome = enqueue_outcome::skipped};
 }
 
-/// Whether the schedule has had a job of its own, however short its life was.
+/// An occurrence counts as a run if it has created a job, even one that was dropped at once.
 bool counts_as_run(const enqueued_job& job) noexcept
 {
     return job.is_created() || job.outcome == enqueue_outcome::dropped;
@@ -157,7 +158,7 @@ void advance_schedule(session& db, const schedule_row& row)
                                                            .last_job = schedule.last_job});
     if (changed == 0) {
         const std::string table = is_shared ? "_honker_scheduler_tasks" : "_skein_schedules";
-        // Its jobs would be enqueued again and again.
+        // A schedule that does not advance would enqueue its jobs again and again.
         throw sqlite::api_error(SQLITE_CONSTRAINT_TRIGGER,
                                 "a trigger on " + table +
                                     " ignores the update of the next occurrence");
@@ -189,13 +190,22 @@ void fire_schedule(session& db, schedule_row& row, const core::due_occurrences& 
 /// first, so that one of them cannot take all the room.
 std::vector<schedule_row> in_firing_order(session& db, std::vector<schedule_row> rows)
 {
-    const auto bounded =
-        std::stable_partition(rows.begin(), rows.end(), [&](const schedule_row& row) {
-            return !sql::queue::capacity::find(db, {.queue = row.stored.queue});
-        });
-    std::ranges::stable_sort(bounded, rows.end(), {},
-                             [](const schedule_row& row) { return row.stored.next_fire_at; });
-    return rows;
+    // Not `std::stable_sort`, for which clang 19 reports a deprecation inside libstdc++ 12.
+    std::multimap<std::optional<std::int64_t>, schedule_row> bounded;
+    std::vector<schedule_row> ordered;
+    ordered.reserve(rows.size());
+    for (schedule_row& row : rows) {
+        if (sql::queue::capacity::find(db, {.queue = row.stored.queue})) {
+            const std::optional<std::int64_t> due_at = row.stored.next_fire_at;
+            bounded.emplace(due_at, std::move(row));
+        } else {
+            ordered.push_back(std::move(row));
+        }
+    }
+    for (auto& entry : bounded) {
+        ordered.push_back(std::move(entry.second));
+    }
+    return ordered;
 }
 
 } // namespace

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-// What the scripts of a schema declare, and what a file has of that.
+// Compares the objects that the scripts of a schema declare with those that a file has.
 
 namespace skein::sqlite::store {
 
@@ -48,7 +48,7 @@ struct declaration {
 /// The tables, indexes, triggers and versions that a file has at one moment.
 class catalog {
 public:
-    /// That of an empty file.
+    /// The catalog of an empty file.
     catalog() = default;
 
     /// Only reads the file. `db` must outlive the catalog.

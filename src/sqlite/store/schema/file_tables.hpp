@@ -49,7 +49,8 @@ public:
     /// A session for writing. Throws `outdated_schema` unless the schema is current.
     [[nodiscard]] session& to_write(const schema& target = main_schema());
 
-    /// The same if the schema is known to be current, and null otherwise. It runs no statement.
+    /// Returns the session for writing if the schema is known to be current, and null otherwise. It
+    /// runs no statement.
     [[nodiscard]] session* if_settled(const schema& target) noexcept;
 
     /// Makes the schema current. Needs a write transaction, so that only one of several starting

@@ -61,7 +61,7 @@ struct schema {
 /// does not begin with "sqlite_".
 [[nodiscard]] schema transport_schema(std::string_view prefix);
 
-/// What workers report. Both schemas above include it.
+/// The tables to which workers report. The main schema and those of transports include them.
 [[nodiscard]] const schema& worker_schema();
 
 /// The part of the main schema that the extension creates when it is loaded.

@@ -20,6 +20,9 @@ std::string stand_in_for_table(const catalog& file, const schema& target, const 
     if (table.name == "_skein_children" && file.has("_skein_dependencies")) {
         return std::string(sql::upgrade::children_of_dependencies);
     }
+    if (table.name == "_skein_begun_jobs" && file.has("_skein_steps") && file.has("_honker_live")) {
+        return std::string(sql::upgrade::jobs_with_steps);
+    }
     std::string select = "SELECT NULL AS rowid";
     for (const column_definition& column : table.columns()) {
         select += ", NULL AS " + column.name;

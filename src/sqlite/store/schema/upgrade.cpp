@@ -244,7 +244,7 @@ upgrade_plan plan_upgrade(const catalog& file, const schema& target, trigger_cho
 void run_upgrade(sqlite::connection connection, const upgrade_plan& plan, std::int64_t now)
 {
     for (const std::string& statement : plan.statements) {
-        // The caller's clock counts, but not for the default values of columns.
+        // Repairs use the caller's clock, but the default values of columns must keep SQLite's.
         const bool is_definition =
             statement.starts_with("CREATE ") || statement.starts_with("ALTER ");
         run_statement(connection, is_definition
@@ -261,7 +261,8 @@ void install_triggers(session& db, optional_triggers triggers)
         return;
     }
     const std::vector<declaration> declarations = declarations_of(source, table_prefix);
-    // An older file may have rows that were written without the triggers. Repairs rely on them.
+    // An older file may have rows that were written without the triggers. The repairs need the
+    // triggers, and so run last.
     for (const declared type : {declared::trigger, declared::repair}) {
         for (const declaration& object : declarations) {
             if (object.type == type) {

@@ -25,7 +25,7 @@ namespace message_sql = sql::transport::messages;
 // and the claim holds the write lock.
 constexpr std::size_t max_corrected_groups = 256;
 
-/// In seconds: how long the group of a crash suspect is blocked by a claim that may not take it.
+/// For how many seconds a claim blocks the group of a crash suspect that it may not take.
 constexpr double suspect_pause = 1;
 
 /// The stamps of claims must rise strictly, even if the clock stands still or steps back; otherwise

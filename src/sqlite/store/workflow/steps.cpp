@@ -20,7 +20,7 @@ namespace steps_sql = sql::workflow::steps;
 
 namespace {
 
-/// Precedes a write that adds the step unless it exists. Only a new step is progress.
+/// Call it before writing a step. A new step is progress, and so resets the job's attempts.
 void prepare_step(session& db, std::int64_t job_id, const core::step_key& key)
 {
     if (!steps_sql::has_step(db, {.job_id = job_id, .number = key.number})) {
@@ -63,7 +63,7 @@ void begin_wait(session& db, std::int64_t job_id, const core::timed_wait& wait, 
                                .limit = wait.limit});
 }
 
-/// How far a wait has come that is stored as not ended.
+/// Checks whether an open wait has received its signal or reached its deadline.
 core::wait_status status_of_wait(session& db, const core::step_key& key,
                                  std::optional<std::int64_t> deadline, core::exact_time now)
 {

@@ -84,7 +84,7 @@ END;
 -- Passes on the slot of a job that has ended. A key without jobs loses its limit.
 --
 -- A key has more jobs in slots than it should only after its limit was lowered, and then all of
--- them are claimed. So they need counting only if the last one is.
+-- them are claimed. So the slots are counted only if their last holder is claimed.
 CREATE TRIGGER IF NOT EXISTS _skein_free_slot
 AFTER DELETE ON _skein_limited_jobs
 BEGIN
