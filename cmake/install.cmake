@@ -110,6 +110,7 @@ install(
         ${PROJECT_BINARY_DIR}/skeinConfig.cmake
         ${PROJECT_BINARY_DIR}/skeinConfigVersion.cmake
         cmake/FindAsio.cmake
+        cmake/sqlite_target.cmake
     DESTINATION ${skein_package_dir}
     COMPONENT skein_development
 )
@@ -137,7 +138,11 @@ set(skein_pc_libs "")
 if(skein_type STREQUAL STATIC_LIBRARY)
     list(APPEND skein_pc_cflags -DSKEIN_STATIC_DEFINE)
     # Not as a required package: a consumer would get the macros that Abseil is compiled with.
-    pkg_check_modules(skein_absl REQUIRED QUIET absl_time)
+    pkg_check_modules(skein_absl QUIET absl_time)
+    if(NOT skein_absl_FOUND)
+        message(STATUS "skein.pc is left out. It needs Abseil's absl_time.pc on PKG_CONFIG_PATH.")
+        return()
+    endif()
     set(skein_pc_libs ${skein_absl_LDFLAGS})
 endif()
 if(SKEIN_USE_BOOST_ASIO) # needs none of the above

@@ -1,8 +1,7 @@
-# Debian's packages, made by `./cmake/dev package`. Each is one install component, except that the
-# package for developers has what the libraries need to be linked.
+# Debian's packages, made by `./cmake/dev package`. Each is one install component, except that
+# libskein-dev also has the files for linking skein::postgres.
 
-# With a tilde, a development version sorts before its release.
-string(REPLACE "-" "~" CPACK_DEBIAN_PACKAGE_VERSION ${skein_full_version})
+set(CPACK_DEBIAN_PACKAGE_VERSION ${skein_package_version})
 set(soname ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR})
 set(same_version "(= ${CPACK_DEBIAN_PACKAGE_VERSION})")
 
@@ -100,10 +99,20 @@ skein_package(
 skein_package(
     skein_development libskein-dev libdevel
     "durable queues, awaited by coroutines: development files"
-    "Headers, CMake packages and a pkg-config file for skein::skein,
-skein::postgres and skein::web."
-    "libskein${soname} ${same_version}, libskein-postgres${soname} ${same_version}, libskein-web${soname} ${same_version}, libasio-dev, librestinio-dev, libsqlitecpp-dev, libsqlite3-dev, nlohmann-json3-dev"
+    "Headers, CMake packages and pkg-config files for skein::skein and
+skein::postgres."
+    "libskein${soname} ${same_version}, libskein-postgres${soname} ${same_version}, libasio-dev, libsqlitecpp-dev, libsqlite3-dev, nlohmann-json3-dev"
 )
+skein_package(
+    skein_web_development libskein-web-dev libdevel
+    "dashboard for durable queues: development files"
+    "Headers and the CMake target skein::web, for services that want to show their
+queues themselves."
+    "libskein-dev ${same_version}, libskein-web${soname} ${same_version}, librestinio-dev"
+)
+# Up to 0.4, these files were in libskein-dev.
+set(CPACK_DEBIAN_SKEIN_WEB_DEVELOPMENT_PACKAGE_BREAKS "libskein-dev (<< 1.0.0~)")
+set(CPACK_DEBIAN_SKEIN_WEB_DEVELOPMENT_PACKAGE_REPLACES "libskein-dev (<< 1.0.0~)")
 skein_package(
     skein_extension skein-sqlite-extension database
     "durable queues as SQL functions for SQLite"
@@ -127,10 +136,9 @@ skein_shared_library(skein_postgres libskein_postgres libskein-postgres${soname}
 skein_shared_library(skein_web libskein_web libskein-web${soname})
 
 # The libraries are linked through files that belong to the developers' package.
-list(APPEND CPACK_COMPONENTS_ALL skein_postgres_development skein_web_development)
+list(APPEND CPACK_COMPONENTS_ALL skein_postgres_development)
 set(CPACK_COMPONENT_SKEIN_DEVELOPMENT_GROUP skein_development)
 set(CPACK_COMPONENT_SKEIN_POSTGRES_DEVELOPMENT_GROUP skein_development)
-set(CPACK_COMPONENT_SKEIN_WEB_DEVELOPMENT_GROUP skein_development)
 set(CPACK_DEBIAN_SKEIN_DOCUMENTATION_PACKAGE_ARCHITECTURE all)
 set(CPACK_DEBIAN_SKEIN_DOCUMENTATION_PACKAGE_SHLIBDEPS OFF)
 

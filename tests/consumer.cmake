@@ -18,7 +18,7 @@ configure_file(consumer/run.cmake.in consumer/run.cmake @ONLY)
 # skein_consumer_test(<step> <arguments of skein_test>...)
 function(skein_consumer_test step)
     skein_test(
-        consumer.${step} ${ARGN}
+        consumer.${step} ${ARGN} NEEDS installed_libraries
         COMMAND ${CMAKE_COMMAND} -DSTEP=${step} -P ${CMAKE_CURRENT_BINARY_DIR}/consumer/run.cmake
     )
 endfunction()
@@ -38,7 +38,7 @@ if(SKEIN_USE_BOOST_ASIO)
     set(own_asio boost ${Boost_INCLUDE_DIRS})
 endif()
 skein_test(
-    consumer.other_asio NIGHTLY NEEDS python pkg-config
+    consumer.other_asio NIGHTLY NEEDS installed_libraries python pkg-config
     COMMAND
         ${CMAKE_CURRENT_SOURCE_DIR}/consumer/other_asio_test.py ${CMAKE_CXX_COMPILER}
         ${CMAKE_CURRENT_BINARY_DIR}/consumer/prefix ${own_asio}
@@ -63,10 +63,10 @@ endif()
 # These only configure.
 foreach(
     case installed_first parents_first parents_sqlite parents_static_sqlite each_alone
-    nothing_installed fetching_off skein_from_archive
+    nothing_installed fetching_off skein_from_archive other_restinio no_network
 )
     skein_test(
-        consumer.dependencies.${case} EXTENDED
+        consumer.dependencies.${case} EXTENDED NEEDS installed_libraries
         COMMAND
             ${CMAKE_COMMAND} -DCASE=${case} -DCOMPILER=${CMAKE_CXX_COMPILER}
             -DGENERATOR=${CMAKE_GENERATOR} -DWORK=${CMAKE_CURRENT_BINARY_DIR}/consumer/${case}
@@ -94,7 +94,7 @@ if(skein_type STREQUAL STATIC_LIBRARY)
     set(shared_fixture other_skein)
 endif()
 skein_test(
-    consumer.symbols NIGHTLY NEEDS python
+    consumer.symbols NIGHTLY NEEDS installed_libraries python
     COMMAND
         ${CMAKE_CURRENT_SOURCE_DIR}/symbols.py ${shared_prefix}/${CMAKE_INSTALL_LIBDIR}/libskein.so
     PROPERTIES FIXTURES_REQUIRED ${shared_fixture} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}

@@ -14,9 +14,9 @@ import tempfile
 import unittest
 
 DEV = pathlib.Path(sys.argv.pop(1))
-RECORDED = "apt-get service update-rc.d cmake ninja g++ ctest".split()
-REAL = ("awk cat chmod cut date df dirname env find grep ls mktemp nproc rm sed seq sh sort tail "
-        "tr wc").split()
+RECORDED = "apt-get service update-rc.d cmake ninja make g++ ctest".split()
+REAL = ("awk cat chmod cut date df dirname echo env find grep ls mkdir mktemp rm sed seq sh sort "
+        "tail tr wc").split()
 
 
 class Dev(unittest.TestCase):
@@ -27,7 +27,8 @@ class Dev(unittest.TestCase):
         self.root = pathlib.Path(scratch.name)
         for folder in "bin", "cmake", "build/dev/examples", "build/dev/tests":
             (self.root / folder).mkdir(parents=True)
-        shutil.copy(DEV, self.root / "cmake")
+        for script in DEV, DEV.with_name("launcher"):
+            shutil.copy(script, self.root / "cmake")
         (self.root / "tests").symlink_to(DEV.parent.parent / "tests")
         for name in REAL:
             (self.root / "bin" / name).symlink_to(shutil.which(name))
@@ -42,12 +43,13 @@ class Dev(unittest.TestCase):
         (self.root / path).write_text(f"#!/bin/sh\n{script}\n")
         (self.root / path).chmod(0o755)
 
-    def dev(self, *arguments, answer=None, status=0):
+    def dev(self, *arguments, answer=None, status=0, **variables):
         """Returns what it prints. With an answer, its input is a terminal."""
         keyboard, terminal = pty.openpty()
         os.write(keyboard, (answer or "").encode())
         ended = subprocess.run(
-            [self.root / "cmake/dev", *arguments], env={"PATH": self.root / "bin"}, text=True,
+            [self.root / "cmake/dev", *arguments], text=True,
+            env={"PATH": self.root / "bin", **variables},
             stdin=terminal if answer else subprocess.DEVNULL,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
         os.close(keyboard)
@@ -97,6 +99,39 @@ class Dev(unittest.TestCase):
         self.assertRegex(self.dev("test", "all"), "apt-get install .*chromium.*libasio-dev.*zsh")
         self.assertFalse(self.words_of("apt-get"))
 
+    def test_installs_no_debian_packages_for_a_compiler_from_elsewhere(self):
+        self.program("own++", "true")
+        self.dev("test", CXX=self.root / "own++", LDFLAGS="-L/own")
+        self.assertFalse(self.words_of("apt-get"))
+        self.assertIn("-L/own", self.words_of("cmake"))
+
+    def test_builds_with_make_and_without_debian(self):
+        for name in "ninja", "dpkg-query", "apt-get":
+            (self.root / "bin" / name).unlink()
+        self.dev("test")
+        self.assertIn("Makefiles", self.words_of("cmake"))
+
+    def test_names_the_build_tools_that_are_missing_or_too_old(self):
+        self.program("bin/cmake", "echo cmake version 3.22.1")
+        self.assertRegex(self.dev("demo", CXX="absent++", status=1), "CMake 3.25.*compiler absent")
+
+    def test_empties_the_build_folder_only_when_the_compiler_changes(self):
+        built = self.root / "build/dev/examples/package_log"
+        for arguments in ["demo"], ["test"], ["test", "all"]:
+            self.dev(*arguments)
+        self.assertTrue(built.exists())
+        self.program("bin/clang++", "true")
+        self.dev("test", CXX="clang++")
+        self.assertFalse(built.exists())
+
+    def test_tolerates_warnings_only_in_the_first_two_commands_outside_ci(self):
+        self.program("bin/cmake", '[ "$1" != --build ] || "$CMAKE_CXX_COMPILER_LAUNCHER" echo')
+        self.assertIn("-Wno-error", self.dev("demo"))
+        self.assertIn("-Wno-error", self.dev("test"))
+        self.assertNotIn("-Wno-error", self.dev("test", CI="true"))
+        self.assertNotIn("-Wno-error", self.dev("test", "core"))
+        self.assertNotIn("-Wno-error", self.dev("test", "all"))
+
     def test_fails_if_the_build_or_a_test_does(self):
         selections = (["test"], ["test", "all"], ["test", "core"], ["sanitize", "core"])
         self.program("bin/ctest", "exit 8")
@@ -134,6 +169,13 @@ class Dev(unittest.TestCase):
         output = self.dev("prerelease", status=1)
         self.assertEqual((self.root / "calls").read_text().splitlines(), commands)
         self.assertTrue(output.endswith("Failed:\n  ./cmake/dev cross boost\n"), output)
+
+    def test_gives_the_demo_a_sample_where_dpkg_has_no_log(self):
+        script = self.root / "cmake/dev"
+        script.write_text(script.read_text().replace("/var/log/dpkg.log", "absent.log"))
+        (self.root / "examples").symlink_to(DEV.parent.parent / "examples")
+        self.program("build/dev/examples/package_log", 'cat "$1"')
+        self.assertIn(" status installed ", self.dev("demo"))
 
     def test_builds_the_demo_without_postgres_unless_it_gets_a_server(self):
         self.dev("demo")

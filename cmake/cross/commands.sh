@@ -70,7 +70,7 @@ find_zig() {
 # compile <preset> <regular expression for targets>: makes their object files, and links nothing.
 compile() {
     ninja -C "build/$1" -t targets all | sed -nE "s,^((.*/)?($2)\\.dir/.*\\.o): .*,\\1,p" |
-        xargs ninja -C "build/$1" -j "$(nproc)"
+        xargs ninja -C "build/$1" -j "$cores"
 }
 
 # check_suites <preset> <suites>...
@@ -146,7 +146,7 @@ cross_fetch() {
     done
     cmake -S tests/consumer -B build/fetch -G Ninja --no-warn-unused-cli "$@" \
         -D SKEIN_SOURCE_DIR="$root" -D FETCHCONTENT_TRY_FIND_PACKAGE_MODE=NEVER
-    cmake --build build/fetch --parallel "$(nproc)"
+    cmake --build build/fetch --parallel "$cores"
     rm -f build/fetch/app.db*
     [ -n "$builds_only" ] || (cd build/fetch && ./consumer)
 }

@@ -6,14 +6,44 @@ include(FetchContent)
 set(CMAKE_CXX_STANDARD 20) # Abseil's types depend on it
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_UNITY_BUILD OFF)
+# Warnings about the code of others are of no use to whoever builds skein.
 add_compile_options(-w)
+set(CMAKE_POLICY_VERSION_MINIMUM 3.10)
+
+# FetchContent reports a failed download in pages of logs, and does not say what to do instead.
+function(skein_download_archive name url hash archive)
+    if(EXISTS ${archive})
+        file(SHA256 ${archive} actual)
+        if(actual STREQUAL hash)
+            return()
+        endif()
+    endif()
+    file(DOWNLOAD ${url} ${archive} STATUS status INACTIVITY_TIMEOUT 60)
+    list(POP_FRONT status code reason)
+    if(NOT code EQUAL 0)
+        message(
+            FATAL_ERROR
+            "Cannot download ${url}: ${reason}. Install these libraries, or add them to "
+            "CMAKE_PREFIX_PATH:\n${skein_fetched_packages}"
+            "Or unpack a copy of the archive, and run:\n"
+            "  cmake ${CMAKE_BINARY_DIR} -D FETCHCONTENT_SOURCE_DIR_${name}=<folder>"
+        )
+    endif()
+endfunction()
 
 # skein_download(<name> <URL> <SHA-256>)
 #
 # Sets <name>_SOURCE_DIR. If a parent project has declared the same name, its release is taken.
 macro(skein_download name url hash)
+    set(archive ${url})
+    string(TOUPPER ${name} upper_name)
+    if(skein_IS_TOP_LEVEL AND NOT FETCHCONTENT_SOURCE_DIR_${upper_name})
+        cmake_path(GET archive FILENAME archive)
+        set(archive ${CMAKE_CURRENT_BINARY_DIR}/${archive})
+        skein_download_archive(${upper_name} ${url} ${hash} ${archive})
+    endif()
     # A subfolder that does not exist keeps FetchContent from adding the project to the build.
-    FetchContent_Declare(${name} URL ${url} URL_HASH SHA256=${hash} SOURCE_SUBDIR none)
+    FetchContent_Declare(${name} URL ${archive} URL_HASH SHA256=${hash} SOURCE_SUBDIR none)
     FetchContent_MakeAvailable(${name})
     FetchContent_GetProperties(${name})
 endmacro()

@@ -45,9 +45,22 @@ function(configure)
     return(PROPAGATE status errors)
 endfunction()
 
+# configure_alone(<options>...): the same for skein as the top-level project; also sets `output`.
+function(configure_alone)
+    execute_process(
+        COMMAND
+            ${CMAKE_COMMAND} -S ${CMAKE_CURRENT_LIST_DIR}/../../.. -B ${WORK}/build -G ${GENERATOR}
+            -DCMAKE_CXX_COMPILER=${COMPILER} ${ARGN}
+        RESULT_VARIABLE status
+        OUTPUT_VARIABLE output
+        ERROR_VARIABLE errors
+    )
+    return(PROPAGATE status output errors)
+endfunction()
+
 # require_includes(<fetched|own> <names>...): skein is compiled with exactly these of that kind.
 function(require_includes kind)
-    if(NOT status EQUAL 0)
+    if(NOT status EQUAL 0 OR errors MATCHES "Warning[^\n]* at ")
         message(FATAL_ERROR "${errors}")
     endif()
     file(READ ${WORK}/build/includes.txt folders)
@@ -113,6 +126,9 @@ elseif(CASE STREQUAL each_alone)
 elseif(CASE STREQUAL nothing_installed)
     configure(HIDDEN ${packages} OPTIONS -DSKEIN_INSTALL=ON)
     require_includes(fetched absl asio nlohmann_json sqlite3 sqlitecpp)
+    if(NOT errors MATCHES "libasio-dev.*cannot be installed")
+        message(FATAL_ERROR "Configuring should say what an installation needs:\n${errors}")
+    endif()
     execute_process(
         COMMAND ${CMAKE_COMMAND} --install ${WORK}/build --prefix ${WORK}/prefix
         ERROR_VARIABLE errors
@@ -122,6 +138,24 @@ elseif(CASE STREQUAL nothing_installed)
 elseif(CASE STREQUAL fetching_off)
     configure(HIDDEN ${packages} OPTIONS -DSKEIN_FETCH_DEPENDENCIES=OFF)
     require_error(libasio-dev libsqlite3-dev libsqlitecpp-dev nlohmann-json3-dev libabsl-dev)
+
+elseif(CASE STREQUAL no_network)
+    set(ENV{https_proxy} http://127.0.0.1:1)
+    set(ENV{no_proxy} localhost)
+    configure_alone(-DCMAKE_DISABLE_FIND_PACKAGE_Asio=ON -DCMAKE_DISABLE_FIND_PACKAGE_absl=ON)
+    require_error("Cannot download" libasio-dev libabsl-dev FETCHCONTENT_SOURCE_DIR_ASIO)
+
+elseif(CASE STREQUAL other_restinio)
+    file(
+        WRITE ${WORK}/include/restinio/version.hpp
+        "#define RESTINIO_VERSION_MAJOR 0ull\n#define RESTINIO_VERSION_MINOR 7ull\n"
+    )
+    configure_alone(-DCMAKE_PREFIX_PATH=${WORK})
+    if(NOT status EQUAL 0 OR NOT output MATCHES "skein::web is left out. It needs RESTinio 0.6")
+        message(FATAL_ERROR "skein::web should be left out:\n${output}${errors}")
+    endif()
+    configure_alone(-DSKEIN_BUILD_WEB=ON)
+    require_error("RESTinio 0.6")
 
 elseif(CASE STREQUAL skein_from_archive)
     # The project that examples/reference/building.md shows.
