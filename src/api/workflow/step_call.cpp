@@ -351,6 +351,7 @@ void rewind_steps(const job& held, std::optional<std::size_t>& position)
     backend::step_log* const log = lease ? lease->steps.get() : nullptr;
     if (position && log != nullptr) {
         log->rewind(*position);
+        lease->has_read_checkpoint = false; // the handler starts again from its first line
     }
     position = log != nullptr ? log->position() : 0;
 }

@@ -364,6 +364,26 @@ TEST_F(Steps, LoopFromACheckpointWorksIfEachItemHasItsOwnName)
     EXPECT_EQ(runs_, 104);
 }
 
+TEST_F(Steps, StepsBeforeACheckpointAreReplayedWhenMiddlewareRepeatsTheHandler)
+{
+    enqueue();
+    job first = claim();
+    count_in(first, "log in");
+    EXPECT_TRUE(db_.run(first.save_checkpoint("1")));
+    EXPECT_TRUE(db_.run(first.release()));
+
+    const auto twice = [](job& /*held*/, const auto& next) -> asio::awaitable<void> {
+        co_await next();
+        co_await next();
+    };
+    const handler_type resume = [&](job& held) -> asio::awaitable<void> {
+        co_await held.step("log in", [&] { return ++runs_; });
+        EXPECT_EQ(held.checkpoint(), "1");
+    };
+    EXPECT_EQ(db_.run(skein::testing::drain(queue_, around(twice, resume))), one_finished);
+    EXPECT_EQ(runs_, 1);
+}
+
 TEST_F(Steps, NeedANameOfAcceptedLength)
 {
     enqueue();
