@@ -196,12 +196,13 @@ private:
 
 std::vector<const char*> releases_since(std::string_view first)
 {
-    if (support::tested_engine() == engine_kind::postgres) {
-        return {"0.4.0"};
-    }
-    std::vector<const char*> releases{"0.2.0", "0.3.0", "0.4.0"};
-    std::erase_if(releases, [&](std::string_view release) { return release < first; });
-    return releases;
+    // Oldest first. As text, a release would sort before its candidates.
+    const std::vector<const char*> releases{"0.2.0", "0.3.0", "0.4.0", "1.0.0-rc.1"};
+    const auto find = [&](std::string_view release) {
+        return std::find(releases.begin(), releases.end(), release);
+    };
+    const bool is_server = support::tested_engine() == engine_kind::postgres;
+    return {std::max(find(first), find(is_server ? "0.4.0" : "0.2.0")), releases.end()};
 }
 
 void remove_long_name(const stored_database& stored)

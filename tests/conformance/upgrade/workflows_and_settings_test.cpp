@@ -6,6 +6,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <stdexcept>
+
 namespace skein::conformance {
 
 namespace {
@@ -22,6 +24,8 @@ TEST_P(StoredWorkflowsAndSettings, SuspendedJobsContinueAfterTheirStoredSteps)
 {
     const auto suspended = db_.run(database_.queue("orders").list());
     ASSERT_EQ(suspended.size(), 3U);
+    EXPECT_EQ(db_.run(database_.inspect()).queues.at("orders").suspended, 3U);
+    EXPECT_EQ(db_.run(database_.queue("orders").list({.state = live_state::suspended})).size(), 3U);
     EXPECT_EQ(drain_stored_orders(db_, "orders"), 0U);
     EXPECT_FALSE(db_.run(database_.signal("early", "2")));
     EXPECT_TRUE(db_.run(database_.signal("approval", "2")));
@@ -104,7 +108,53 @@ TEST_P(StoredWorkflowsAndSettings, JobsKeepTheirLapsesExactTimesAndOrigins)
                 UnorderedElementsAre("s1", "m1"));
 }
 
-INSTANTIATE_TEST_SUITE_P(Release, StoredWorkflowsAndSettings, ::testing::Values("0.4.0"),
+INSTANTIATE_TEST_SUITE_P(Release, StoredWorkflowsAndSettings,
+                         ::testing::ValuesIn(releases_since("0.4.0")), support::named_by_text);
+
+/// The state that release 1.0 has added.
+class StoredProgress : public StoredDatabase {};
+
+TEST_P(StoredProgress, StepsKeepTheirFailuresAndTheirPlaceBeforeACheckpoint)
+{
+    const auto charge = [] { return -1; };
+    db_.advance(1h);
+    job declined = claim("declined");
+    EXPECT_THROW(db_.run(declined.step("charge", charge)), std::out_of_range);
+
+    job paging = claim("paging");
+    EXPECT_EQ(paging.checkpoint(), "3");
+    EXPECT_THROW(db_.run(paging.step("charge", charge)), permanent_failure);
+}
+
+TEST_P(StoredProgress, WaitsGetTheResultOfAChildAndAReplacedSignal)
+{
+    const std::int64_t live_child = db_.run(database_.queue("children").list()).at(0).id;
+    const std::vector<std::int64_t> children{live_child - 1, live_child};
+    db_.advance(2h);
+    db_.run(database_.results().prune());
+    job parent = claim("parents");
+    const auto ends = db_.run(parent.wait_all(children, 1h));
+    EXPECT_EQ(ends.at(0).value().result, "5");
+    EXPECT_FALSE(ends.at(1).has_value());
+
+    db_.run(database_.replace_signal("amount", "5"));
+    EXPECT_EQ(db_.run(database_.queue("wrong signal").dead_letters().redrive_many({.all = true})),
+              1U);
+    job redriven = claim("wrong signal");
+    EXPECT_EQ(db_.run(redriven.wait_for<int>("amount", 1h)), 5);
+}
+
+TEST_P(StoredProgress, QueuesKeepTheirRetentionTheirLastDropAndTheTrueStartOfADelay)
+{
+    EXPECT_EQ(db_.run(database_.queue("kept").settings()), queue_settings{.keep_finished = 24h});
+    EXPECT_TRUE(db_.run(database_.inspect()).queue_vitals.at("bounded").dropped_at.has_value());
+    db_.advance(40min);
+    EXPECT_THAT(serve("rebooted"), IsEmpty());
+    db_.advance(20min);
+    EXPECT_THAT(serve("rebooted"), ElementsAre("1"));
+}
+
+INSTANTIATE_TEST_SUITE_P(Release, StoredProgress, ::testing::ValuesIn(releases_since("1.0.0-rc.1")),
                          support::named_by_text);
 
 } // namespace
