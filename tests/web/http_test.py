@@ -336,7 +336,7 @@ class Forms(Dashboard):
         names = ["daily", "nightly"]
         self.assertIn("2 jobs enqueued.", self.do("schedules", do="run", picked=names))
         self.assertIn("2 schedules paused.", self.do("schedules", do="pause", picked=names))
-        self.assertIn("0 schedules paused; 2 already was", self.do("schedules", do="pause", picked=names))
+        self.assertIn("0 schedules paused; 2 already paused", self.do("schedules", do="pause", picked=names))
         self.assertIn("1 schedule resumed.", self.do("schedules", do="resume", picked="daily"))
         self.assertEqual(self.skein("schedule", "ls").count("paused"), 1)
 

@@ -181,6 +181,22 @@ class Operator(Dashboard):
         self.wait_for("", "5 of 5 jobs5 bytes of 5 bytes37 jobs dropped")
         self.question("job?id=45", {"do": "change", "payload": 123}, "Drop about 2 jobs?")
 
+    def test_running_schedules_asks_before_it_drops_jobs(self):
+        for name in ("a", "b"):
+            self.skein("schedule", "add", name, "q", "@every 24h", "10")
+        self.enqueue("q", "1")
+        self.settings("--max-jobs=2", "--when-full=drop-oldest")
+        self.question("schedules", {"do": "run", "picked": ["a", "b"]}, "Drop older jobs?")
+        self.assertIn("1 job enqueued", self.do("schedules", run="a"))
+        self.settings("--max-jobs=none", "--max-bytes=4")
+        answer = self.question("schedules", {"run": "b"}, "Drop older jobs?")
+        self.assertEqual(self.settings()["dropped_jobs"], 0)
+        self.assertIn("1 job enqueued", self.do("schedules", **answer))
+        self.assertEqual(self.settings()["dropped_jobs"], 1)
+        self.expected_lines = ("time=", "skein: warning: ")
+        self.assertRegex("".join(line for line in self.stop() if line.startswith("warning: ")),
+                         "^warning: .* is full, and has dropped jobs$")
+
     def test_malformed_repeated_and_unknown_fields_write_nothing(self):
         self.enqueue("q", "1")
         self.skein("schedule", "add", "daily", "q", "@every 24h", "{}")

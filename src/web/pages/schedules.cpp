@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <map>
 #include <optional>
 
 namespace skein::web {
@@ -65,7 +66,7 @@ struct schedule_command {
     std::string_view text; ///< of its button
     std::string_view noun;
     std::string_view done; ///< "3 schedules paused"
-    std::string_view rest; ///< "; 1 already was"
+    std::string_view rest; ///< "; 1 already paused"
     asio::awaitable<bool> (*act)(scheduler, std::string);
 };
 
@@ -88,8 +89,8 @@ asio::awaitable<bool> resume(scheduler schedules, std::string name)
 }
 
 constexpr std::array<schedule_command, 3> schedule_commands{{
-    {"run", "Run now", "job", "enqueued", "has not ended yet, or found no room", run},
-    {"pause", "Pause", "schedule", "paused", "already was", pause},
+    {"run", "Run now", "job", "enqueued", "skipped as a duplicate, or for lack of room", run},
+    {"pause", "Pause", "schedule", "paused", "already paused", pause},
     {"resume", "Resume", "schedule", "resumed", "not paused", resume},
 }};
 
@@ -157,6 +158,35 @@ markup schedule_table(const page_context& ctx, const list_page<schedule>& schedu
                       rows));
 }
 
+/// Returns links to the queues that would drop older jobs to make room for those of "Run now".
+asio::awaitable<markup> find_overflowing_queues(context_ptr ctx)
+{
+    const skein::database db = ctx->monitor->db;
+    const std::vector<std::string> names = names_for("run", ctx->request.body);
+    std::map<std::string, queue_usage> additions;
+    for (const std::string& name : names) {
+        const std::optional<schedule> entry = co_await db.scheduler().find(name);
+        if (entry) {
+            additions[entry->queue].jobs += 1;
+            additions[entry->queue].bytes += std::ssize(entry->payload);
+        }
+    }
+    markup links;
+    for (const auto& [name, added] : additions) {
+        const skein::queue queue = db.queue(name);
+        const queue_settings limits = co_await queue.settings();
+        if (limits.when_full != overflow_policy::drop_oldest) {
+            continue;
+        }
+        const queue_usage usage = co_await queue.usage();
+        if ((limits.max_jobs && usage.jobs + added.jobs > *limits.max_jobs) ||
+            (limits.max_bytes && usage.bytes + added.bytes > *limits.max_bytes)) {
+            links += html("{}{}", links.empty() ? "" : ", ", queue_link(name));
+        }
+    }
+    co_return links;
+}
+
 /// Applies the posted action, and returns the notice that reports it.
 asio::awaitable<std::string> do_with_schedules(context_ptr ctx)
 {
@@ -199,6 +229,14 @@ asio::awaitable<reply> show_schedules(context_ptr ctx)
 asio::awaitable<reply> change_schedules(context_ptr ctx)
 {
     expect_selection(ctx->request.body, {"run", "pause", "resume"});
+    const markup queues = co_await find_overflowing_queues(ctx);
+    if (!queues.empty() && ctx->request.body["sure"] != plain_yes) {
+        co_return confirmation(
+            *ctx, "Drop older jobs?",
+            html("<p>There is not enough room in {}, so new jobs displace the oldest ones.</p>",
+                 queues),
+            "Run and drop", true);
+    }
     std::string notice = co_await do_with_schedules(ctx);
     co_return back(*ctx, std::move(notice));
 }
