@@ -1,6 +1,7 @@
 #include "api/back_pressure.hpp"
 
 #include "runtime/errors.hpp"
+#include "text/advice.hpp"
 #include "text/capacity.hpp"
 
 #include <algorithm>
@@ -18,8 +19,9 @@ namespace {
 /// A line that has not moved for this long may be a deadlock, and is logged.
 constexpr std::chrono::seconds max_silent_stall{10};
 
-/// If the engine refuses jobs for which there seemed to be room, somebody else has taken that room.
-/// It may be free again already, which would not show as a change.
+/// If the engine refuses jobs for which there seemed to be room, another writer has taken that
+/// room. The room may be free again before the status shows a change, so the line retries after
+/// this pause.
 constexpr std::chrono::milliseconds pause_after_lost_room{100};
 
 backend::enqueue_arguments& arguments_of(const enqueue_request& attempt)
@@ -296,12 +298,12 @@ private:
     {
         const core::capacity& limits = status_.limits;
         if (!limits.holds(call.load)) {
-            call.refusal = std::make_exception_ptr(error(
-                errc::queue_full,
-                engine_.name() +
-                    ": queue full: " + text::load_in_words(call.load.jobs, call.load.bytes) +
-                    " can never fit into the queue '" + queue_->name() + "', whose capacity is " +
-                    text::load_in_words(limits.max_jobs, limits.max_bytes)));
+            call.refusal = std::make_exception_ptr(
+                error(errc::queue_full,
+                      engine_.name() +
+                          ": queue full: " + text::load_in_words(call.load.jobs, call.load.bytes) +
+                          text::never_fits_phrase + "'" + queue_->name() + "', whose capacity is " +
+                          text::load_in_words(limits.max_jobs, limits.max_bytes)));
         }
         call.complete(std::exchange(call.refusal, nullptr));
     }
@@ -349,7 +351,7 @@ private:
     std::size_t attempts_ = 0;                  ///< those that are under way
     bool has_lost_room_ = false;                ///< see `pause_after_lost_room`
     bool has_misfits_ = false;     ///< whether some calls may not wait under the limits
-    bool has_tried_first_ = false; ///< as a duplicate, since the status has last changed
+    bool has_tried_first_ = false; ///< as a duplicate, since `status_` last changed
 };
 
 void waiting_enqueue::begin()

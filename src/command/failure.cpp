@@ -65,7 +65,8 @@ failure explained(const error& thrown)
     if (thrown.code() == errc::lease_lost || thrown.code() == errc::lagged) {
         return {exit_code::nothing, text};
     }
-    if (thrown.code() == errc::queue_full && text.find(" can never fit ") != std::string::npos) {
+    if (thrown.code() == errc::queue_full &&
+        text.find(skein::text::never_fits_phrase) != std::string::npos) {
         return {exit_code::misuse, text + ". Enqueue less at once, or raise the capacity"};
     }
     if (thrown.code() == errc::queue_full) {

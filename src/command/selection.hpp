@@ -73,7 +73,7 @@ struct job_rule {
     /// Returns why the job is refused, and what to do instead; empty if it is accepted. The words
     /// follow "job 7 ". Without a function, all stored jobs are accepted.
     std::function<std::string(const job_info&)> objection = {};
-    /// Whether it is no error that a job has ended in this way, and is no longer stored.
+    /// Decides, by its outcome, whether a job that is no longer stored is skipped without an error.
     bool (*tolerates)(job_outcome) = nullptr;
     /// Other programs may leave a live job and a dead letter with the same id.
     bool prefers_dead_letter = false;
@@ -103,10 +103,10 @@ template <class Filter>
 [[nodiscard]] asio::awaitable<std::vector<job_info>>
 find_named_jobs(skein::database db, std::vector<std::int64_t> ids, job_rule rule);
 
-/// Finds the jobs with the given ids as above, or else those that `read` lists and the rule
-/// accepts. A dry run prints them.
+/// Finds the jobs with the given ids, or else those that `read` lists and the rule accepts. A dry
+/// run prints them. Throws as `find_named_jobs` does.
 ///
-/// `visit`: if given, is called for each of them.
+/// `visit`: if given, is called for each job.
 [[nodiscard]] asio::awaitable<selected_jobs>
 select_jobs(output out, skein::database db, selection_arguments selection, job_rule rule,
             page_reader read, std::function<void(const job_info&)> visit);
@@ -128,7 +128,8 @@ using job_action = std::function<asio::awaitable<bool>(const job_info&)>;
 [[nodiscard]] asio::awaitable<std::size_t> apply_to_each(std::vector<job_info> jobs,
                                                          job_action action);
 
-/// Does the same, and prints "3 cancelled". Returns `exit_code::done` if no job was left out.
+/// Calls `apply_to_each`, and prints "3 cancelled". Returns `exit_code::done` if no job was left
+/// out.
 [[nodiscard]] asio::awaitable<exit_code> apply_and_report(output out, std::vector<job_info> jobs,
                                                           job_action action,
                                                           std::string_view outcome);

@@ -24,7 +24,7 @@ namespace skein::command {
 
 namespace {
 
-/// The database's thread calls this, so everything would wait with it.
+/// Must not block, because it runs on the database's thread.
 void print_warning(log_level level, std::string_view text)
 {
     if (level == log_level::warning) {

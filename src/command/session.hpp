@@ -64,10 +64,10 @@ public:
     [[nodiscard]] asio::awaitable<skein::database> open(intent access,
                                                         on_outage policy = on_outage::fail) const;
 
-    /// Opens the database even if it is missing or has no tables, and then says that it is new.
+    /// Opens the database. If it is missing or has no tables, announces that it is being created.
     ///
-    /// `rehearse`: in that case it first runs on a database in memory, so that arguments which the
-    /// library refuses leave nothing behind.
+    /// `rehearse`: runs on a database in memory before a new one is created, so that arguments
+    /// which the library refuses leave nothing behind.
     [[nodiscard]] asio::awaitable<skein::database> open_or_create(first_write rehearse) const;
 
     /// Opens the database without looking for its tables.

@@ -48,7 +48,7 @@ struct capacity {
     return names.at(static_cast<std::size_t>(policy));
 }
 
-/// The reverse. The database refuses jobs under a name that it does not know.
+/// Parses a stored name. An unknown name means `refuse`, as it does in the database.
 [[nodiscard]] constexpr overflow_policy overflow_policy_of(std::string_view name)
 {
     for (const overflow_policy policy : {overflow_policy::wait, overflow_policy::drop_oldest}) {

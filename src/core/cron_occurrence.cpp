@@ -120,7 +120,7 @@ std::optional<std::int64_t> next_by_wall_clock(const cron_expression& expression
         if (lookup.first > after) {
             return lookup.first;
         }
-        // The first pass of this time is over, as it is for the whole clock change around it.
+        // The clocks were set back, and this time has already fired. Skip the repeated period.
         from = std::max(lookup.end, *local + 1);
     }
     return std::nullopt;

@@ -79,7 +79,7 @@ std::optional<envelope> read_members(std::string_view text, std::size_t at)
     return members;
 }
 
-/// Whether both names may occur. They may be written with escapes, all of which begin alike.
+/// A quick test for the names "kind" and "payload", which may also be written with escapes.
 bool may_be_envelope(std::string_view text) noexcept
 {
     const auto contains = [&](std::string_view part) {

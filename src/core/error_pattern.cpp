@@ -32,7 +32,7 @@ std::size_t uuid_length(std::string_view text)
     return std::ranges::equal(shape, text.substr(0, shape.size()), fits) ? shape.size() : 0;
 }
 
-/// The same for a mail address.
+/// Returns the length of the mail address that the text begins with, or 0.
 std::size_t address_length(std::string_view text)
 {
     constexpr std::size_t max_local_part = 64;

@@ -7,8 +7,8 @@
 
 namespace skein::core {
 
-/// A static value whose destructor never runs. A user's static object may use the library while it
-/// is destroyed, and that happens after the end of every static that was first needed later.
+/// A static value whose destructor never runs. The destructor of a user's static object may call
+/// the library after the library's ordinary statics have been destroyed.
 template <class Value>
 class immortal {
 public:

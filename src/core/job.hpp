@@ -63,10 +63,11 @@ struct claimed_job {
 /// first job that these limits refuse.
 struct prefetch_limits {
     std::int64_t max_bytes = 0; ///< of all payloads together
-    /// How many attempts a job must have after this one, which another job's crash may cost it.
+    /// How many attempts a job must have left, since another job's crash may cost it this one.
     std::int64_t spare_attempts = 1;
 
-    /// No job may lose two attempts in a row that way.
+    /// Also refuses a job whose last lease has lapsed, so that the crashes of other jobs never cost
+    /// it two attempts in a row.
     [[nodiscard]] constexpr bool admits(std::int64_t attempt, std::int64_t max_attempts,
                                         bool had_lapsed) const noexcept
     {

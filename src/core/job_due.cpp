@@ -51,7 +51,7 @@ job_due due_after_delay(exact_length delay, exact_time now) noexcept
     }
     const exact_time end = time_after(now, delay);
     job_due due{.run_at = end.rounded_up(), .scheduled_for = end};
-    // An end that microseconds cannot express counts as a moment, since its delay is not stored.
+    // If the end is too far away for microseconds, it is stored as a fixed time, not as a delay.
     if (exact_time::from_microseconds(end.microseconds()) == end) {
         due.delayed_at = now;
     }

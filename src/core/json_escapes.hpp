@@ -1,6 +1,7 @@
 #pragma once
 
-// These functions are inline for the reason that core/utf8.hpp gives. They accept any bytes.
+// These functions accept any bytes. They are inline because the command and the dashboard use them,
+// and a shared library does not export `core`.
 
 #include <charconv>
 #include <cstddef>
@@ -90,7 +91,7 @@ template <class Predicate>
     return decoded;
 }
 
-/// Whether people are better served by a character than by its escape. That excludes those that
+/// Whether a character is shown to people instead of its escape. That excludes the characters that
 /// JSON must escape, and those that are invisible or can disturb the text around them.
 [[nodiscard]] inline bool is_readable(std::uint32_t code_point) noexcept
 {
@@ -104,8 +105,8 @@ template <class Predicate>
     return !is_control && !is_formatting && code_point != '"' && code_point != '\\';
 }
 
-/// Decides every condition on a part of a payload. The part may occur in the payload as it is
-/// stored, as a handler reads it, or as the tools show it.
+/// The substring test of all payload filters. `part` may occur in the payload as it is stored, as a
+/// handler reads it, or as the tools show it.
 [[nodiscard]] inline bool json_contains(std::string_view json, std::string_view part)
 {
     const auto has_part = [part](std::string_view text) {

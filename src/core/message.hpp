@@ -68,11 +68,11 @@ struct moved_message {
     std::string headers; ///< a JSON object of strings
 };
 
-/// Converts it to a message of another group, with the error in its headers.
+/// Converts a failed message to a message of another group, with the error in its headers.
 [[nodiscard]] moved_message as_message(const claimed_message& failed, std::string_view error);
 
-/// Converts it to a job whose payload is JSON that every program can decode. The error is left out,
-/// because a dead letter has a column for it.
+/// Converts a failed message to a job whose payload is JSON that every program can decode. The
+/// error is left out, because a dead letter has a column for it.
 [[nodiscard]] moved_message as_job(const claimed_message& failed);
 
 } // namespace skein::core

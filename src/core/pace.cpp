@@ -1,22 +1,10 @@
 #include "core/pace.hpp"
 
-#include "core/error.hpp"
-
 #include <algorithm>
 #include <charconv>
-#include <string>
 #include <system_error>
 
 namespace skein::core {
-
-void require_pace(const pace& rate)
-{
-    if (rate.permits <= 0 || rate.per <= 0 || rate.burst <= 0) {
-        throw invalid_argument("permits, per and burst must be positive, got " +
-                               std::to_string(rate.permits) + ", " + std::to_string(rate.per) +
-                               " and " + std::to_string(rate.burst));
-    }
-}
 
 std::optional<pace> read_pace(std::string_view text)
 {

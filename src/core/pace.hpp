@@ -10,7 +10,7 @@ namespace skein::core {
 
 /// The rate of a paced limit, which is a token bucket. One permit arrives every `per / permits`
 /// microseconds, rounded up so that the rate is never exceeded. Up to `burst` unused permits
-/// accumulate.
+/// accumulate. All three members must be positive.
 struct pace {
     std::int64_t permits = 1;
     std::int64_t per = 1'000'000; ///< microseconds
@@ -18,9 +18,6 @@ struct pace {
 
     friend bool operator==(const pace&, const pace&) = default;
 };
-
-/// Throws `invalid_argument` unless all three are positive.
-void require_pace(const pace& rate);
 
 /// Parses the stored form "permits/per/burst". Returns `nullopt` for any other text.
 [[nodiscard]] std::optional<pace> read_pace(std::string_view text);

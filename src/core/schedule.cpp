@@ -187,7 +187,7 @@ std::optional<std::int64_t> first_unskipped(const occurrence_sequence& sequence,
     return sequence.first();
 }
 
-/// Whether `stored` lies too far behind the next two occurrences, `first` and `second`.
+/// Whether `stored` is implausibly late, given the next two occurrences, `first` and `second`.
 bool is_out_of_reach(std::int64_t stored, std::int64_t first, std::int64_t second, std::int64_t now)
 {
     constexpr std::int64_t hour = 3600;
@@ -393,7 +393,7 @@ std::vector<std::int64_t> resume_times(const schedule& stored, cron_grammar gram
             latest.push_back(*next);
         }
     }
-    // A schedule that gets no job stays as it is.
+    // The first time is kept, so that a schedule which enqueues nothing stays unchanged.
     std::copy(latest.end() - std::ssize(occurrences) + 1, latest.end(), occurrences.begin() + 1);
     return occurrences;
 }

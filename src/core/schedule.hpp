@@ -210,9 +210,9 @@ struct due_occurrences {
 [[nodiscard]] due_occurrences find_due_occurrences(const schedule& stored, cron_grammar grammar,
                                                    std::int64_t due);
 
-/// Returns the `next_fire_at` to store for each of the `occurrences` that are due at `due`, in case
-/// it is the first that has to wait. That is the occurrence itself, unless more were missed than a
-/// tick serves. Then it is a later one, so that the schedule owes only the rest of this tick.
+/// Returns, for each of the due `occurrences`, the `next_fire_at` to store if the queue is full at
+/// that occurrence. Usually that is the occurrence itself. If more occurrences were missed than one
+/// tick enqueues, it is a later one, so that the schedule catches up only on the rest of this tick.
 [[nodiscard]] std::vector<std::int64_t> resume_times(const schedule& stored, cron_grammar grammar,
                                                      std::vector<std::int64_t> occurrences,
                                                      std::int64_t due);

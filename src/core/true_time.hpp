@@ -6,7 +6,7 @@
 #include <limits>
 #include <optional>
 
-// How a stored time is recognized as one of a wrong clock. Times are epoch seconds.
+// Detects timestamps that were written while the clock was wrong. Times are epoch seconds.
 
 namespace skein::core {
 
@@ -15,9 +15,9 @@ namespace skein::core {
 /// Both engines repeat the value in their `constants.sql`.
 inline constexpr std::int64_t earliest_true_time = 1'767'225'600;
 
-/// Whether `stored` was read from a clock that has been set since. Such a time says nothing about
-/// the age of a row, so nothing may expire or be deleted because of it. While the clock itself
-/// shows such a time, as a manual clock may, all times count as true.
+/// Whether `stored` was read before the clock was set. Such a time says nothing about the age of a
+/// row, so nothing may expire or be deleted because of it. While the clock itself is before
+/// `earliest_true_time`, as a manual clock may be, all times count as true.
 [[nodiscard]] constexpr bool is_untrue_time(std::int64_t stored, std::int64_t now) noexcept
 {
     return stored < earliest_true_time && now >= earliest_true_time;
@@ -28,17 +28,17 @@ inline constexpr std::int64_t earliest_true_time = 1'767'225'600;
 /// their `constants.sql`.
 inline constexpr std::int64_t max_clock_skew = 300;
 
-/// When a delay begins, after a wrong clock has been noticed.
+/// The start of a delay, as `corrected_start` reads and returns it.
 template <class Time>
 struct delay_start {
     Time start;
     std::optional<Time> true_start; ///< present while `start` only stands in for it
 };
 
-/// A delay that began in the future, or before the clock was set, begins again now, so that work
-/// goes on. But it may be the present clock that is wrong, as after a boot. So a start that may be
-/// true is kept, and counts again once the clock has reached it. `earliest` is `earliest_true_time`
-/// in the unit of the other times. PostgreSQL has the same rule in `_skein_corrected_start`.
+/// Restarts a delay that began in the future or before the clock was set, so that work goes on.
+/// However, the present clock may be the wrong one, as after a boot. So a plausible start is saved,
+/// and restored once the clock has reached it. `earliest` is `earliest_true_time` in the unit of
+/// the other times. PostgreSQL has the same rule in `_skein_corrected_start`.
 template <class Time>
 [[nodiscard]] constexpr delay_start<Time> corrected_start(const delay_start<Time>& stored, Time now,
                                                           Time earliest) noexcept
@@ -51,8 +51,8 @@ template <class Time>
     return {now, saves_start ? stored.start : stored.true_start};
 }
 
-/// Says when to search for stored times of a wrong clock: at first, after the clock was set back,
-/// and whenever it has advanced by `max_clock_skew`.
+/// Decides when to search for timestamps that a wrong clock wrote: at the first call, after the
+/// clock was set back, and whenever it has advanced by `max_clock_skew`.
 class clock_check {
 public:
     [[nodiscard]] bool is_due(std::int64_t now) noexcept

@@ -7,9 +7,9 @@
 #include <string>
 
 // A *waiting list* holds the jobs of one queue that wait for a permit of one rate limit, in the
-// order of their arrival; see `skein::throttled`. Only the list has a time. When that has come, a
-// claim releases the first jobs, which then try for their permits. A list that has too few jobs for
-// a release is removed.
+// order of their arrival; see `skein::throttled`. The list stores its next release time; its jobs
+// have no due time. Once that time has come, a claim releases the first jobs, which then try for
+// their permits. A list that has too few jobs for a release is removed.
 //
 // Lengths are in microseconds, and times in epoch microseconds.
 
@@ -33,9 +33,9 @@ struct release_rule {
     std::int64_t slack = 0;
 };
 
-/// What a list does when its time has come.
+/// One release of jobs from a waiting list.
 struct list_release {
-    /// `release_at` is the time of the list. If that is after `now`, the clock has been set back.
+    /// `release_at` is the stored release time. If it is after `now`, the clock has been set back.
     list_release(const release_rule& rule, std::int64_t release_at, std::int64_t now) noexcept;
 
     std::int64_t jobs;    ///< how many it releases
@@ -52,12 +52,13 @@ struct list_rate {
 struct permit_wait {
     std::string list; ///< the name of the limit, with the key
     list_rate rate;
-    /// How long it takes until a permit is free. The list then takes this time, and the rate. It is
-    /// absent if the job has not tried for a permit, because others are waiting.
+    /// The time until a permit is free, from which the list gets its next release time; the list
+    /// also adopts the rate. Absent if the job has not tried for a permit, because others are
+    /// waiting.
     std::optional<std::int64_t> until_permit;
 };
 
-/// Where a job that has been claimed stands at a waiting list.
+/// The position of a claimed job relative to a waiting list.
 enum class list_standing {
     alone,    ///< there is no such list
     behind,   ///< the permits are meant for the jobs of the list

@@ -25,7 +25,7 @@ struct finished_step {
     std::string value;                       ///< any bytes
     std::int64_t elapsed = 0;                ///< the microseconds since it began
     std::vector<std::int64_t> children = {}; ///< sorted and distinct; for `step_kind::children`
-    /// Those of `children` that the step has created; the others hold a unique key.
+    /// The `children` that the step has created. The others existed, with the same unique key.
     std::vector<std::int64_t> created_children = {};
     std::optional<std::string> error = {}; ///< valid UTF-8; see `step_info::error`
     /// Whether an earlier try of this write may have been committed.
@@ -39,7 +39,7 @@ struct timed_wait {
     std::optional<std::int64_t> limit;
 };
 
-/// How far a `timed_wait` has come.
+/// The state of a `timed_wait`.
 struct wait_status {
     bool has_ended = false;
     std::optional<std::string> value = {}; ///< of the signal, if that has ended the wait
@@ -62,7 +62,7 @@ struct new_signal {
     std::string name;
     std::string value;    ///< JSON text
     std::int64_t ttl = 0; ///< in seconds; 0 keeps it forever
-    /// Whether a signal that is kept gets this value and lifetime. It keeps its time of sending.
+    /// Whether to overwrite the value and lifetime of a stored signal, but not its time of sending.
     bool replaces = false;
 };
 
@@ -74,8 +74,8 @@ struct new_signal {
 /// Begins the error of a job that has died because of `enqueue_options::after`.
 inline constexpr std::string_view dependency_error_prefix = "dependency failed: ";
 
-/// Returns that error. `outcome` is `dead`, `cancelled` or `gone`. The SQL of both engines repeats
-/// these texts.
+/// Returns the error of a job whose dependency has failed. `outcome` is `dead`, `cancelled` or
+/// `gone`. The SQL of both engines repeats these texts.
 [[nodiscard]] std::string dependency_error(std::int64_t dependency_id, job_outcome outcome);
 
 /// Returns the text that refuses an id in `enqueue_options::after` which no job has had.

@@ -204,7 +204,7 @@ auto await_verb(const std::shared_ptr<engine>& engine, Prepare prepare)
     }
 }
 
-/// The same for a verb that returns `convert(result)` of its request; see `await_request`.
+/// The body of a public verb that returns `convert(result)` of its request; see `await_request`.
 template <class Convert, class Prepare>
 auto await_verb(const std::shared_ptr<engine>& engine, Convert convert, Prepare prepare)
 {

@@ -18,9 +18,8 @@ thread_local int ending_contexts = 0;
 
 using continuation_list = std::vector<std::unique_ptr<continuation>>;
 
-/// Each continuation gets a handler of its own. On a thread pool, none of them then waits for a
-/// slow one, and Asio does not merge their exceptions into `multiple_exceptions`.
-/// They all have the same executor.
+/// Posts continuations that share an executor, each as a handler of its own. On a thread pool, none
+/// then waits for a slow one, and Asio does not merge their exceptions into `multiple_exceptions`.
 void post_each(continuation_list& continuations) noexcept
 {
     const asio::any_io_executor posting =
@@ -66,7 +65,7 @@ public:
     lifetime_service(const lifetime_service&) = delete;
     lifetime_service& operator=(const lifetime_service&) = delete;
 
-    // Asio destroys the waiting coroutines between these two calls.
+    // Asio destroys the waiting coroutines between `shutdown` and the destructor.
     ~lifetime_service() override { ending_contexts -= lifetime->has_ended() ? 1 : 0; }
     void shutdown() override
     {

@@ -9,7 +9,8 @@ namespace skein::runtime {
 
 namespace {
 
-// The default length of a lease. Without a limit, such decisions would pile up during an outage.
+// How long a decision that nobody awaits is retried: the default length of a lease. Without a
+// limit, these decisions would pile up during an outage.
 constexpr std::chrono::minutes max_unawaited_time{5};
 
 } // namespace

@@ -68,11 +68,11 @@ protected:
     /// Returns an operation that must complete before the first attempt, or null.
     [[nodiscard]] virtual std::shared_ptr<operation> make_prerequisite() { return nullptr; }
 
-    /// Whether nothing limits the number of such decisions. One that nobody awaits is then given up
-    /// in a long outage.
+    /// Whether the number of these decisions is unbounded. If so, one that nobody awaits is given
+    /// up in a long outage.
     [[nodiscard]] virtual bool can_pile_up() const noexcept { return true; }
 
-    /// Whether another attempt follows this failure; by default, if it is an obstacle.
+    /// Whether to retry after this failure; by default, if the database is locked or out of reach.
     [[nodiscard]] virtual bool outlasts(const std::exception_ptr& failure) const;
 
     /// Called once, while the last attempt still exists.
@@ -101,7 +101,7 @@ private:
     std::stop_token task_stop_;  ///< set before the state is `awaited`
     std::exception_ptr failure_; ///< set before the state is `ended`
 
-    // Only the completion of the operation under way uses these.
+    // These need no lock: only `on_complete` uses them after the start, one call at a time.
     bool is_pausing_ = false;
     int failures_ = 0;
     std::optional<steady_time> unawaited_since_;

@@ -446,7 +446,7 @@ void engine::finish_closing() noexcept
     }
 }
 
-/// What the user's log and observer refer to may end together with the `database` object.
+/// The user's log and observer may refer to objects that are destroyed with the `database`.
 void engine::forget_callbacks_if_disowned() noexcept
 {
     if (is_disowned_) {

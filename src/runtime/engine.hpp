@@ -291,7 +291,8 @@ protected:
     /// has nothing left to do.
     virtual void shut_down() = 0;
     /// Called before `release` if the strand's context is being destroyed. An engine that can write
-    /// without it commits the operations that are allowed while closing: its own, and these.
+    /// without its strand commits the operations that are allowed while closing, both those that it
+    /// has queued and those in `unaccepted`.
     virtual void commit_without_strand(std::span<const std::shared_ptr<operation>> /*unaccepted*/)
     {
     }
@@ -319,7 +320,8 @@ protected:
     [[nodiscard]] std::vector<std::shared_ptr<operation>> overdue_heartbeats();
     [[nodiscard]] bool has_overdue_leases() const;
 
-    /// An engine must run the renewals that this asks for before any other operation, too.
+    /// An engine must run the lease renewals that `lease_grace` asks for before any other
+    /// operation.
     [[nodiscard]] lease_grace& grace() noexcept { return grace_; }
 
     void set_length_limit(std::size_t bytes) noexcept { length_limit_ = bytes; }

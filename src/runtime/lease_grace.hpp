@@ -12,13 +12,13 @@
 
 namespace skein::runtime {
 
-/// Asks an engine to move the end of leases to `lease_grace::length` from now. It concerns those
-/// that would end before then, and that still held `look_back` ago.
+/// Asks an engine to extend leases until `lease_grace::length` from now. It applies to the leases
+/// that would end before then, and that were still valid `look_back` ago.
 ///
-/// The engine stores that with each lease, so that a dead holder's lease ends however many reasons
-/// and engines there are. Until its holder renews it, a lease is moved once before it has lapsed,
-/// and once afterwards. The first must not use up the second, because a short lease is always about
-/// to lapse. If a step of the clock has cut a grace period short, its end moves by that step.
+/// The engine records the extension with each lease, so that a dead holder's lease still ends,
+/// however many engines ask. Between two heartbeats, a lease is extended at most once before it has
+/// lapsed, and once afterwards. The two count separately, because a short lease is always about to
+/// lapse. If a step of the clock has cut a grace period short, its end moves by that step.
 struct lease_renewal {
     duration look_back{};
     /// How far the clock has stepped since the last renewal. Named locks are renewed only after a

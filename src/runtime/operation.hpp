@@ -22,7 +22,7 @@ class Database;
 
 namespace skein::runtime {
 
-/// Policy that learns of the end of an operation without a detour through an executor.
+/// Is notified directly when an operation completes, without a post to an executor.
 class completion_listener {
 public:
     virtual ~completion_listener() = default;
@@ -59,7 +59,7 @@ public:
     /// Makes a stop request cancel the operation, once it is awaited.
     void set_stop_token(std::stop_token stop) noexcept { stop_ = std::move(stop); }
 
-    /// Calls `cancel` when that stop is requested. Call it after `set_caller`.
+    /// Calls `cancel` when the operation's stop token is triggered. Call it after `set_caller`.
     template <class Cancel>
     void watch_stop_token(const Cancel& cancel) noexcept
     {
@@ -116,7 +116,7 @@ public:
     /// Ends the operation and resumes the caller. Only the first call counts.
     void complete(std::exception_ptr failure = nullptr) noexcept;
 
-    /// Like the above, but the caller is resumed with the rest of `group`. The operation must live
+    /// Ends the operation, and resumes the caller with the rest of `group`. The operation must live
     /// until then.
     void complete(std::exception_ptr failure, caller_group& group) noexcept;
 
@@ -132,8 +132,8 @@ private:
     bool is_complete_ = false;
 };
 
-/// An operation that policy runs on the strand, by starting operations of the engine. It completes
-/// itself, also when the database is closed.
+/// An operation that is implemented above the engines, and runs on the strand by starting engine
+/// operations. It must complete itself, even when the database is closed.
 class composed_operation : public operation {
 public:
     bool is_local() const noexcept final { return true; }

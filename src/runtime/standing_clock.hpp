@@ -7,9 +7,9 @@
 
 namespace skein::runtime {
 
-/// While it exists, nobody is expected to advance a database's clock, because the test that owns
-/// the clock is awaiting a drain. That concerns all databases with this clock. It has an effect
-/// only on a `manual_clock`. Safe from any thread.
+/// Marks a database's `manual_clock` as standing still: the test that owns the clock is awaiting a
+/// drain, and cannot advance it. The mark applies to all databases with this clock, for the
+/// lifetime of this object. Other clocks are not affected. Safe from any thread.
 class standing_clock {
 public:
     explicit standing_clock(const engine& database);
@@ -20,7 +20,7 @@ public:
     /// Whether a wait for time to pass on this database would never end.
     [[nodiscard]] static bool affects(const engine& database);
 
-    /// Advances the clock of such a database, unless it has already reached `time`.
+    /// Advances a standing clock, unless it has already reached `time`.
     static void advance_to(const engine& database, steady_time time);
 
 private:

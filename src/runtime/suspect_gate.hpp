@@ -56,9 +56,9 @@ public:
         return issued;
     }
 
-    /// For a claim that is sent to a server, and needs a pass before it knows what it will find.
-    /// Returns null if the gate is closed. If others have closed it, `claimant` is the next to
-    /// enter, so that busy workers cannot keep out the one that has a suspect in its queue.
+    /// Reserves a pass for a claim that is sent to a server, before its result is known. Returns
+    /// null if the gate is closed. If others have closed it, `claimant` is the next to enter, so
+    /// that busy workers cannot starve the one that has a suspect in its queue.
     [[nodiscard]] pass try_reserve(const std::string& claimant, steady_time now)
     {
         const bool is_promised = now < promised_until_;

@@ -101,7 +101,7 @@ struct timeout {
     return std::chrono::floor<std::chrono::microseconds>(time.time_since_epoch()).count();
 }
 
-/// The inverse conversion. Clamps to the range of a time point.
+/// The inverse of `to_microseconds`. Clamps to the range of a time point.
 [[nodiscard]] inline clock::wall_time from_microseconds(std::int64_t microseconds) noexcept
 {
     using limits = clock::wall_time;
@@ -119,7 +119,7 @@ struct timeout {
     return core::exact_time::from_microseconds(to_microseconds(time));
 }
 
-/// The inverse conversion. Clamps to the range of a time point.
+/// Converts an exact time to a time point, and clamps it to that range.
 [[nodiscard]] inline clock::wall_time from_exact_time(core::exact_time time) noexcept
 {
     // `microseconds()` clamps, but the clock of libc++ reaches further than that.
@@ -142,7 +142,7 @@ struct timeout {
     return duration(time.time_since_epoch()).count();
 }
 
-/// The inverse conversion. Clamps to the range of a time point.
+/// The inverse of `to_epoch`. Clamps to the range of a time point.
 [[nodiscard]] inline clock::wall_time from_epoch(double seconds) noexcept
 {
     if (seconds >= duration(clock::wall_time::max().time_since_epoch()).count()) {

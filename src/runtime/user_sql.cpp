@@ -23,7 +23,7 @@ constexpr std::array<std::string_view, 10> refused_words{"abort", "begin",   "co
                                                          "end",   "prepare", "release", "savepoint",
                                                          "start", "rollback"};
 
-/// PostgreSQL takes only such strings.
+/// PostgreSQL's type `text` accepts no other strings.
 bool is_utf8_without_nul(std::string_view text)
 {
     while (!text.empty()) {

@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-// How counts are written that may be estimates or lower bounds.
+// Formats counts that may be estimates or lower bounds.
 
 namespace skein::text {
 
@@ -28,7 +28,7 @@ inline constexpr const char* estimate_legend = "~ marks a count that is estimate
     return grouped(count) + (is_lower_bound ? "+" : "");
 }
 
-/// Return the words that precede such counts in a sentence.
+/// Return the words that precede an estimate or a lower bound in a sentence.
 [[nodiscard]] inline std::string about(bool is_estimated)
 {
     return is_estimated ? "about " : "";

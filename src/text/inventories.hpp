@@ -36,7 +36,7 @@ template <class Value>
     return find_named(contents.transport_vitals, prefix).value_or(message_vitals());
 }
 
-/// Returns when the oldest job fell due that is pending, or that a key or a rate limit holds.
+/// Returns the earliest due time of the jobs that are pending, or held by a key or a rate limit.
 [[nodiscard]] inline std::optional<clock::wall_time> oldest_due(const inventory& contents,
                                                                 const std::string& queue)
 {
@@ -115,7 +115,7 @@ inline constexpr std::string_view default_transport = "harel";
            find_named(contents.last_seqs, prefix).value_or(0) == 0;
 }
 
-/// The name of a transport in a table. It explains the one name that nobody has chosen.
+/// The name of a transport in a table. The default transport is marked, since no user has named it.
 [[nodiscard]] inline std::string transport_label(const std::string& prefix)
 {
     return prefix == default_transport ? prefix + " (default)" : prefix;

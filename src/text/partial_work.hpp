@@ -13,7 +13,8 @@
 
 namespace skein::text {
 
-/// Awaits the next step of such work. If it fails, its error also counts the `done` earlier items.
+/// Awaits one transaction of a longer task. If it fails, its error also counts the `done` earlier
+/// items.
 template <class Result>
 [[nodiscard]] asio::awaitable<Result> after_items(std::size_t done, asio::awaitable<Result> step)
 {

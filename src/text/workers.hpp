@@ -7,7 +7,8 @@
 
 namespace skein::text {
 
-/// Returns "dead", "busy" or "idle". Its jobs are more recent than the slots that it has reported.
+/// Returns "dead", "busy" or "idle". A worker's list of jobs is more recent than its reported
+/// slots.
 [[nodiscard]] inline std::string_view state_of(const worker_info& worker)
 {
     if (!worker.is_alive) {

@@ -9,7 +9,7 @@ extern const std::string_view style;
 extern const std::string_view script;
 extern const std::string_view icon;
 
-/// Differs when one of them does, so that browsers can keep them.
+/// Changes whenever one of the files does, so that browsers can cache them.
 extern const std::string_view version;
 
 /// A proxy may turn "/queues" into "/". Only the browser then knows that the slash is missing, and

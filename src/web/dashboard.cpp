@@ -58,7 +58,7 @@ request read_request(const request_handle& incoming, const std::string& user_hea
     result.cookies = field(restinio::http_field::cookie);
     result.authorization = field(restinio::http_field::authorization);
     result.fetch_site = field("Sec-Fetch-Site");
-    // Of two such fields, one is the client's own.
+    // If the user header occurs twice, the client has sent one itself, so neither is trusted.
     const auto user_fields = std::count_if(header.begin(), header.end(), [&](const auto& entry) {
         return std::ranges::equal(entry.name(), user_header, [](unsigned char a, unsigned char b) {
             return std::tolower(a) == std::tolower(b);
@@ -159,7 +159,7 @@ struct page_work {
     bool is_done = false;
 };
 
-/// Whether it changes nothing. The question before an action on all jobs only counts them.
+/// Whether a request changes nothing. The confirmation page of a bulk action only counts jobs.
 bool only_looks(const request& wanted)
 {
     return wanted.method != "POST" ||

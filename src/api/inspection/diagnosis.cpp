@@ -164,8 +164,8 @@ private:
         }
     }
 
-    /// A wait with a time limit ends by itself, and an awaited job that is stuck has its own
-    /// finding.
+    /// Only a wait that may never end gets a warning. A wait with a time limit ends by itself, and
+    /// an awaited job that is stuck has its own finding.
     void check_waits(const queue_waits& waits)
     {
         const bool is_for_signal = waits.kind == step_kind::signal;

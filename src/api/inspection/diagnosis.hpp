@@ -15,7 +15,7 @@ namespace skein::api {
 /// A value this many times its threshold is an error.
 inline constexpr double error_factor = 10;
 
-/// How long people get to deal with a dead letter, or with a wait that nothing is bound to end.
+/// How long a dead letter, or a wait that may never end, can stay before it gets a warning.
 inline constexpr duration max_unattended_time = std::chrono::hours{24};
 
 /// Returns `log_level::info` for a value within its threshold.
@@ -46,7 +46,7 @@ void require_thresholds(const check_options& options);
 /// Adds the findings about the database itself that an inventory reveals on any engine.
 void diagnose_storage(const inventory& contents, std::vector<finding>& findings);
 
-/// Adds the findings about jobs that are stuck in their queue, or that it has lost.
+/// Adds the findings about jobs that are stuck, dropped or dead.
 void diagnose_queues(const inventory& contents, const check_options& options,
                      std::vector<finding>& findings);
 

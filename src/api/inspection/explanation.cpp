@@ -3,6 +3,7 @@
 #include "api/inspection/known_kinds.hpp"
 #include "api/inspection/outages.hpp"
 #include "api/inspection/redrive_advice.hpp"
+#include "api/inspection/wait_reasons.hpp"
 #include "api/inspection/wording.hpp"
 #include "backend/driver.hpp"
 #include "backend/events.hpp"
@@ -25,9 +26,7 @@ namespace skein::api {
 
 namespace {
 
-constexpr std::int64_t max_blocking_jobs = 10;
-
-/// What decides whether a job that nobody holds can run.
+/// The facts that decide whether an unclaimed job can run.
 struct job_surroundings {
     clock::wall_time now;
     std::vector<worker_info> workers;
@@ -145,7 +144,7 @@ std::optional<job_reason> reason_for_state(const job_info& job, const workflow_i
     if (job.state == job_state::processing && job.leased_until.value_or(now) >= now) {
         return reason_for_lease(job, workers, now);
     }
-    // A lifetime that began before the clock was set begins again instead.
+    // An expiry time from a clock that was not set yet does not count; the lifetime restarts.
     const bool has_expired =
         !has_begun(workflow) && job.expires_at && *job.expires_at <= now &&
         !core::is_untrue_time(runtime::to_seconds(*job.expires_at), runtime::to_seconds(now));
@@ -156,68 +155,6 @@ std::optional<job_reason> reason_for_state(const job_info& job, const workflow_i
                           "the next claim on its queue makes it a dead letter; redrive it then"};
     }
     return std::nullopt;
-}
-
-std::string time_left(clock::wall_time deadline, clock::wall_time now)
-{
-    return format_duration(runtime::time_between(now, std::max(now, deadline)));
-}
-
-job_reason reason_for_timed_wait(const step_info& step, clock::wall_time now)
-{
-    const std::string rest = step.deadline ? time_left(*step.deadline, now) : "";
-    if (step.kind == step_kind::sleep) {
-        return {reason_kind::sleeping,
-                "it sleeps in " + in_quotes(step.name) +
-                    (step.deadline ? " for another " + rest : " indefinitely"),
-                "wait, or end the sleep"};
-    }
-    return {reason_kind::awaits_signal,
-            "it waits for the signal " + in_quotes(step.name) +
-                (step.deadline ? " for at most another " + rest : " without a time limit"),
-            "wait, send the signal with its value, or end the wait"};
-}
-
-/// For a job that only needs a claim. If it still awaits a job, another one must have failed it.
-job_reason reason_for_ended_wait(const workflow_info& workflow)
-{
-    const auto failed =
-        std::ranges::find_if(workflow.dependencies, [](const job_dependency& other) {
-            return other.outcome && other.outcome != job_outcome::finished;
-        });
-    const std::string cause =
-        failed == workflow.dependencies.end()
-            ? ""
-            : " (job " + std::to_string(failed->id) + ": " + to_string(*failed->outcome) + ')';
-    if (workflow.awaited_count != 0) {
-        return {reason_kind::awaits_jobs, "a job that it requires has failed" + cause,
-                "the next claim on its queue makes it a dead letter; redrive it then"};
-    }
-    return {reason_kind::awaits_jobs, "the jobs that it has waited for have ended" + cause,
-            "the next claim on its queue releases it, or makes it a dead letter"};
-}
-
-job_reason reason_for_dependencies(const job_info& job, const workflow_info& workflow,
-                                   clock::wall_time now)
-{
-    if (workflow.awaited_count == 0 || (job.wait && job.wait->is_over)) {
-        return reason_for_ended_wait(workflow);
-    }
-    job_reason reason{reason_kind::awaits_jobs,
-                      "it waits for the end of " + counted(workflow.awaited_count, "job"),
-                      "wait, or ask what keeps an awaited job from ending"};
-    for (const job_dependency& other : workflow.dependencies) {
-        if (other.is_awaited && std::ssize(reason.blocking_jobs) < max_blocking_jobs) {
-            reason.what += (reason.blocking_jobs.empty() ? ": " : ", ") + std::to_string(other.id);
-            reason.blocking_jobs.push_back(other.id);
-        }
-    }
-    reason.what += workflow.awaited_count > reason.blocking_jobs.size() ? ", and others" : "";
-    if (const step_info* const wait = text::find_current_wait(workflow)) {
-        reason.what += wait->deadline ? "; it times out in " + time_left(*wait->deadline, now) : "";
-        reason.advice = "wait, ask what keeps an awaited job from ending, or end the wait";
-    }
-    return reason;
 }
 
 job_reason reason_for_delay(const job_info& job, const job_surroundings& facts)
@@ -310,8 +247,8 @@ job_reason reason_for_key(const std::string& key, const job_surroundings& facts)
     return reason;
 }
 
-/// Adds the stored settings that delay a job which is ready. A job whose lease has lapsed
-/// needs no place besides its own.
+/// Adds the stored settings that delay a job which is ready. The concurrency limit does not delay a
+/// job whose lease has lapsed, because that job still has its slot.
 void add_queue_settings(const job_info& job, const job_surroundings& facts,
                         std::vector<job_reason>& reasons)
 {
@@ -329,7 +266,7 @@ void add_queue_settings(const job_info& job, const job_surroundings& facts,
                            queue + " has a rate of " + text::rate_in_words(*facts.settings.rate),
                            "wait, or configure a higher rate"});
     }
-    // In a file, only the next claim finds that the key has no permit.
+    // On SQLite, only the next claim finds that the key has no permit.
     if (facts.key_rate && facts.standing.concurrency_key) {
         reasons.push_back(reason_for_key_rate(*facts.standing.concurrency_key, *facts.key_rate));
     }
@@ -358,7 +295,7 @@ job_reason reason_for_position(const job_surroundings& facts)
                        : "wait, raise its priority, or add workers"};
 }
 
-/// For a job that no worker holds. Returns nothing unless its next claim needs the pass of a
+/// Returns a reason if an unclaimed job is a crash suspect, so that its next claim has to pass the
 /// `runtime::suspect_gate`.
 std::optional<job_reason> reason_for_suspicion(const job_info& job)
 {
@@ -380,7 +317,7 @@ bool will_key_hold(const job_info& job, const core::job_standing& standing)
            standing.claimed_of_key >= standing.key_slots;
 }
 
-/// Every other wait is stored as a delay.
+/// A wait for jobs without a deadline is the only wait that is not stored as a delay.
 bool awaits_jobs_indefinitely(const job_info& job)
 {
     return job.wait && job.wait->kind == step_kind::jobs && !job.wait->deadline;

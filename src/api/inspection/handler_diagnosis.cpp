@@ -22,7 +22,7 @@ namespace {
 /// A queue or a transport.
 using work_source = std::pair<finding_subject, std::string>;
 
-/// When each of some dead workers has started, by its last report.
+/// The start times of dead workers, keyed by the time of their last report.
 using worker_lives = std::multimap<clock::wall_time, clock::wall_time>;
 
 /// Counts the workers that each started after the previous one's last report. Those that died
@@ -118,7 +118,8 @@ private:
         }
     }
 
-    /// Messages do not count their lost leases, so only this reveals one that crashes its workers.
+    /// Reports workers that die one after another. Messages do not count their lost leases, so this
+    /// is the only sign of a poison message.
     void check_deaths()
     {
         constexpr std::size_t suspicious_deaths = 3;

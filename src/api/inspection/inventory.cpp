@@ -70,7 +70,8 @@ read_overdue_schedules(shared_driver driver, clock::wall_time now)
     co_return overdue;
 }
 
-/// Follows one awaited job of each job, for as long as their waits have no time limit.
+/// Detects a deadlock by following a chain of waits without a time limit. It follows only one
+/// awaited job per wait, so it can miss a cycle.
 asio::awaitable<bool> leads_to_cycle(shared_driver driver, std::int64_t id)
 {
     constexpr std::size_t max_chain_length = 20;
@@ -121,7 +122,8 @@ asio::awaitable<inventory> take_inventory(shared_driver driver)
     co_return contents;
 }
 
-/// More workers or more room would not help a queue that deleted jobs fill.
+/// Whether a queue is only full because it still counts deleted jobs. The usual advice, more
+/// workers or more room, would not help then.
 bool is_due_to_missing_jobs(const finding& problem, const std::vector<finding>& causes)
 {
     return problem.kind == finding_kind::queue_full &&

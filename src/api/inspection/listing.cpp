@@ -41,7 +41,7 @@ asio::awaitable<void> visit_jobs(std::shared_ptr<const backend::queue> queue,
 
 namespace {
 
-/// Return the count if the filter needs no more than the states.
+/// Both overloads take the count from the queue's totals, if the filter selects only by state.
 std::optional<std::size_t> count_by_state(const core::job_filter& filter,
                                           const queue_counts& counts)
 {
@@ -148,7 +148,7 @@ asio::awaitable<prunable_events> find_prunable(std::shared_ptr<const backend::to
         for (const stream_event& event : page) {
             const std::int64_t created_at = runtime::to_seconds(event.created_at);
             const std::int64_t age = core::saturating_subtract(now, created_at);
-            // An event whose time is wrong is as old as the next one whose time is true.
+            // An event with a timestamp of a wrong clock counts as old as the next correct one.
             const bool has_true_time =
                 !core::is_untrue_time(created_at, now) && age >= -core::max_clock_skew;
             const bool is_old = has_true_time && age > limits.older_than.value_or(age);

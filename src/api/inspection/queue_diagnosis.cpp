@@ -1,4 +1,4 @@
-// The findings about jobs that are stuck in their queue, or that it has lost.
+// The findings about jobs that are stuck, dropped or dead.
 
 #include "api/inspection/diagnosis.hpp"
 #include "api/inspection/outages.hpp"
@@ -18,7 +18,7 @@ namespace skein::api {
 
 namespace {
 
-/// Names the setting because of which more workers would not shorten a backlog.
+/// Names the setting that limits a queue's throughput, so that more workers would not help.
 std::optional<std::string> find_binding_setting(const queue_settings& settings,
                                                 const queue_counts& counts,
                                                 const text::worker_capacity& capacity)
@@ -106,8 +106,9 @@ private:
         }
     }
 
-    /// Workers need not register, so a lease that holds also shows that somebody works. Such a
-    /// worker has no lease while it waits for a permit, so held jobs get the whole threshold.
+    /// Workers need not register, so a valid lease also proves that the queue has a worker. A
+    /// worker that waits for a permit has no lease, so held jobs count only after all of
+    /// `max_job_age`.
     void check_due_jobs()
     {
         const duration age = age_of(counts_.oldest_ready);
@@ -139,7 +140,8 @@ private:
         const std::string backlog = queue_ + " has a backlog of " +
                                     text::about(counts_.estimated.pending) +
                                     counted(counts_.pending, "job");
-        // A job that its key has just released is as old as those that it still holds.
+        // A job that its key has just released looks as old as the jobs that the key still holds.
+        // If it has a free slot, the key is the cause, which `check_held_jobs` reports.
         const bool is_due_to_hold = is_too_old(vitals_.held_since) &&
                                     capacity_.busy_slots + counts_.pending <= capacity_.slots;
         if (setting) {

@@ -38,7 +38,7 @@ bool has_part(std::string_view whole, std::string_view part)
     return whole.find(part) != std::string_view::npos;
 }
 
-/// Saves parsing most JSON: without an escape, its strings are stored as they are.
+/// A quick test that avoids parsing most JSON: without escapes, its strings appear verbatim.
 bool json_may_have_part(const std::optional<std::string>& stored, std::string_view part)
 {
     return stored && (has_part(*stored, part) || has_part(*stored, "\\"));
@@ -189,7 +189,7 @@ asio::awaitable<search_page> run_search_step(std::shared_ptr<const backend::driv
     for (const std::int64_t id : ids) {
         const auto lookup = source->find_job(id);
         std::optional<job_info> found = co_await runtime::await_request(source->engine(), lookup);
-        // It may have ended, or changed its state, since.
+        // The job may have ended or changed its state since its strings were read.
         if (found && (!wanted.state() || found->state == wanted.state())) {
             page.push_back(std::move(*found));
         }

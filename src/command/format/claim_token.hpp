@@ -14,10 +14,10 @@ struct claim_token {
     std::string worker;
 };
 
-/// Returns it as a text without spaces or quotes: "emails:17:1:shell".
+/// Formats a token without spaces or quotes: "emails:17:1:shell".
 [[nodiscard]] std::string text_of(const claim_token& claim);
 
-/// Reads that text. Throws `failure` for any other.
+/// Parses the result of `text_of`. Throws `failure` for any other string.
 [[nodiscard]] claim_token parse_claim(std::string_view claim);
 
 } // namespace skein::command

@@ -28,7 +28,7 @@ void add_counts(json_object& object, const queue_counts& counts);
 
 enum class queue_column { hidden, shown };
 
-/// Prints live, finished or dead jobs: a table, or the objects above.
+/// Prints live, finished or dead jobs, as a table or as JSON.
 void print_jobs(const output& out, const std::vector<job_info>& jobs,
                 queue_column queues = queue_column::hidden);
 

@@ -34,7 +34,7 @@ struct child_end {
     /// As in a shell: the exit code; 128 plus the number of a signal; 126 or 127 if it could not be
     /// started.
     int code = 0;
-    std::string text; ///< the same in words: "exit code 3", "killed by SIGSEGV"
+    std::string text; ///< `code` in words: "exit code 3", "killed by SIGSEGV"
     bool has_started = true;
     bool saw_sigterm = false; ///< see `supervisor_report`
 };

@@ -33,7 +33,7 @@ private:
 /// Returns a file in memory that has this text, to be read from its beginning.
 [[nodiscard]] file_descriptor memory_file(std::string_view text);
 
-/// Returns all that was written to such a file.
+/// Returns everything that was written to a `memory_file`.
 [[nodiscard]] std::string contents_of(const file_descriptor& memory_file);
 
 /// Writes a line to standard error, from any thread. If that would block because nobody reads, the

@@ -33,7 +33,7 @@ struct window_size {
 /// Returns the position in standard input if that is a regular file, which can be read again.
 [[nodiscard]] std::optional<std::int64_t> input_position() noexcept;
 
-/// Returns to such a position. Throws `std::system_error`.
+/// Seeks to a result of `input_position`. Throws `std::system_error`.
 void seek_input(std::int64_t position);
 
 /// Writes all of the text to standard output. Throws `failure`, also if the write would block while

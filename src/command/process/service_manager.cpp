@@ -29,8 +29,8 @@ namespace skein::command {
 
 namespace {
 
-/// A ping's own limit also passes while the database's thread is frozen. With this one, only that
-/// thread ends the ping: with an answer, or with an error after `--timeout`.
+/// A ping that timed out by itself would count as a reaction even if the database's thread were
+/// frozen. With this limit, only that thread ends the ping: with an answer, or after `--timeout`.
 constexpr std::chrono::hours unreached_ping_limit{24 * 365};
 
 /// Removes a variable from the environment, and returns its value; empty if there is none.
@@ -74,7 +74,7 @@ struct service_manager::state {
                         static_cast<::socklen_t>(offsetof(::sockaddr_un, sun_path) + length)) >= 0;
     }
 
-    // It is not connected, because the manager may make its socket anew when it is upgraded.
+    // The socket stays unconnected, because the manager may recreate its own in an upgrade.
     file_descriptor sender{::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
     std::string socket_name;
     std::optional<std::chrono::microseconds> watchdog_timeout;

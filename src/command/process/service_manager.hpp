@@ -24,7 +24,7 @@ public:
     /// inherit them. So construct it before any thread starts. Throws a `failure` for a bad value.
     service_manager();
 
-    /// A manager must learn that a start has failed, and then tries again itself.
+    /// Under a service manager, an outage fails the start, because the manager retries it.
     [[nodiscard]] on_outage start_policy() const noexcept
     {
         return state_ ? on_outage::fail : on_outage::wait;

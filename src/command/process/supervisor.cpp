@@ -63,8 +63,8 @@ bool is_descendant(::pid_t process) noexcept
     return false;
 }
 
-/// Sends a signal to all processes below this one, once. `group`: one that has only such processes;
-/// 0 if there is none. A group gets it at once, so that no fork in it escapes.
+/// Sends a signal once to every descendant of this process. `group` is a process group that holds
+/// only descendants, or 0. It is signalled atomically, so that no fork in it escapes.
 void signal_descendants(int signal, ::pid_t group) noexcept
 {
     if (group != 0) {
@@ -133,7 +133,8 @@ void tie_group_to(const std::array<int, 2>& lifeline) noexcept
     }
 }
 
-/// In the fork of a supervisor. `failure`: a pipe for the `errno`.
+/// Executes the command in the supervisor's child. If that fails, `errno` goes to the pipe
+/// `failure`.
 [[noreturn]] void become_command(const supervisor_options& options, ::pid_t group,
                                  int failure) noexcept
 {

@@ -102,7 +102,7 @@ struct old_data {
     std::map<std::string, event_retention> topics; ///< each capped at its count
 };
 
-/// Only reads.
+/// Counts what `prune` would remove, without changing anything.
 asio::awaitable<old_data> find_old_data(skein::database db, maintenance_options options)
 {
     const inventory snapshot = co_await db.inspect();
@@ -159,7 +159,7 @@ asio::awaitable<maintenance_report> prune_after_question(skein::database db,
             confirmed.dead_letters + confirmed.events, events.prune(topic.second));
         confirmed.events += count;
     }
-    // The pass comes last, so that it gives back the room of those rows too.
+    // Maintenance runs last, so that it also frees the space of the rows that were just removed.
     options.dead_letters = {};
     options.events = {};
     maintenance_report removed = co_await text::after_items(

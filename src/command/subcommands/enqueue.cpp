@@ -105,7 +105,7 @@ enqueue_batch(skein::database db, std::shared_ptr<const enqueue_arguments> args,
         }
         jobs.emplace_back(payload, options);
     }
-    // Lines that do not fit together come back one by one, and wait then.
+    // If several lines do not fit at once, the caller sends them one by one, and each may wait.
     const bool is_divisible = args->payloads.values.empty() && jobs.size() > 1;
     auto attempt = enqueue_within(is_divisible ? duration::zero() : timeout, db,
                                   db.queue(args->queue), std::move(jobs));

@@ -31,7 +31,7 @@ struct inventory_entry {
     std::string name;
     std::string count; ///< of its jobs, messages or permits; empty if nothing is counted
     std::string detail;
-    json_object object; ///< the same for all commands
+    json_object object; ///< in the format that all commands share
 };
 
 /// Parts of a sentence: "3 pending, 1 processing".

@@ -82,8 +82,8 @@ asio::awaitable<exit_code> cancel_trees(session ctx, skein::database db, cancel_
     co_return selection.queue ? code : exit_code::done;
 }
 
-/// Returns what to tell a user who cancels these jobs without their children; empty if they have
-/// none. Each job costs a read, so of those that match conditions, only a page is checked.
+/// Returns a note for a user who cancels these jobs without their children; empty if they have
+/// none. Each job costs a read, so a caller with a filter passes only the first page of matches.
 asio::awaitable<std::string> note_on_children(skein::database db, std::vector<job_info> jobs,
                                               bool has_more)
 {
@@ -200,7 +200,7 @@ std::string objection_to_change(const job_info& job, const job_change& change)
     return job.state == job_state::finished ? "has finished" : "";
 }
 
-/// What a change does beyond the obvious, summed up over its jobs.
+/// The side effects of a change, summed over its jobs.
 struct change_survey {
     std::map<std::string, std::int64_t> growth; ///< of the payloads in bytes, by queue
     std::size_t blocked_count = 0; ///< the jobs that will not run at their new due time

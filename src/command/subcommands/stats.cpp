@@ -218,7 +218,8 @@ public:
     }
 
 private:
-    /// A narrow terminal would lose the last columns, so it loses those of unused states instead.
+    /// On a narrow terminal, leaves out the states without jobs, so that the last columns still
+    /// fit.
     [[nodiscard]] std::vector<text::counted_state> shown_states(bool has_history) const
     {
         const bool is_narrow = out_.width() != 0 && out_.width() < (has_history ? 130U : 100U);

@@ -154,7 +154,7 @@ std::string variable_name(std::string name)
     return name;
 }
 
-/// Adds the options for that, and the argument COMMAND.
+/// Adds the options of `run_arguments`, and the argument COMMAND.
 void add_run_options(CLI::App& command, run_arguments& args)
 {
     command
@@ -183,7 +183,7 @@ void add_run_options(CLI::App& command, run_arguments& args)
                      "Do not report to `skein workers` and the metrics");
 }
 
-/// Returns them for `skein::run`. With views, valid as long as the arguments.
+/// Returns the options for `skein::run`. The result holds views into the arguments.
 template <class Options>
 Options options_of(const run_arguments& args)
 {
@@ -245,7 +245,7 @@ asio::awaitable<std::string> run_command(duration later, child_options options)
     co_return options.keeps_output ? child.output() : "";
 }
 
-/// Does the same without a result.
+/// Calls `run_command`, and discards its result.
 asio::awaitable<void> run_silently(duration later, child_options options)
 {
     asio::awaitable<std::string> run = run_command(later, std::move(options));

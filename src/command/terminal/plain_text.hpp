@@ -13,7 +13,7 @@ namespace skein::command {
 /// Returns how many columns of a terminal a text without control characters takes.
 [[nodiscard]] std::size_t width_of(std::string_view text);
 
-/// Truncates such a text to `width` columns, with an ellipsis if something was cut.
+/// Truncates a text without control characters to `width` columns, with an ellipsis if it is cut.
 [[nodiscard]] std::string shortened(std::string_view text, std::size_t width);
 
 } // namespace skein::command

@@ -46,7 +46,7 @@ public:
 ///
 ///     table queues({{"QUEUE"}, {"WAITING", true}});
 ///     queues.add({name, counts.pending});
-///     here.out.print(queues);
+///     ctx.out.print(queues);
 class table {
 public:
     explicit table(std::vector<column> columns) : columns_(std::move(columns)) {}

@@ -172,7 +172,7 @@ let watchdog;
 let isRefreshing = false;
 let isOutdated = false;
 
-// One at a time, and never more than half of the time.
+// Updates run one at a time, and take at most half of the time.
 async function update() {
     isOutdated = true;
     if (isRefreshing) {
@@ -233,7 +233,7 @@ document.addEventListener("visibilitychange", listen);
 document.getElementById("pause").addEventListener("click", togglePause);
 setInterval(() => isPaused || showTimes(document), 5000);
 
-// A notice is for one reading of the page.
+// Drop the notice from the address, so that a reload does not show it again.
 const address = new URL(location.href);
 if (address.searchParams.has("notice")) {
     address.searchParams.delete("notice");

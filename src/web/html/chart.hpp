@@ -36,7 +36,7 @@ struct chart {
 /// Draws a chart for a cell of a table. Intervals without a value are grey.
 [[nodiscard]] markup sparkline(const chart& data);
 
-/// The same with the top of its scale, a legend and a time axis.
+/// Draws a large chart, with the top of its scale, a legend and a time axis.
 [[nodiscard]] markup chart_with_axes(const chart& data);
 
 } // namespace skein::web

@@ -27,7 +27,7 @@ using text::size_in_words;
 /// `style`: "wide" hides it on a phone.
 [[nodiscard]] markup number_cell(std::size_t number, std::string_view style = "");
 
-/// The same for a count that may be an estimate, and for one that may be a lower bound.
+/// Return a table cell for a count that may be an estimate, and for one that may be a lower bound.
 [[nodiscard]] markup estimate_cell(std::size_t count, bool is_estimated);
 [[nodiscard]] markup lower_bound_cell(std::size_t count, bool is_lower_bound);
 

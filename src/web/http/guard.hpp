@@ -28,7 +28,7 @@ public:
     /// Returns what a request may do, by its user, its cookies or its bearer token.
     [[nodiscard]] access access_of(const request& incoming) const;
 
-    /// Returns whether a request offers a token, in its link, a cookie or a header, in vain.
+    /// Returns whether a request has an invalid token in its link, a cookie or a header.
     [[nodiscard]] bool has_wrong_token(const request& incoming) const;
 
     /// Returns the secret folder that holds the pages for this access.

@@ -58,7 +58,7 @@ namespace {
 using steady = std::chrono::steady_clock;
 using namespace std::chrono_literals;
 
-/// How many finished tasks and old notices can still be seen, and questions be answered.
+/// How many finished tasks, notices and unanswered questions are kept.
 constexpr std::size_t kept_entries = 50;
 
 template <class Value>

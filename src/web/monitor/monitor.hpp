@@ -81,7 +81,7 @@ public:
     /// Keeps the jobs that a question has counted. Returns the key that its answer must send.
     [[nodiscard]] std::string keep_question(std::vector<std::int64_t> ids);
 
-    /// Returns those jobs once; null if the question is unknown, answered or discarded.
+    /// Removes and returns the jobs of a question; null if it is unknown, answered or discarded.
     [[nodiscard]] counted_ids take_question(std::string_view key);
 
     /// Keeps a sentence for the next page that the viewer gets. Returns its number.

@@ -30,8 +30,9 @@ duration longest_wait(const duration_histogram& waits)
     return duration::zero();
 }
 
-/// Walks back through the history of a queue. Jobs have waited in a gap if the oldest pending job
-/// is older than that, or if jobs that were claimed later had waited so long.
+/// Estimates a queue's backlog in the intervals without a count, from the newest to the oldest.
+/// Jobs were pending in such a gap if the oldest pending job, or a job claimed later, was due by
+/// then.
 void add_gaps(uncounted_jobs& gaps, const work_history& history, const history_series& series,
               const queue_counts& counts)
 {

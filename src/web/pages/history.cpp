@@ -186,7 +186,7 @@ std::vector<column> with_work_columns(std::vector<column> columns)
     return columns;
 }
 
-/// The values of the charts, for those who have no pointer, no script or no sight of them.
+/// The values of the charts as a table, for screen readers and browsers without a mouse or scripts.
 markup interval_table(const work_history& history, const history_series& series,
                       const chart_line& backlog)
 {
@@ -268,7 +268,7 @@ markup history_content(const form& query, const work_history& history, const sou
         const markup summary = html("<b>{}</b> pending at the highest count", peak->second.text);
         tiles = html("{}{}", backlog_tile(history, backlog, summary), tiles);
     }
-    content += html(R"(<div class="tiles large">{}</div><p class="remark">Each step is {}, )"
+    content += html(R"(<div class="tiles large">{}</div><p class="remark">Each interval is {}, )"
                     "and the last one is not over yet. Grey means that reports are missing: the "
                     "workers were idle, or a queue had none.</p>",
                     tiles, chosen_span(query).interval);

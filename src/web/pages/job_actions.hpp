@@ -63,7 +63,7 @@ effects_of(const job_command* command, skein::database db, std::span<const std::
                                                              dead_letter_order order,
                                                              counted_ids among = nullptr);
 
-/// Returns the ids of the same jobs.
+/// Returns the ids of all jobs that a queue's page asks for.
 [[nodiscard]] asio::awaitable<std::vector<std::int64_t>> find_job_ids(context_ptr ctx);
 
 /// Throws `errc::invalid_argument` for a condition that the page would ignore, which would select
@@ -73,7 +73,7 @@ void require_known_conditions(const page_context& ctx);
 /// Lists the conditions that are set, for the confirmation of "all that match".
 [[nodiscard]] markup conditions(const page_context& ctx);
 
-/// Returns the fields of these filters.
+/// Returns the form with the filters of a queue's page.
 [[nodiscard]] markup filter_form(const page_context& ctx);
 
 } // namespace skein::web

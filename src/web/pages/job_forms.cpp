@@ -50,7 +50,7 @@ const step_info* find_open_signal(const job_info& job, const workflow_info& work
     return wait != nullptr && !wait->is_awaited ? wait : nullptr;
 }
 
-/// Tells a wait from all later ones. A job that starts over uses the numbers of its steps again.
+/// Identifies a wait. Its number is not enough, because a job that starts over reuses the numbers.
 std::string identity_of(const step_info& wait)
 {
     return std::to_string(wait.number) + '-' +

@@ -69,7 +69,7 @@ show_payload(context_ptr ctx); ///< as it is stored, for download
 [[nodiscard]] reply in_frame(const page_context& ctx, std::string_view title, const markup& content,
                              unsigned short status = 200, const markup& head = {});
 
-/// The same below the name and tabs of a queue. A page that is slow to make is not live.
+/// Puts content into the frame, below the name and tabs of a queue. A slow page should not be live.
 [[nodiscard]] reply in_queue_frame(const page_context& ctx, const markup& content, bool is_live);
 
 /// Returns a page with a single message. The heading is also its title.

@@ -25,10 +25,11 @@ namespace skein::web {
 [[nodiscard]] markup selection_bar(std::string_view label, const markup& buttons);
 inline constexpr std::string_view picked_names = "picked*";
 
-/// Throws `errc::invalid_argument` unless such a form was sent by one button of these commands.
+/// Throws `errc::invalid_argument` unless the form was sent by exactly one button of these
+/// commands.
 void expect_selection(const form& fields, std::initializer_list<std::string_view> commands);
 
-/// Returns the names that such a form gives to a command; none if another button was pressed.
+/// Returns the names of the rows that a command applies to; none if another button was pressed.
 [[nodiscard]] std::vector<std::string> names_for(std::string_view command, const form& fields);
 
 /// The answer that refers to no particular question.
@@ -48,7 +49,8 @@ inline constexpr std::string_view plain_yes = "1";
 /// have grown a little, because a busy queue would otherwise ask again and again.
 [[nodiscard]] bool accepts_loss(const page_context& ctx, std::initializer_list<std::size_t> counts);
 
-/// Do the same for a removal of jobs, which needs an answer even if nothing else is lost.
+/// `answer_for` and `accepts_loss` for a removal of jobs, which needs an answer even if nothing
+/// else is lost.
 [[nodiscard]] std::string answer_for_removal(const removal_effects& effects);
 [[nodiscard]] bool accepts_removal(const page_context& ctx, const removal_effects& effects);
 

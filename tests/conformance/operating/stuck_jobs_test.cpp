@@ -80,7 +80,7 @@ protected:
     std::optional<support::operation<void>> worker_;
 };
 
-class StuckReason : public StuckJob, public ::testing::WithParamInterface<int> {
+class StuckReason : public StuckJob, public ::testing::WithParamInterface<reason_kind> {
 protected:
     struct incident {
         std::int64_t id;
@@ -130,7 +130,7 @@ protected:
             worker_.emplace(start(handler_type(
                 [](job&) -> asio::awaitable<void> { throw unavailable("no uplink"); })));
             return incident{enqueue(), 10min, "backlog.*no uplink"};
-        case reason_kind::disk_full: // needs a disk of its own; see api/small_disk_test.cpp
+        case reason_kind::disk_full:
             break;
         case reason_kind::queued:
             start_busy_worker();
@@ -170,11 +170,9 @@ protected:
 
 TEST_P(StuckReason, BecomesAWarningOrIsIntended)
 {
-    const auto reason = static_cast<reason_kind>(GetParam());
+    const reason_kind reason = GetParam();
     const std::optional<incident> stuck = cause(reason);
-    if (!stuck) {
-        return;
-    }
+    ASSERT_TRUE(stuck);
     db_.settle();
     if (stuck->patience > 0s) {
         EXPECT_EQ(warnings_after(stuck->patience - 30s), "");
@@ -184,11 +182,19 @@ TEST_P(StuckReason, BecomesAWarningOrIsIntended)
     EXPECT_THAT(warnings, ContainsRegex(stuck->warning.empty() ? "^$" : stuck->warning));
 }
 
-INSTANTIATE_TEST_SUITE_P(Each, StuckReason,
-                         ::testing::Range(0, static_cast<int>(reason_kind::unknown) + 1),
-                         [](const auto& row) {
-                             return to_string(static_cast<reason_kind>(row.param));
-                         });
+/// `disk_full` needs a disk of its own, so api/small_disk_test.cpp tests it.
+std::vector<reason_kind> reasons_except_disk_full()
+{
+    std::vector<reason_kind> reasons;
+    for (int number = 0; number <= static_cast<int>(reason_kind::unknown); ++number) {
+        reasons.push_back(static_cast<reason_kind>(number));
+    }
+    std::erase(reasons, reason_kind::disk_full);
+    return reasons;
+}
+
+INSTANTIATE_TEST_SUITE_P(Each, StuckReason, ::testing::ValuesIn(reasons_except_disk_full()),
+                         [](const auto& row) { return to_string(row.param); });
 
 TEST_F(StuckJob, IsFoundWithoutAWorkerAmongOtherKeysAndSuspendedJobs)
 {
@@ -208,7 +214,7 @@ TEST_F(StuckJob, IsFoundWithoutAWorkerAmongOtherKeysAndSuspendedJobs)
                     "no_worker.*19 min.*limited_backlog.*19 min behind the concurrency key \"m\""));
 }
 
-TEST_F(StuckJob, IsNotOneThatWaitsWithinATimeLimitOrForSuchAJob)
+TEST_F(StuckJob, ExcludesTimedWaitsAndTheirDependents)
 {
     const job_ids awaited{await_signal(1000h)};
     enqueue_other({.after = awaited});

@@ -1,4 +1,3 @@
-#include "core/error.hpp"
 #include "sqlite/store/family_file.hpp"
 #include "sqlite/store/rate_limits.hpp"
 #include "support/common_values.hpp"
@@ -181,16 +180,6 @@ TEST_F(PacedLimits, BurstIsKeptWithExtremeIntervalsAndSizes)
     EXPECT_EQ(take_all({.permits = 1, .per = most_positive, .burst = 5}), 5);
     tables_.file().sql("DELETE FROM _skein_rate_limits");
     EXPECT_EQ(take_all({.permits = 1, .per = one_second, .burst = most_positive}), 100);
-}
-
-TEST_F(PacedLimits, PermitsLengthAndBurstMustBePositive)
-{
-    EXPECT_NO_THROW(require_pace({}));
-    for (const std::int64_t wrong : {std::int64_t{0}, std::int64_t{-1}, most_negative}) {
-        EXPECT_THROW(require_pace({.permits = wrong}), invalid_argument);
-        EXPECT_THROW(require_pace({.per = wrong}), invalid_argument);
-        EXPECT_THROW(require_pace({.burst = wrong}), invalid_argument);
-    }
 }
 
 TEST_F(PacedLimits, LimitsWithAFullBurstArePrunedInSlices)

@@ -1,0 +1,19 @@
+#pragma once
+
+#include <skein/clock.hpp>
+#include <skein/inspection/job_explanation.hpp>
+#include <skein/inspection/workflow_info.hpp>
+#include <skein/job_info.hpp>
+
+// The reasons that `database::explain_job` gives for a suspended job.
+
+namespace skein::api {
+
+/// Explains a sleep, or a wait for a signal.
+[[nodiscard]] job_reason reason_for_timed_wait(const step_info& step, clock::wall_time now);
+
+/// Explains a wait for other jobs.
+[[nodiscard]] job_reason reason_for_dependencies(const job_info& job, const workflow_info& workflow,
+                                                 clock::wall_time now);
+
+} // namespace skein::api
