@@ -195,7 +195,7 @@ endif()
 if(SKEIN_INSTALL AND skein_fetched_names)
     set(refusal
         "This build of skein cannot be installed, since programs would not find the libraries that \
-it has fetched: ${skein_fetched_names}. To install skein, install them first and configure again."
+it has fetched: ${skein_fetched_names}. To install skein, install them first and use a new build folder."
     )
     message(NOTICE "${refusal}")
     install(CODE "message(FATAL_ERROR \"${refusal}\")" ALL_COMPONENTS)

@@ -194,7 +194,11 @@ if(skein_missing)
     if(skein_missing_tools)
         string(APPEND skein_missing "Only some of the tests need (with their Debian packages):\n${skein_missing_tools}")
     endif()
-    message(FATAL_ERROR "Install these libraries, or add them to CMAKE_PREFIX_PATH:\n${skein_missing}")
+    message(
+        FATAL_ERROR
+        "Install these libraries, or add them to CMAKE_PREFIX_PATH and use a new build folder:\n"
+        "${skein_missing}"
+    )
 endif()
 
 if(skein_fetched)

@@ -16,7 +16,7 @@ import unittest
 DEV = pathlib.Path(sys.argv.pop(1))
 RECORDED = "apt-get service update-rc.d cmake ninja make g++ ctest".split()
 REAL = ("awk cat chmod cut date df dirname echo env find grep ls mkdir mktemp rm sed seq sh sort "
-        "tail tr wc").split()
+        "tail tr uname wc").split()
 
 
 class Dev(unittest.TestCase):
@@ -102,8 +102,21 @@ class Dev(unittest.TestCase):
     def test_installs_no_debian_packages_for_a_compiler_from_elsewhere(self):
         self.program("own++", "true")
         self.dev("test", CXX=self.root / "own++", LDFLAGS="-L/own")
+        self.program("bin/ccache", "true")
+        self.dev("test", CXX=f"ccache {self.root}/own++")
+        self.dev("test", CXX="mistyped++", status=1)
         self.assertFalse(self.words_of("apt-get"))
         self.assertIn("-L/own", self.words_of("cmake"))
+
+    def test_ends_with_the_failure_if_the_tests_fail(self):
+        self.program("bin/ctest", "exit 8")
+        self.assertRegex(self.dev("test", status=8), "has failed.*\n$")
+
+    def test_refuses_the_demo_outside_linux_before_it_builds(self):
+        (self.root / "bin/uname").unlink()
+        self.program("bin/uname", "echo Darwin")
+        self.assertIn("needs Linux", self.dev("demo", status=1))
+        self.assertFalse(self.words_of("cmake"))
 
     def test_builds_with_make_and_without_debian(self):
         for name in "ninja", "dpkg-query", "apt-get":

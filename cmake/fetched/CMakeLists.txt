@@ -24,7 +24,7 @@ function(skein_download_archive name url hash archive)
         message(
             FATAL_ERROR
             "Cannot download ${url}: ${reason}. Install these libraries, or add them to "
-            "CMAKE_PREFIX_PATH:\n${skein_fetched_packages}"
+            "CMAKE_PREFIX_PATH and use a new build folder:\n${skein_fetched_packages}"
             "Or unpack a copy of the archive, and run:\n"
             "  cmake ${CMAKE_BINARY_DIR} -D FETCHCONTENT_SOURCE_DIR_${name}=<folder>"
         )
