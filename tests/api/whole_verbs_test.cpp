@@ -374,7 +374,7 @@ TEST_P(WholeVerbs, LeaveNothingBehindWhicheverChangeIsRefused)
 INSTANTIATE_TEST_SUITE_P(OfADatabase, WholeVerbs, ::testing::ValuesIn(all_verbs()),
                          [](const auto& tested) { return tested.param.name; });
 
-/// The same for an outbox, on a connection and in a transaction of the user's own.
+/// Tests that the calls of an outbox are atomic, on the user's connection and in their transaction.
 class WholeOutboxVerbs : public ::testing::Test {
 protected:
     void expect_whole(const std::function<void(outbox&)>& does)

@@ -37,7 +37,7 @@ constexpr std::array violations{
     " <> 'text' OR typeof(key) NOT IN ('text', 'null')",
 };
 
-/// The same for the tables of held and unique jobs, once they exist.
+/// Queries that find broken invariants in the tables of held and unique jobs, once they exist.
 constexpr std::array held_violations{
     "SELECT 'held by nothing', id FROM _honker_live WHERE state = 'scheduled' AND run_at ="
     " 253402300797 AND id NOT IN (SELECT id FROM _skein_paused_jobs) AND id NOT IN (SELECT id FROM"

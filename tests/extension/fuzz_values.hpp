@@ -23,7 +23,7 @@ struct accepted {
     std::string name; ///< of the parameter
 };
 
-/// The same, mostly of an accepted type and kind.
+/// Binds a value that usually has an accepted type and kind.
 std::string bind_likely(sqlite3_stmt* statement, int position, const accepted& accepted_values,
                         input& from);
 

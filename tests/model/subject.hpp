@@ -38,7 +38,7 @@ public:
     /// Goes on as a new process would: with what is stored, and nothing else.
     virtual void restart() = 0;
 
-    /// The same, from what a process leaves behind that has not closed its database.
+    /// Restarts from the files that a killed process leaves behind.
     virtual void kill() { restart(); }
 
     /// Runs `work` in a transaction that is then rolled back.

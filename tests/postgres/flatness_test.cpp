@@ -59,7 +59,7 @@ protected:
     /// Keeps the server from removing rows that are deleted from now on, as a backup does.
     void hold_snapshot() const { other_.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1"); }
 
-    /// The same, and it has a number, as a migration of the user's tables has.
+    /// Holds a snapshot and a transaction id, as a migration of the user's tables does.
     void hold_writing_transaction() const
     {
         hold_snapshot();

@@ -20,7 +20,7 @@ public:
     /// notices a step of the clock only at its next poll, within 5 s.
     static constexpr instant patience = std::chrono::seconds{6};
 
-    /// The same if no rate, crash or step of the clock is involved. A process looks every 100 ms
+    /// Applies if no rate, crash or step of the clock is involved. A process looks every 100 ms
     /// for what others have written to a file.
     static constexpr instant short_patience = 4 * tick;
 

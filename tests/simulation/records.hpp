@@ -224,7 +224,7 @@ struct item_record {
 
     /// Whether a job has lost a lease by its next claim, which is its last attempt.
     [[nodiscard]] bool is_suspect() const;
-    /// The same, whether or not its doubtful attempts count.
+    /// Whether the job is a suspect for some way of counting its doubtful attempts.
     [[nodiscard]] bool may_be_suspect() const;
 
     void reset_attempts();

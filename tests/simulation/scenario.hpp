@@ -28,7 +28,7 @@ struct plain_job {
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(plain_job, places, note)
 
-/// The same with a kind.
+/// A job with a kind and a short time limit.
 struct brief_job {
     static constexpr std::chrono::seconds time_limit{2};
     static constexpr job_kind kind{.name = "brief", .time_limit = time_limit};

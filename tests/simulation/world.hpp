@@ -71,7 +71,7 @@ public:
     }
     /// Returns a number of ticks up to `longest`, at least one.
     [[nodiscard]] instant up_to(instant longest);
-    /// The same in milliseconds.
+    /// Returns a number of milliseconds up to `longest`.
     [[nodiscard]] instant milliseconds_up_to(instant longest);
 
     // History.

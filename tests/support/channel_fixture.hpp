@@ -44,7 +44,7 @@ protected:
     /// that.
     std::vector<std::string> drain(listener& inbox) { return drain(db_, inbox); }
 
-    /// The same for a listener of another database.
+    /// Drains a listener of another database.
     static std::vector<std::string> drain(manual_database& its, listener& inbox)
     {
         std::vector<std::string> all;

@@ -52,7 +52,7 @@ public:
         return {.durability = durability::off};
     }
 
-    /// The same for a database that leaves the schema to another program.
+    /// The options of a database that leaves the schema to another program.
     [[nodiscard]] static database_options leaving_schema()
     {
         database_options options = quick();

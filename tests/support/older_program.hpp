@@ -24,7 +24,7 @@ enum class format_version {
 void create_format(const support::plain_connection& file, format_version version,
                    const std::string& prefix = "harel");
 
-/// The same under the names that the tables had before they got a prefix; the newest shape has
+/// Creates the tables under the names that they had without a prefix; the newest shape has
 /// always had one.
 void create_unprefixed(const support::plain_connection& file, format_version version);
 

@@ -25,7 +25,7 @@ public:
     /// Opens the file, and creates it if it does not exist.
     explicit other_process(const std::filesystem::path& database);
 
-    /// The same with another build of that program.
+    /// Opens the file with another build of the helper program.
     other_process(const std::filesystem::path& program, const std::filesystem::path& database);
 
     /// Runs statements, which may not contain newlines. Returns the rows, their columns joined by

@@ -15,7 +15,7 @@ public:
     /// The events since the last call, in order.
     [[nodiscard]] std::vector<std::string> take() { return std::exchange(lines_, {}); }
 
-    /// The same without batches, locks, reads and checkpoints: what happened, not how.
+    /// The events since the last call, without commits, locks, reads and checkpoints.
     [[nodiscard]] std::vector<std::string> take_deeds();
 
     void on_job(const job_event& event) override;

@@ -63,7 +63,7 @@ inline void expect_refused(errc code, std::string_view said, attempted_call call
     }
 }
 
-/// The same for misuse.
+/// Expects `errc::invalid_argument`, with `said` in its message.
 inline void expect_refused(std::string_view said, attempted_call call)
 {
     expect_refused(errc::invalid_argument, said, call);

@@ -35,7 +35,7 @@ Result run_coroutine(asio::io_context& context, asio::awaitable<Result> work)
     return started.result();
 }
 
-/// The same with a clock that moves only if nothing else can happen.
+/// Runs a coroutine to its end, with a clock that moves only if nothing else can happen.
 template <class Result>
 Result run_coroutine(asio::io_context& context, testing::manual_clock& clock,
                      asio::awaitable<Result> work)

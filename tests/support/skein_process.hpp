@@ -20,8 +20,7 @@ using child = std::unique_ptr<child_process>;
 /// All lines that it prints until it ends.
 std::vector<std::string> rest_of(child_process& process);
 
-/// The same for a process that is killed now: it may already have printed more than this process
-/// has read.
+/// Kills the process, and returns the lines that it has printed but this process has not read.
 std::vector<std::string> last_words_of(child_process& process);
 
 /// Releases processes that print "ready" at the same moment.

@@ -22,7 +22,7 @@ struct raw_bytes {
     friend bool operator==(const raw_bytes&, const raw_bytes&) = default;
 };
 
-/// The same with a kind, which is declared as for a generated type.
+/// A binary payload with a kind, which is declared as for a generated type.
 struct scanned_page : raw_bytes {};
 
 /// Every value of a byte, from NUL on.

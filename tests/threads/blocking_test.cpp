@@ -288,7 +288,7 @@ TEST_F(BlockingHandler, RefusesAnEmptyExecutor)
         ::testing::ThrowsMessage<error>(::testing::HasSubstr("executor: must not be empty")));
 }
 
-/// The same with real threads.
+/// Runs blocking handlers on real threads.
 class BlockingThreads : public ::testing::Test {
 protected:
     const support::test_storage storage_;

@@ -67,7 +67,7 @@ asio::awaitable<void> race(skein::transport queue, unsigned seed, message_tally&
     }
 }
 
-/// The same with the library's own limit.
+/// Claims with the library's own time limit instead of a timer.
 asio::awaitable<void> limit(skein::transport queue, unsigned seed, message_tally& counts)
 {
     std::minstd_rand random(seed);

@@ -164,7 +164,7 @@ TEST_F(WorkerThreads, EndWithTheDatabase)
     }
 }
 
-/// The program of the README: a signal stops workers whose context has four threads.
+/// A signal stops workers whose context has four threads.
 TEST_F(WorkerThreads, AreStoppedByASignal)
 {
     enqueue(4);

@@ -8,7 +8,7 @@
 #include <string>
 
 namespace SQLite {
-class Exception;
+class Exception; // NOLINT(readability-identifier-naming): SQLiteCpp's name
 }
 
 namespace skein::sqlite::engine {

@@ -51,7 +51,7 @@ protected:
         return payloads;
     }
 
-    /// The same for messages.
+    /// Claims and acknowledges all available messages, and returns their payloads.
     std::vector<std::string> deliver(const transport& messages,
                                      const message_claim_options& options = {})
     {

@@ -86,7 +86,7 @@ protected:
         EXPECT_EQ(waiting.error(), GetParam().told);
     }
 
-    /// The same for an operation that may have to wait for its next try.
+    /// Expects the disk's error from an operation that may have to wait for its next try.
     template <class Result>
     void expect_told(asio::awaitable<Result> work)
     {

@@ -210,7 +210,7 @@ TEST_F(Notifications, AppendFailsAfterTheLargestId)
     EXPECT_EQ(newest_removed("c"), most_positive);
 }
 
-/// The same with only vectors and maps.
+/// Models the stored notifications with vectors and maps.
 struct notification_model {
     struct row {
         std::int64_t id;

@@ -51,7 +51,7 @@ std::optional<stored_job_end> find_recorded_end(session& db, std::int64_t id)
     return std::nullopt;
 }
 
-/// How a job has ended that was enqueued, and has neither a row nor a dead letter.
+/// Finds the outcome of a job that once existed, but now has neither a row nor a dead letter.
 stored_job_end find_end_of_removed(session& db, std::int64_t id)
 {
     if (std::optional<stored_job_end> end = find_recorded_end(db, id)) {
