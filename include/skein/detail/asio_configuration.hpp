@@ -4,6 +4,9 @@
 // headers, so its version and the macros that change its types are a part of skein's ABI.
 
 #include <version> // Asio detects some features only after a header of the standard library
+#ifdef __MINGW32__
+#include <cstdlib> // defines _WIN32_WINNT, without which Asio warns and assumes Windows 7
+#endif
 
 #ifdef SKEIN_USE_BOOST_ASIO
 #include <boost/asio/io_context.hpp>
