@@ -53,7 +53,7 @@ std::string to_string(reason_kind kind)
                                "disk_full",      "queued",       "lease_lapsed", "crash_suspect",
                                "expired",        "dead",         "ended",        "unknown"};
     static_assert(names.size() == static_cast<std::size_t>(reason_kind::unknown) + 1);
-    return std::string(names.at(static_cast<std::size_t>(kind)));
+    return names.at(static_cast<std::size_t>(kind));
 }
 
 std::string to_string(finding_kind kind)
