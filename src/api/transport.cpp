@@ -252,8 +252,9 @@ asio::awaitable<bool> transport::skip(std::string_view group, std::int64_t seq,
                                       const message_destination& destination) const
 {
     return runtime::await_verb(state_->engine(), [&] {
-        return skip_message(state_, arguments::owned_text(*state_->engine(), "group", group), seq,
-                            message_actions::fail(*state_, group, "skipped", destination));
+        return skip_message(
+            state_, arguments::owned_text(*state_->engine(), "group", group), seq,
+            arguments::message_actions::fail(*state_, group, "skipped", destination));
     });
 }
 
