@@ -14,7 +14,7 @@ find "$1" -type f ! -name '*.gz' | skein enqueue compress --text --unique-payloa
     [ $? = 1 ]
 
 # gzip removes the file once its compressed copy is complete.
-skein work compress --text --until-empty --concurrency "$(nproc)" -- sh -c 'gzip -f "$(cat)"'
+skein work compress --text --until-empty --concurrency 4 -- sh -c 'gzip -f "$(cat)"'
 
 if skein dead ls compress; then
     echo "These have failed. To try them again: skein dead redrive --queue compress --all" >&2
