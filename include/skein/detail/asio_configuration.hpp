@@ -3,10 +3,8 @@
 // Describes the Asio that this source is compiled with, as a string literal. Asio consists of
 // headers, so its version and the macros that change its types are a part of skein's ABI.
 
+#include <cstdlib> // MinGW's defines _WIN32_WINNT, without which Asio warns and assumes Windows 7
 #include <version> // Asio detects some features only after a header of the standard library
-#ifdef __MINGW32__
-#include <cstdlib> // defines _WIN32_WINNT, without which Asio warns and assumes Windows 7
-#endif
 
 #ifdef SKEIN_USE_BOOST_ASIO
 #include <boost/asio/io_context.hpp>
