@@ -16,6 +16,8 @@ BEGIN
     END IF;
     IF 'queues' = ANY (outdated) THEN
         ALTER TABLE skein_job_limits RENAME most TO slot_count;
+        -- PostgreSQL 18 names the constraint after its column, but would keep the old name.
+        ALTER TABLE skein_job_limits ALTER slot_count DROP NOT NULL, ALTER slot_count SET NOT NULL;
         ALTER TABLE skein_queue_settings ADD keep_finished BIGINT;
         ALTER TABLE skein_job_keys ADD first_id BIGINT NOT NULL DEFAULT 0;
         DROP INDEX skein_key_settings_paced;
