@@ -11,6 +11,9 @@ if(CMAKE_INTERPROCEDURAL_OPTIMIZATION)
     add_link_options($<$<CXX_COMPILER_ID:GNU>:-Wno-error>)
 endif()
 
+# For the tests that compile something themselves. CXX may have several words, as "ccache g++" has.
+string(STRIP "${CMAKE_CXX_COMPILER} ${CMAKE_CXX_COMPILER_ARG1}" skein_compiler_command)
+
 # skein_test_program(<program> <sources> [<libraries>...])
 #
 # A program that tests start in processes of its own; support/paths.hpp has its path.

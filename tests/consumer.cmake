@@ -40,7 +40,7 @@ endif()
 skein_test(
     consumer.other_asio NIGHTLY NEEDS installed_libraries python pkg-config
     COMMAND
-        ${CMAKE_CURRENT_SOURCE_DIR}/consumer/other_asio_test.py ${CMAKE_CXX_COMPILER}
+        ${CMAKE_CURRENT_SOURCE_DIR}/consumer/other_asio_test.py ${skein_compiler_command}
         ${CMAKE_CURRENT_BINARY_DIR}/consumer/prefix ${own_asio}
     ${installed}
 )
@@ -63,12 +63,12 @@ endif()
 # These only configure.
 foreach(
     case installed_first parents_first parents_sqlite parents_static_sqlite each_alone
-    nothing_installed fetching_off skein_from_archive other_restinio no_network
+    nothing_installed fetching_off skein_from_archive other_restinio no_network no_gmock
 )
     skein_test(
         consumer.dependencies.${case} EXTENDED NEEDS installed_libraries
         COMMAND
-            ${CMAKE_COMMAND} -DCASE=${case} -DCOMPILER=${CMAKE_CXX_COMPILER}
+            ${CMAKE_COMMAND} -DCASE=${case} -DCOMPILER=${skein_compiler_command}
             -DGENERATOR=${CMAKE_GENERATOR} -DWORK=${CMAKE_CURRENT_BINARY_DIR}/consumer/${case}
             -P ${CMAKE_CURRENT_SOURCE_DIR}/consumer/dependencies/run.cmake
     )

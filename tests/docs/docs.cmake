@@ -24,7 +24,7 @@ function(skein_test_as_installed name)
             PATH=path_list_prepend:${prefix}/${CMAKE_INSTALL_BINDIR}
             CMAKE_PREFIX_PATH=path_list_prepend:${prefix}
             CMAKE_GENERATOR=set:${CMAKE_GENERATOR}
-            CXX=set:${CMAKE_CXX_COMPILER}
+            CXX=set:${skein_compiler_command}
             CXXFLAGS=set:${CMAKE_CXX_FLAGS}
     )
 endfunction()

@@ -11,7 +11,7 @@ file(
         -D$<JOIN:$<TARGET_PROPERTY:skein_interface,INTERFACE_COMPILE_DEFINITIONS>, -D>"
 )
 
-set(compiler ${CMAKE_CXX_COMPILER} -std=c++20 @refusals.flags)
+separate_arguments(compiler UNIX_COMMAND "${skein_compiler_command} -std=c++20 @refusals.flags")
 
 # Most of the time would go into the headers, which are the same in every case.
 file(STRINGS refusals/refusals.cpp includes REGEX "^#include")

@@ -5,6 +5,7 @@
 
 cmake_minimum_required(VERSION 3.25)
 
+set(ENV{CXX} "${COMPILER}")
 set(packages Asio SQLite3 SQLiteCpp nlohmann_json absl)
 
 function(write_skeletons folder)
@@ -37,7 +38,7 @@ function(configure)
     execute_process(
         COMMAND
             ${CMAKE_COMMAND} -S ${CMAKE_CURRENT_LIST_DIR} -B ${WORK}/build -G ${GENERATOR}
-            -DCMAKE_CXX_COMPILER=${COMPILER} "-DOWN_TARGETS=${the_OWN}"
+            "-DOWN_TARGETS=${the_OWN}"
             -U CMAKE_DISABLE_FIND_PACKAGE_* ${the_HIDDEN} ${the_OPTIONS}
         RESULT_VARIABLE status
         ERROR_VARIABLE errors
@@ -50,7 +51,7 @@ function(configure_alone)
     execute_process(
         COMMAND
             ${CMAKE_COMMAND} -S ${CMAKE_CURRENT_LIST_DIR}/../../.. -B ${WORK}/build -G ${GENERATOR}
-            -DCMAKE_CXX_COMPILER=${COMPILER} ${ARGN}
+            ${ARGN}
         RESULT_VARIABLE status
         OUTPUT_VARIABLE output
         ERROR_VARIABLE errors
@@ -88,6 +89,8 @@ endfunction()
 
 file(REMOVE_RECURSE ${WORK})
 write_skeletons(${WORK}/fetched)
+set(ENV{https_proxy} http://127.0.0.1:1) # every download fails
+set(ENV{no_proxy} localhost)
 
 if(CASE STREQUAL installed_first)
     configure()
@@ -140,10 +143,15 @@ elseif(CASE STREQUAL fetching_off)
     require_error(libasio-dev libsqlite3-dev libsqlitecpp-dev nlohmann-json3-dev libabsl-dev)
 
 elseif(CASE STREQUAL no_network)
-    set(ENV{https_proxy} http://127.0.0.1:1)
-    set(ENV{no_proxy} localhost)
     configure_alone(-DCMAKE_DISABLE_FIND_PACKAGE_Asio=ON -DCMAKE_DISABLE_FIND_PACKAGE_absl=ON)
     require_error("Cannot download" libasio-dev libabsl-dev FETCHCONTENT_SOURCE_DIR_ASIO)
+
+elseif(CASE STREQUAL no_gmock)
+    # GoogleTest's package is still found, but no header is.
+    configure_alone(
+        -DSKEIN_BUILD_TESTS=ON -DCMAKE_FIND_ROOT_PATH=${WORK} -DCMAKE_FIND_ROOT_PATH_MODE_INCLUDE=ONLY
+    )
+    require_error("Cannot download" libgmock-dev)
 
 elseif(CASE STREQUAL other_restinio)
     file(
@@ -167,9 +175,7 @@ elseif(CASE STREQUAL skein_from_archive)
         WORKING_DIRECTORY ${root} COMMAND_ERROR_IS_FATAL ANY
     )
     execute_process(
-        COMMAND
-            ${CMAKE_COMMAND} -S ${WORK} -B ${WORK}/build -G ${GENERATOR}
-            -DCMAKE_CXX_COMPILER=${COMPILER}
+        COMMAND ${CMAKE_COMMAND} -S ${WORK} -B ${WORK}/build -G ${GENERATOR}
         COMMAND_ERROR_IS_FATAL ANY
     )
 
