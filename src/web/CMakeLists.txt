@@ -28,7 +28,10 @@ target_include_directories(
 target_include_directories(
     skein_web SYSTEM PUBLIC $<BUILD_INTERFACE:${SKEIN_RESTINIO_INCLUDE_DIR}>
 )
-target_link_libraries(skein_web PUBLIC skein fmt::fmt http_parser)
+target_link_libraries(
+    skein_web
+    PUBLIC skein fmt::fmt $<BUILD_INTERFACE:${SKEIN_HTTP_PARSER}> $<INSTALL_INTERFACE:http_parser>
+)
 set_target_properties(
     skein_web
     PROPERTIES
