@@ -108,6 +108,16 @@ class Dev(unittest.TestCase):
         self.assertFalse(self.words_of("apt-get"))
         self.assertIn("-L/own", self.words_of("cmake"))
 
+    def test_starts_no_more_compilers_than_the_memory_holds(self):
+        script = self.root / "cmake/dev"
+        script.write_text(script.read_text().replace("/proc/meminfo", "meminfo"))
+        self.program("bin/nproc", "echo 16")
+        for gigabytes, variables, compilers in ((1, {}, 1), (12, {}, 4), (128, {}, 16),
+                                                (12, {"CMAKE_BUILD_PARALLEL_LEVEL": "7"}, 7)):
+            (self.root / "meminfo").write_text(f"MemTotal: {gigabytes * 1000000} kB\n")
+            self.dev("demo", **variables)
+            self.assertRegex((self.root / "calls").read_text(), f"--parallel {compilers}\n$")
+
     def test_ends_with_the_failure_if_the_tests_fail(self):
         self.program("bin/ctest", "exit 8")
         self.assertRegex(self.dev("test", status=8), "has failed.*\n$")
