@@ -179,7 +179,7 @@ void open_with_channels(short_of_memory& program)
     ASSERT_TRUE(program.run([&] { return notify(program); }));
 }
 
-/// Likewise.
+/// For scenarios that only use a queue: another one covers the creation of its tables.
 void open_with_queues(short_of_memory& program)
 {
     program.open();
