@@ -210,8 +210,8 @@ TEST_F(StuckJob, IsFoundWithoutAWorkerAmongOtherKeysAndSuspendedJobs)
     }
     EXPECT_EQ(warnings_after(7min), "");
     EXPECT_THAT(warnings_after(10min),
-                ContainsRegex(
-                    "no_worker.*19 min.*limited_backlog.*19 min behind the concurrency key \"m\""));
+                ContainsRegex("no_worker.*19 min\n"
+                              "limited_backlog.*19 min behind the concurrency key \"m\""));
 }
 
 TEST_F(StuckJob, ExcludesTimedWaitsAndTheirDependents)
