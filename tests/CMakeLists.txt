@@ -5,12 +5,6 @@ if(MINGW) # its assembler takes only 10 MB of section names
     set(CMAKE_UNITY_BUILD_BATCH_SIZE 9)
 endif()
 
-# When it optimizes the tests at link time, g++ 12 reports faults that are none: in std::string and
-# std::optional, and for a coroutine in a header, whose frame has other names in each source.
-if(CMAKE_INTERPROCEDURAL_OPTIMIZATION)
-    add_link_options($<$<CXX_COMPILER_ID:GNU>:-Wno-error>)
-endif()
-
 # For the tests that compile something themselves. CXX may have several words, as "ccache g++" has.
 string(STRIP "${CMAKE_CXX_COMPILER} ${CMAKE_CXX_COMPILER_ARG1}" skein_compiler_command)
 
