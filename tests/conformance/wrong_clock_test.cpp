@@ -121,6 +121,37 @@ protected:
         std::make_shared<skein::testing::manual_clock>(true_time_ + std::chrono::days{365})};
 };
 
+/// A holder claims at the given time, and goes on after its clock has jumped far ahead. It then
+/// dies, and the device boots at a minute after the earlier time.
+class ClockJumpDuringALease : public conformance::queue_fixture,
+                              public ::testing::WithParamInterface<std::int64_t> {
+protected:
+    ClockJumpDuringALease()
+    {
+        db_.clock().set_wall(at(GetParam()));
+        enqueue();
+        db_.run(db_.database().transport().publish("g", "1"));
+        db_.advance(1min);
+    }
+
+    void jump() { holder_.clock().set_wall(at(1'900'000'000)); }
+
+    template <class Source>
+    void expect_claim_after_30_seconds(const Source& source)
+    {
+        const auto next = db_.launch(source.claim());
+        db_.pass(25s, 5s);
+        EXPECT_FALSE(next.is_done());
+        db_.pass(20s, 5s);
+        EXPECT_TRUE(next.is_done());
+    }
+
+    /// Its clock stands still, so that it renews nothing by itself.
+    support::manual_database holder_{
+        db_.storage(), support::manual_database::quick(),
+        std::make_shared<skein::testing::manual_clock>(at(GetParam()))};
+};
+
 TEST_P(UnsetClock, LetsNoJobExpire)
 {
     const std::int64_t claimed = enqueue("1", {.expires_in = 1h});
@@ -273,6 +304,57 @@ TEST_P(ClockAhead, LeaseOfADeadHolderLapsesOnTimeAfterTheCorrection)
     EXPECT_TRUE(next_message->is_done());
 }
 
+TEST_P(ClockAhead, LeaseOfADeadHolderIsLateByAtMostItsRunningTime)
+{
+    enqueue();
+    job lost_job = dead_.run(dead_.database().queue("q").claim({.visibility = 30s}));
+    dead_.advance(20s);
+    EXPECT_TRUE(dead_.run(lost_job.extend(30s)));
+    correct_clock();
+    const auto next_job = db_.launch(queue_.claim());
+    db_.pass(25s, 5s);
+    EXPECT_FALSE(next_job.is_done());
+    db_.pass(20s + 20s, 5s);
+    EXPECT_TRUE(next_job.is_done());
+}
+
+TEST_P(ClockJumpDuringALease, StrandsNoExtendedJob)
+{
+    job held = holder_.run(holder_.database().queue("q").claim({.visibility = 30s}));
+    jump();
+    EXPECT_TRUE(holder_.run(held.extend(30s)));
+    expect_claim_after_30_seconds(queue_);
+}
+
+TEST_P(ClockJumpDuringALease, StrandsNoExtendedMessage)
+{
+    message held = holder_.run(holder_.database().transport().claim({.visibility = 30s}));
+    jump();
+    EXPECT_TRUE(holder_.run(held.extend(30s)));
+    expect_claim_after_30_seconds(db_.database().transport());
+}
+
+TEST_P(ClockJumpDuringALease, StrandsNoParkedMessage)
+{
+    message held = holder_.run(holder_.database().transport().claim({.visibility = 30s}));
+    jump();
+    EXPECT_TRUE(holder_.run(held.nack(30s)));
+    expect_claim_after_30_seconds(db_.database().transport());
+}
+
+TEST_P(ClockJumpDuringALease, StrandsNoJobOfABusyWorker)
+{
+    asio::steady_timer never(holder_.context(), asio::steady_timer::time_point::max());
+    const auto handler = [&](job& /*held*/) { return never.async_wait(asio::use_awaitable); };
+    const auto worker = holder_.launch(
+        run(holder_.database().queue("q"), handler, {.concurrency = 1, .visibility = 30s}));
+    jump();
+    holder_.pass(15s, 5s);
+    const auto next = db_.launch(queue_.claim());
+    db_.pass(60s, 5s);
+    EXPECT_TRUE(next.is_done());
+}
+
 TEST_P(ClockAhead, LiveHolderKeepsItsLeasesAndLockAfterTheCorrection)
 {
     enqueue();
@@ -360,6 +442,7 @@ std::string name_of_process(const ::testing::TestParamInfo<process_kind>& test)
 }
 
 INSTANTIATE_TEST_SUITE_P(, DailyBoot, ::testing::Values(10, 1'799'930'000));
+INSTANTIATE_TEST_SUITE_P(, ClockJumpDuringALease, ::testing::Values(10, 1'800'000'000));
 INSTANTIATE_TEST_SUITE_P(, UnsetClock,
                          ::testing::Values(process_kind::runs_on, process_kind::restarts),
                          name_of_process);

@@ -37,13 +37,20 @@ bool may_have_lapsed(const item_record& job, const world& clocks)
 }
 
 /// The lease of a dead holder gets one grace period, however often the file is locked. The longest
-/// lock may precede that period.
+/// lock may precede that period. After the clock was set back, the lease is longer by the time for
+/// which the job has run.
 bool must_have_lapsed(const item_record& job, const world& clocks)
 {
     const item_record::claim& latest = job.claims.back();
     const std::optional<instant> death = latest.holder->killed_at();
-    return death &&
-           clocks.now() > std::max(*death, clocks.stepped_at()) + latest.longest_lease + 20s;
+    if (!death) {
+        return false;
+    }
+    const instant steps_ahead = clocks.steps_ahead() - latest.earlier_steps_ahead;
+    const instant running_time =
+        clocks.set_back_at() >= latest.at ? *death - latest.at + steps_ahead : 0s;
+    return clocks.now() >
+           std::max(*death, clocks.stepped_at()) + running_time + latest.longest_lease + 20s;
 }
 
 bool may_be_claimable(const stage& parts, const item_record& job)

@@ -248,7 +248,7 @@ void ledger::on_event(process& host, const std::string& name, const std::string&
     }
     if (what == "claimed") {
         subject.lost_claims += subject.is_held ? 1 : 0;
-        subject.claims.push_back({&host, world_.now()});
+        subject.claims.push_back({&host, world_.now(), world_.steps_ahead()});
         subject.is_held = true;
     } else if (what == "lease_lapsed") {
         subject.has_lapsed = true;

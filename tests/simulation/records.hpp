@@ -163,6 +163,7 @@ struct item_record {
     struct claim {
         process* holder = nullptr;
         instant at{};
+        instant earlier_steps_ahead{}; ///< of the wall clock, in all
         bool has_outcome = false;
         std::int64_t attempt = 0;             ///< of a job
         bool is_of_suspect = false;           ///< see `is_suspect`

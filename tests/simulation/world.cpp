@@ -206,10 +206,15 @@ void world::fail(const std::string& invariant, const std::vector<std::string>& s
         return;
     }
     std::deque<std::string> lines;
+    std::size_t line_limit = max_lines;
+    bool has_subject = false;
     for (const entry& past : history_ | std::views::reverse) {
-        const bool is_related =
-            past.subject.empty() || std::ranges::count(subjects, past.subject) != 0;
-        if (is_related && lines.size() < max_lines) {
+        const bool is_of_subject = std::ranges::count(subjects, past.subject) != 0;
+        // A stranded item has had its last event long ago, so the count begins again there.
+        if (is_of_subject && !std::exchange(has_subject, true)) {
+            line_limit = lines.size() + max_lines;
+        }
+        if ((is_of_subject || past.subject.empty()) && lines.size() < line_limit) {
             lines.push_front(past.line());
         }
     }

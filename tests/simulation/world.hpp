@@ -51,6 +51,7 @@ public:
     [[nodiscard]] instant stepped_at() const { return stepped_at_; }
     [[nodiscard]] bool was_set_back() const { return set_back_at_ != long_ago; }
     [[nodiscard]] instant set_back_at() const { return set_back_at_; }
+    [[nodiscard]] instant steps_ahead() const { return steps_ahead_; }
     /// `now` plus all steps ahead, which nobody can tell from time that has passed.
     [[nodiscard]] instant apparent_now() const { return now() + steps_ahead_; }
 

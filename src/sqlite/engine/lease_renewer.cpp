@@ -95,8 +95,8 @@ void renew_message_leases(session& db, std::string_view prefix, const renewal_ti
         db, {.first_end = times.since, .new_end = times.new_end, .parked = core::parked_marker});
     for (const auto& message : messages) {
         if (const auto end = grant_grace(db, prefix, message, times)) {
-            grace_sql::renew_message(db, {.seq = message.lease, .new_end = *end});
             grace_sql::date_renewed_message(db, {.seq = message.lease, .now = times.now});
+            grace_sql::renew_message(db, {.seq = message.lease, .new_end = *end});
         }
     }
 }

@@ -74,14 +74,15 @@ WHERE seq IN (
     WHERE g.blocked_until >= :first_end AND g.blocked_until < :new_end)
     AND locked_by <> :parked AND lock_expiry < :new_end;
 
+-- name: date_renewed_message(seq: int, now: real)
+-- Like `renew_job`: the stamp of a claim from before a long jump would hide the lease from
+-- wrong_clock.sql. This reads the old end of the lease, so it runs before `renew_message`.
+UPDATE harel_transport_groups
+SET blocked_at = :now,
+    last_claimed_at = iif(blocked_until < :now - :MAX_CLOCK_SKEW, max(last_claimed_at, :now),
+        last_claimed_at)
+WHERE group_id = (SELECT group_id FROM harel_transport_messages WHERE seq = :seq);
+
 -- name: renew_message(seq: int, new_end: real)
 -- A trigger moves `blocked_until` of the group.
 UPDATE harel_transport_messages SET lock_expiry = :new_end WHERE seq = :seq;
-
--- name: date_renewed_message(seq: int, now: real)
--- The stamp of a claim from before the clock was set would hide the lease from wrong_clock.sql.
-UPDATE harel_transport_groups
-SET blocked_at = :now,
-    last_claimed_at = iif(last_claimed_at < :EARLIEST_TRUE_TIME AND :now >= :EARLIEST_TRUE_TIME,
-        :now, last_claimed_at)
-WHERE group_id = (SELECT group_id FROM harel_transport_messages WHERE seq = :seq);

@@ -188,6 +188,10 @@ BEGIN
     END LOOP;
     IF FOUND THEN
         PERFORM _skein_harel_follow_clock(now);
+        -- Without a record of this time, no claim would notice if the clock is set back from it.
+        -- The record also hides the jump from claims, so the parks are corrected here.
+        PERFORM _skein_harel_correct_parks(now);
+        PERFORM _skein_harel_note_time(now);
     END IF;
     RETURN new_end;
 END $$;

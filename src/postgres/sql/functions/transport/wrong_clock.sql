@@ -1,7 +1,8 @@
 -- Corrects the timestamps of groups that a wrong clock wrote; see core/true_time.hpp.
 --
 -- Any number of groups may be parked, so claims do not search them for such times. They record the
--- time in `skein_harel_clock` once a minute, and search only when the clock is far from that.
+-- time in `skein_harel_clock` once a minute, and search only when the clock is far from that. A
+-- grace period records the time too, because it dates leases without a claim.
 
 -- Applies `_skein_corrected_start` to the leases or parks of locked groups. Each keeps its length,
 -- so a healthy holder loses no time. A lease needs no true start, because its holder renews it.
