@@ -71,7 +71,7 @@ if(TARGET skein::postgres)
     list(APPEND engine_sources support/postgres/service_storage.cpp)
 endif()
 block()
-    set(sources ${engine_sources} conformance/upgrade/stored_database.cpp simulation/server_storage.cpp)
+    set(sources ${engine_sources} conformance/upgrade/stored_database.cpp)
     set_source_files_properties(${sources} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
     if(TARGET skein::postgres)
         set_source_files_properties(
@@ -106,7 +106,7 @@ set(suites_of_each_engine conformance simulation threads)
 set(suites_of_long_tests crash faults memory model postgres)
 
 # `./cmake/dev test` builds and runs these. They test what a user of a SQLite file gets.
-set(quick_suites command conformance extension platform simulation)
+set(quick_suites conformance extension platform)
 
 # skein_suite(<suite>)
 #
@@ -232,16 +232,15 @@ skein_register(extension NEEDS static_sqlite ONLY *WithASQLiteOfItsOwn)
 
 # Long runs that try every fault or many seeds.
 skein_register(extension EXTENDED ONLY ArbitraryCalls.* CallThatBreaksOff.*)
-skein_register(simulation EXTENDED ENGINE sqlite ONLY *.KeepsEveryInvariant)
 skein_register(model NIGHTLY ONLY *InManyRuns) # more seeds for what another test does
 
 if(TARGET command_tests)
     target_link_libraries(command_tests PRIVATE util) # for pseudo-terminals
     add_dependencies(command_tests skein_command)
     set(needs_of_command sqlite3)
-    skein_register(command EXTENDED NEEDS fish ONLY *InFish)
-    skein_register(command EXTENDED NEEDS zsh ONLY *InZsh)
-    skein_register(command EXTENDED NEEDS libpq postgres ONLY *OnPostgres*)
+    skein_register(command NEEDS fish ONLY *InFish)
+    skein_register(command NEEDS zsh ONLY *InZsh)
+    skein_register(command NEEDS libpq postgres ONLY *OnPostgres*)
     skein_test(
         command.alerts EXTENDED NEEDS promtool
         COMMAND promtool test rules ${CMAKE_CURRENT_SOURCE_DIR}/command/alerts_test.yml

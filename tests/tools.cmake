@@ -61,7 +61,7 @@ find_program(SKEIN_MOSQUITTO mosquitto PATHS /usr/sbin)
 find_program(SKEIN_MOSQUITTO_SUB mosquitto_sub)
 find_package(Protobuf QUIET)
 
-skein_tool(cli11 quick libcli11-dev CLI11_FOUND)
+skein_tool(cli11 extended libcli11-dev CLI11_FOUND)
 skein_tool(restinio extended librestinio-dev skein_can_build_web OR SKEIN_USE_BOOST_ASIO)
 skein_tool(installed_libraries quick "those that were fetched" NOT skein_fetched_names)
 skein_tool(python quick python3 SKEIN_PYTHON)

@@ -105,7 +105,7 @@ endif()
 
 if(TARGET skein_command)
     skein_test(
-        example.shell BUILDS skein_command
+        example.shell EXTENDED BUILDS skein_command
         COMMAND ${here}/shell_test.sh $<TARGET_FILE_DIR:skein_command>
     )
 endif()

@@ -1,5 +1,3 @@
-// The only source of this suite that differs between the builds with and without PostgreSQL.
-
 #include "simulation/storage.hpp"
 
 #include <stdexcept>
