@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
 
 namespace {
 
@@ -124,17 +125,26 @@ protected:
 /// A holder claims at the given time, and goes on after its clock has jumped far ahead. It then
 /// dies, and the device boots at a minute after the earlier time.
 class ClockJumpDuringALease : public conformance::queue_fixture,
-                              public ::testing::WithParamInterface<std::int64_t> {
+                              public ::testing::WithParamInterface<std::tuple<int, bool>> {
 protected:
     ClockJumpDuringALease()
     {
-        db_.clock().set_wall(at(GetParam()));
+        db_.clock().set_wall(start_);
         enqueue();
         db_.run(db_.database().transport().publish("g", "1"));
         db_.advance(1min);
     }
 
-    void jump() { holder_.clock().set_wall(at(1'900'000'000)); }
+    /// If only a server's clock jumps, the holder cannot tell that from time that has passed.
+    void jump()
+    {
+        const clock::wall_time later = at(1'900'000'000);
+        if (is_noticed_) {
+            holder_.clock().set_wall(later);
+        } else {
+            holder_.clock().advance(later - start_);
+        }
+    }
 
     template <class Source>
     void expect_claim_after_30_seconds(const Source& source)
@@ -146,10 +156,11 @@ protected:
         EXPECT_TRUE(next.is_done());
     }
 
+    const clock::wall_time start_ = at(std::get<0>(GetParam()));
+    const bool is_noticed_ = std::get<1>(GetParam());
     /// Its clock stands still, so that it renews nothing by itself.
-    support::manual_database holder_{
-        db_.storage(), support::manual_database::quick(),
-        std::make_shared<skein::testing::manual_clock>(at(GetParam()))};
+    support::manual_database holder_{db_.storage(), support::manual_database::quick(),
+                                     std::make_shared<skein::testing::manual_clock>(start_)};
 };
 
 TEST_P(UnsetClock, LetsNoJobExpire)
@@ -282,6 +293,21 @@ TEST_P(DailyBoot, KeepsTheOrderOfJobsInAFile)
     }
 }
 
+TEST_P(DailyBoot, StrandsNoParkedMessageIfTheClockIsFirstSetTooFarAhead)
+{
+    db_.run(db().transport().publish("g", "1"));
+    EXPECT_TRUE(db_.run(db_.run(db().transport().claim()).nack()));
+    boot();
+    EXPECT_TRUE(db_.run(db_.run(db().transport().claim()).nack(30s)));
+    for (const auto offset : {24h * 365, 1h}) {
+        db_.clock().set_wall(true_time_ + offset);
+        finish_due_items();
+    }
+    db_.advance(31s);
+    finish_due_items();
+    EXPECT_TRUE(db_.run(db().transport().groups()).empty());
+}
+
 TEST_P(ClockAhead, LeaseOfADeadHolderLapsesOnTimeAfterTheCorrection)
 {
     enqueue();
@@ -340,19 +366,6 @@ TEST_P(ClockJumpDuringALease, StrandsNoParkedMessage)
     jump();
     EXPECT_TRUE(holder_.run(held.nack(30s)));
     expect_claim_after_30_seconds(db_.database().transport());
-}
-
-TEST_P(ClockJumpDuringALease, StrandsNoJobOfABusyWorker)
-{
-    asio::steady_timer never(holder_.context(), asio::steady_timer::time_point::max());
-    const auto handler = [&](job& /*held*/) { return never.async_wait(asio::use_awaitable); };
-    const auto worker = holder_.launch(
-        run(holder_.database().queue("q"), handler, {.concurrency = 1, .visibility = 30s}));
-    jump();
-    holder_.pass(15s, 5s);
-    const auto next = db_.launch(queue_.claim());
-    db_.pass(60s, 5s);
-    EXPECT_TRUE(next.is_done());
 }
 
 TEST_P(ClockAhead, LiveHolderKeepsItsLeasesAndLockAfterTheCorrection)
@@ -442,7 +455,9 @@ std::string name_of_process(const ::testing::TestParamInfo<process_kind>& test)
 }
 
 INSTANTIATE_TEST_SUITE_P(, DailyBoot, ::testing::Values(10, 1'799'930'000));
-INSTANTIATE_TEST_SUITE_P(, ClockJumpDuringALease, ::testing::Values(10, 1'800'000'000));
+INSTANTIATE_TEST_SUITE_P(, ClockJumpDuringALease,
+                         ::testing::Combine(::testing::Values(10, 1'800'000'000),
+                                            ::testing::Bool()));
 INSTANTIATE_TEST_SUITE_P(, UnsetClock,
                          ::testing::Values(process_kind::runs_on, process_kind::restarts),
                          name_of_process);

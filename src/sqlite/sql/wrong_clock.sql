@@ -57,11 +57,10 @@ LIMIT :limit;
 UPDATE harel_transport_groups SET true_start = NULL WHERE rowid = :rowid;
 
 -- name: restart_group_block(rowid: int, start: real, new_end: real, true_start: real?)
--- A stamp from before the clock was set would hide the group from the search for future blocks.
+-- A stamp from before a jump of the clock would hide the group from the search for future blocks.
 UPDATE harel_transport_groups
 SET blocked_at = :start, blocked_until = :new_end, true_start = :true_start,
-    last_claimed_at = iif(last_claimed_at < :EARLIEST_TRUE_TIME, max(last_claimed_at, :start),
-        last_claimed_at)
+    last_claimed_at = max(last_claimed_at, :start)
 WHERE rowid = :rowid;
 
 -- name: restart_message_block(group_rowid: int, new_end: real)

@@ -77,4 +77,4 @@ CREATE TABLE IF NOT EXISTS skein_harel_clock (
 );
 
 COMMENT ON TABLE skein_harel_clock IS
-    'Internal: one row, with the approximate time of the last claim of a message.';
+    'Internal: one row, with the approximate time at which a message was last leased or parked.';

@@ -46,8 +46,5 @@ UPDATE harel_transport_groups
 SET last_claimed_at = :stamp, blocked_at = :now, blocked_until = :blocked_until
 WHERE rowid IN :ids;
 
--- name: date_block(group_id: text, now: real)
-UPDATE harel_transport_groups SET blocked_at = :now, true_start = NULL WHERE group_id = :group_id;
-
 -- name: set_free(ids: int[])
 UPDATE harel_transport_groups SET blocked_until = NULL WHERE rowid IN :ids;

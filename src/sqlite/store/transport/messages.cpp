@@ -23,13 +23,15 @@ namespace message_sql = sql::transport::messages;
 bool relock_message(session& db, const core::message_fence& fence, std::string_view locked_by,
                     double end, double now)
 {
+    message_sql::date_block(
+        db,
+        {.seq = fence.seq, .group_id = fence.group_id, .locked_by = fence.locked_by, .now = now});
     const bool is_held = message_sql::relock(db, {.seq = fence.seq,
                                                   .group_id = fence.group_id,
                                                   .locked_by = fence.locked_by,
                                                   .new_locked_by = locked_by,
                                                   .expires_at = end}) == 1;
     if (is_held) {
-        sql::transport::groups::date_block(db, {.group_id = fence.group_id, .now = now});
         sql::lapsed_leases::forget_message_grace(db, {.seq = fence.seq});
     }
     return is_held;

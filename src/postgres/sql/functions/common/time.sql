@@ -46,3 +46,13 @@ LANGUAGE sql IMMUTABLE AS $$
         WHEN old_start >= earliest AND (now < earliest OR old_true_start IS NULL) THEN old_start
         ELSE old_true_start END
 $$;
+
+-- When a lease that gets a new end counts as claimed. The files `wrong_clock.sql` find a lease from
+-- the future by that time. So it follows the clock back, and also ahead if the old end is so far in
+-- the past that the clock may have jumped.
+CREATE OR REPLACE FUNCTION _skein_renewed_claim_time(claimed_at ANYELEMENT, old_end ANYELEMENT,
+    now ANYELEMENT)
+RETURNS ANYELEMENT LANGUAGE sql IMMUTABLE AS $$
+    SELECT CASE WHEN old_end < now - _skein_max_clock_skew() THEN now
+        ELSE least(claimed_at, now) END
+$$;

@@ -129,7 +129,7 @@ BEGIN
         OR job.must_change
     THEN
         UPDATE skein_jobs j SET state = _skein_processing(), leased_until = lease_end,
-            claimed_at = least(j.claimed_at, now), -- if the clock was set back; see wrong_clock.sql
+            claimed_at = _skein_renewed_claim_time(j.claimed_at, job.old_end, now),
             progress = coalesce(new_progress, j.progress),
             progress_text = CASE WHEN new_progress IS NULL THEN j.progress_text
                 ELSE new_progress_text END
@@ -223,12 +223,11 @@ BEGIN
             AND grace.ends_at IS NOT NULL
         FOR NO KEY UPDATE OF l SKIP LOCKED
     LOOP
-        -- After a long step, the claim is dated by the new clock, in case that is set back.
         UPDATE skein_jobs j SET leased_until = job.ends_at, grace_end = job.ends_at,
             lapsed_before_grace =
                 NOT _skein_shows_lease(j.id, j.attempts, j.leased_until, floor(now)::bigint),
-            claimed_at = CASE WHEN _skein_lease_end(j.id, j.attempts, j.leased_until)
-                < now - _skein_max_clock_skew() THEN floor(now) ELSE j.claimed_at END
+            claimed_at = _skein_renewed_claim_time(j.claimed_at,
+                _skein_lease_end(j.id, j.attempts, j.leased_until), floor(now)::bigint)
         WHERE j.id = job.id;
     END LOOP;
     RETURN now + length;

@@ -32,7 +32,7 @@ BEGIN
         RETURN true;
     END IF;
     UPDATE harel_transport_groups g SET lock_expiry = lease_end, grace_end = NULL,
-        claimed_at = least(g.claimed_at, moment) -- if the clock was set back; see wrong_clock.sql
+        claimed_at = _skein_renewed_claim_time(g.claimed_at, g.lock_expiry, moment)
     WHERE g.group_id = name AND (g.locked_by = token) IS TRUE;
     IF NOT FOUND THEN
         RETURN false;
@@ -79,6 +79,7 @@ BEGIN
     IF verbs && '{extend,park}' THEN
         PERFORM pg_current_xact_id(); -- for the low watermarks
         PERFORM _skein_harel_follow_clock(moment);
+        PERFORM _skein_harel_note_jump(moment);
     END IF;
     -- All parks share one token, so only the message can show that it is still the same park.
     IF '__parked__' = ANY (tokens) THEN
@@ -139,8 +140,7 @@ BEGIN
     IF 'park' = ANY (verbs) THEN
         UPDATE harel_transport_groups g
         SET lock_expiry = moment + lengths[n], locked_by = '__parked__', true_start = NULL,
-            claimed_at = CASE WHEN g.claimed_at < _skein_first_true_time(floor(moment)::bigint)
-                THEN moment ELSE least(g.claimed_at, moment) END
+            claimed_at = _skein_renewed_claim_time(g.claimed_at, g.lock_expiry, moment)
         FROM unnest(held, held_groups) AS h (n, tid) WHERE g.ctid = h.tid AND verbs[n] = 'park';
     END IF;
     UPDATE harel_transport_groups g SET locked_by = NULL, lock_expiry = moment
@@ -182,16 +182,12 @@ BEGIN
     LOOP
         UPDATE harel_transport_groups g SET lock_expiry = lease.ends_at, grace_end = lease.ends_at,
             lapsed_before_grace = g.lock_expiry < now,
-            claimed_at = CASE WHEN g.lock_expiry < now - _skein_max_clock_skew() THEN now
-                ELSE g.claimed_at END
+            claimed_at = _skein_renewed_claim_time(g.claimed_at, g.lock_expiry, now)
         WHERE g.group_id = lease.group_id;
     END LOOP;
     IF FOUND THEN
         PERFORM _skein_harel_follow_clock(now);
-        -- Without a record of this time, no claim would notice if the clock is set back from it.
-        -- The record also hides the jump from claims, so the parks are corrected here.
-        PERFORM _skein_harel_correct_parks(now);
-        PERFORM _skein_harel_note_time(now);
+        PERFORM _skein_harel_note_jump(now);
     END IF;
     RETURN new_end;
 END $$;

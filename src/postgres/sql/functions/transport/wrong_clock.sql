@@ -1,8 +1,7 @@
 -- Corrects the timestamps of groups that a wrong clock wrote; see core/true_time.hpp.
 --
 -- Any number of groups may be parked, so claims do not search them for such times. They record the
--- time in `skein_harel_clock` once a minute, and search only when the clock is far from that. A
--- grace period records the time too, because it dates leases without a claim.
+-- time in `skein_harel_clock` once a minute, and search only when the clock is far from that.
 
 -- Applies `_skein_corrected_start` to the leases or parks of locked groups. Each keeps its length,
 -- so a healthy holder loses no time. A lease needs no true start, because its holder renews it.
@@ -70,5 +69,19 @@ BEGIN
             WHERE b.locked_by IS NOT NULL AND b.lock_expiry > latest_start
                 AND b.claimed_at > latest_start AND b.claimed_at <= b.lock_expiry
             FOR NO KEY UPDATE SKIP LOCKED), moment);
+    END IF;
+END $$;
+
+-- Called by whoever dates a lease or a park without a claim. Unless a time far ahead is recorded,
+-- no claim notices that the clock is set back from it. The record hides the jump from later claims,
+-- so the parks are corrected here.
+CREATE OR REPLACE FUNCTION _skein_harel_note_jump(moment DOUBLE PRECISION) RETURNS VOID
+LANGUAGE plpgsql AS $$
+BEGIN
+    IF (SELECT c.seen_at FROM skein_harel_clock c WHERE c.is_only)
+        < moment - _skein_max_clock_skew()
+    THEN
+        PERFORM _skein_harel_correct_parks(moment);
+        PERFORM _skein_harel_note_time(moment);
     END IF;
 END $$;
