@@ -2268,7 +2268,7 @@ BEGIN
         OR job.must_change
     THEN
         UPDATE skein_jobs j SET state = _skein_processing(), leased_until = lease_end,
-            claimed_at = least(j.claimed_at, now), -- if the clock was set back; see wrong_clock.sql
+            claimed_at = _skein_renewed_claim_time(j.claimed_at, job.old_end, now),
             progress = coalesce(new_progress, j.progress),
             progress_text = CASE WHEN new_progress IS NULL THEN j.progress_text
                 ELSE new_progress_text END
@@ -3471,7 +3471,7 @@ BEGIN
         RETURN true;
     END IF;
     UPDATE harel_transport_groups g SET lock_expiry = lease_end, grace_end = NULL,
-        claimed_at = least(g.claimed_at, moment) -- if the clock was set back; see wrong_clock.sql
+        claimed_at = _skein_renewed_claim_time(g.claimed_at, g.lock_expiry, moment)
     WHERE g.group_id = name AND (g.locked_by = token) IS TRUE;
     IF NOT FOUND THEN
         RETURN false;
@@ -3506,6 +3506,7 @@ BEGIN
     IF verbs && '{extend,park}' THEN
         PERFORM pg_current_xact_id(); -- for the low watermarks
         PERFORM _skein_harel_follow_clock(moment);
+        PERFORM _skein_harel_note_jump(moment);
     END IF;
     -- All parks share one token, so only the message can show that it is still the same park.
     IF '__parked__' = ANY (tokens) THEN
@@ -3566,8 +3567,7 @@ BEGIN
     IF 'park' = ANY (verbs) THEN
         UPDATE harel_transport_groups g
         SET lock_expiry = moment + lengths[n], locked_by = '__parked__', true_start = NULL,
-            claimed_at = CASE WHEN g.claimed_at < _skein_first_true_time(floor(moment)::bigint)
-                THEN moment ELSE least(g.claimed_at, moment) END
+            claimed_at = _skein_renewed_claim_time(g.claimed_at, g.lock_expiry, moment)
         FROM unnest(held, held_groups) AS h (n, tid) WHERE g.ctid = h.tid AND verbs[n] = 'park';
     END IF;
     UPDATE harel_transport_groups g SET locked_by = NULL, lock_expiry = moment
@@ -3662,6 +3662,18 @@ BEGIN
     END IF;
     RETURN NULL;
 END $_$;
+
+CREATE FUNCTION skein_stored._skein_harel_note_jump(moment double precision) RETURNS void
+    LANGUAGE plpgsql
+    AS $$
+BEGIN
+    IF (SELECT c.seen_at FROM skein_harel_clock c WHERE c.is_only)
+        < moment - _skein_max_clock_skew()
+    THEN
+        PERFORM _skein_harel_correct_parks(moment);
+        PERFORM _skein_harel_note_time(moment);
+    END IF;
+END $$;
 
 CREATE FUNCTION skein_stored._skein_harel_note_time(moment double precision) RETURNS void
     LANGUAGE plpgsql
@@ -3831,16 +3843,12 @@ BEGIN
     LOOP
         UPDATE harel_transport_groups g SET lock_expiry = lease.ends_at, grace_end = lease.ends_at,
             lapsed_before_grace = g.lock_expiry < now,
-            claimed_at = CASE WHEN g.lock_expiry < now - _skein_max_clock_skew() THEN now
-                ELSE g.claimed_at END
+            claimed_at = _skein_renewed_claim_time(g.claimed_at, g.lock_expiry, now)
         WHERE g.group_id = lease.group_id;
     END LOOP;
     IF FOUND THEN
         PERFORM _skein_harel_follow_clock(now);
-        -- Without a record of this time, no claim would notice if the clock is set back from it.
-        -- The record also hides the jump from claims, so the parks are corrected here.
-        PERFORM _skein_harel_correct_parks(now);
-        PERFORM _skein_harel_note_time(now);
+        PERFORM _skein_harel_note_jump(now);
     END IF;
     RETURN new_end;
 END $$;
@@ -6495,12 +6503,11 @@ BEGIN
             AND grace.ends_at IS NOT NULL
         FOR NO KEY UPDATE OF l SKIP LOCKED
     LOOP
-        -- After a long step, the claim is dated by the new clock, in case that is set back.
         UPDATE skein_jobs j SET leased_until = job.ends_at, grace_end = job.ends_at,
             lapsed_before_grace =
                 NOT _skein_shows_lease(j.id, j.attempts, j.leased_until, floor(now)::bigint),
-            claimed_at = CASE WHEN _skein_lease_end(j.id, j.attempts, j.leased_until)
-                < now - _skein_max_clock_skew() THEN floor(now) ELSE j.claimed_at END
+            claimed_at = _skein_renewed_claim_time(j.claimed_at,
+                _skein_lease_end(j.id, j.attempts, j.leased_until), floor(now)::bigint)
         WHERE j.id = job.id;
     END LOOP;
     RETURN now + length;
@@ -6533,6 +6540,13 @@ BEGIN
     SELECT request.number, renewed.expires_at - now, renewed.expires_at
     FROM request JOIN renewed USING (owner) ORDER BY request.number;
 END $$;
+
+CREATE FUNCTION skein_stored._skein_renewed_claim_time(claimed_at anyelement, old_end anyelement, now anyelement) RETURNS anyelement
+    LANGUAGE sql IMMUTABLE
+    AS $$
+    SELECT CASE WHEN old_end < now - _skein_max_clock_skew() THEN now
+        ELSE least(claimed_at, now) END
+$$;
 
 CREATE FUNCTION skein_stored._skein_reopen_wait(leased_id bigint, job_worker text, attempt bigint, step_number bigint) RETURNS boolean
     LANGUAGE plpgsql
@@ -7606,7 +7620,7 @@ BEGIN
         RETURN true;
     END IF;
     UPDATE second_transport_groups g SET lock_expiry = lease_end, grace_end = NULL,
-        claimed_at = least(g.claimed_at, moment) -- if the clock was set back; see wrong_clock.sql
+        claimed_at = _skein_renewed_claim_time(g.claimed_at, g.lock_expiry, moment)
     WHERE g.group_id = name AND (g.locked_by = token) IS TRUE;
     IF NOT FOUND THEN
         RETURN false;
@@ -7641,6 +7655,7 @@ BEGIN
     IF verbs && '{extend,park}' THEN
         PERFORM pg_current_xact_id(); -- for the low watermarks
         PERFORM _skein_second_follow_clock(moment);
+        PERFORM _skein_second_note_jump(moment);
     END IF;
     -- All parks share one token, so only the message can show that it is still the same park.
     IF '__parked__' = ANY (tokens) THEN
@@ -7701,8 +7716,7 @@ BEGIN
     IF 'park' = ANY (verbs) THEN
         UPDATE second_transport_groups g
         SET lock_expiry = moment + lengths[n], locked_by = '__parked__', true_start = NULL,
-            claimed_at = CASE WHEN g.claimed_at < _skein_first_true_time(floor(moment)::bigint)
-                THEN moment ELSE least(g.claimed_at, moment) END
+            claimed_at = _skein_renewed_claim_time(g.claimed_at, g.lock_expiry, moment)
         FROM unnest(held, held_groups) AS h (n, tid) WHERE g.ctid = h.tid AND verbs[n] = 'park';
     END IF;
     UPDATE second_transport_groups g SET locked_by = NULL, lock_expiry = moment
@@ -7797,6 +7811,18 @@ BEGIN
     END IF;
     RETURN NULL;
 END $_$;
+
+CREATE FUNCTION skein_stored._skein_second_note_jump(moment double precision) RETURNS void
+    LANGUAGE plpgsql
+    AS $$
+BEGIN
+    IF (SELECT c.seen_at FROM skein_second_clock c WHERE c.is_only)
+        < moment - _skein_max_clock_skew()
+    THEN
+        PERFORM _skein_second_correct_parks(moment);
+        PERFORM _skein_second_note_time(moment);
+    END IF;
+END $$;
 
 CREATE FUNCTION skein_stored._skein_second_note_time(moment double precision) RETURNS void
     LANGUAGE plpgsql
@@ -7966,16 +7992,12 @@ BEGIN
     LOOP
         UPDATE second_transport_groups g SET lock_expiry = lease.ends_at, grace_end = lease.ends_at,
             lapsed_before_grace = g.lock_expiry < now,
-            claimed_at = CASE WHEN g.lock_expiry < now - _skein_max_clock_skew() THEN now
-                ELSE g.claimed_at END
+            claimed_at = _skein_renewed_claim_time(g.claimed_at, g.lock_expiry, now)
         WHERE g.group_id = lease.group_id;
     END LOOP;
     IF FOUND THEN
         PERFORM _skein_second_follow_clock(now);
-        -- Without a record of this time, no claim would notice if the clock is set back from it.
-        -- The record also hides the jump from claims, so the parks are corrected here.
-        PERFORM _skein_second_correct_parks(now);
-        PERFORM _skein_second_note_time(now);
+        PERFORM _skein_second_note_jump(now);
     END IF;
     RETURN new_end;
 END $$;
@@ -10523,7 +10545,7 @@ CREATE TABLE skein_stored.skein_harel_clock (
     CONSTRAINT skein_harel_clock_is_only_check CHECK (is_only)
 );
 
-COMMENT ON TABLE skein_stored.skein_harel_clock IS 'Internal: one row, with the approximate time of the last claim of a message.';
+COMMENT ON TABLE skein_stored.skein_harel_clock IS 'Internal: one row, with the approximate time at which a message was last leased or parked.';
 
 CREATE TABLE skein_stored.skein_home (
     place text NOT NULL,
@@ -10713,7 +10735,7 @@ CREATE TABLE skein_stored.skein_second_clock (
     CONSTRAINT skein_second_clock_is_only_check CHECK (is_only)
 );
 
-COMMENT ON TABLE skein_stored.skein_second_clock IS 'Internal: one row, with the approximate time of the last claim of a message.';
+COMMENT ON TABLE skein_stored.skein_second_clock IS 'Internal: one row, with the approximate time at which a message was last leased or parked.';
 
 CREATE VIEW skein_stored.skein_shown_jobs AS
  SELECT s.id,
@@ -10993,7 +11015,7 @@ ALTER TABLE ONLY skein_stored.harel_transport_messages ALTER COLUMN seq SET DEFA
 ALTER TABLE ONLY skein_stored.second_transport_messages ALTER COLUMN seq SET DEFAULT nextval('skein_stored.second_transport_messages_seq_seq'::regclass);
 
 INSERT INTO skein_stored.harel_transport_groups VALUES ('parked', '__parked__', 1800000600, 0, NULL, 1800000000, 2, NULL, NULL, NULL);
-INSERT INTO skein_stored.harel_transport_groups VALUES ('leased', 'old#skein-nn8bnmug9-22', 1800000030, 0, NULL, 1800000000, 4, NULL, NULL, NULL);
+INSERT INTO skein_stored.harel_transport_groups VALUES ('leased', 'old#skein-o18vofl0s-22', 1800000030, 0, NULL, 1800000000, 4, NULL, NULL, NULL);
 INSERT INTO skein_stored.harel_transport_groups VALUES ('free', NULL, NULL, 0, NULL, NULL, -4611686018427387899, NULL, NULL, NULL);
 INSERT INTO skein_stored.harel_transport_groups VALUES ('routed', NULL, NULL, 3, 'mail', NULL, -4611686018427387898, NULL, NULL, NULL);
 INSERT INTO skein_stored.harel_transport_groups VALUES ('outbox', NULL, NULL, 0, NULL, NULL, -4611686018427387897, NULL, NULL, NULL);
@@ -11005,7 +11027,7 @@ INSERT INTO skein_stored.harel_transport_messages VALUES (4, 'leased', 'l2', NUL
 INSERT INTO skein_stored.harel_transport_messages VALUES (5, 'free', 'f1', '{"tenant":"7"}', 0, 1800000000);
 INSERT INTO skein_stored.harel_transport_messages VALUES (6, 'free', 'f2', NULL, 0, 1800000000);
 INSERT INTO skein_stored.harel_transport_messages VALUES (7, 'routed', 'r1', NULL, 0, 1800000000);
-INSERT INTO skein_stored.harel_transport_messages VALUES (8, 'outbox', 'o1', NULL, 0, 1798979891.793637);
+INSERT INTO skein_stored.harel_transport_messages VALUES (8, 'outbox', 'o1', NULL, 0, 1798981465.915549);
 
 INSERT INTO skein_stored.second_transport_groups VALUES ('failing', '__parked__', 1800832160.5946026, 0, NULL, 1799999970, 2, NULL, NULL, NULL);
 INSERT INTO skein_stored.second_transport_groups VALUES ('g', NULL, NULL, 0, NULL, NULL, 5, NULL, NULL, NULL);
@@ -11046,10 +11068,10 @@ INSERT INTO skein_stored.skein_events VALUES ('ids', 3, 'cancelled', '23', NULL,
 INSERT INTO skein_stored.skein_events VALUES ('ids', 4, 'purged', '24', NULL, 1800000000);
 INSERT INTO skein_stored.skein_events VALUES ('ids', 5, 'dead', '25', NULL, 1800000000);
 INSERT INTO skein_stored.skein_events VALUES ('ids', 6, 'dropped', '57', NULL, 1800000000);
-INSERT INTO skein_stored.skein_events VALUES ('fence', 7, '3:old#skein-nn8bnmug9-22:leased', 'null', NULL, 1800000000);
+INSERT INTO skein_stored.skein_events VALUES ('fence', 7, '3:old#skein-o18vofl0s-22:leased', 'null', NULL, 1800000000);
 INSERT INTO skein_stored.skein_events VALUES ('orders', 10, NULL, '3', NULL, 1800000000);
 INSERT INTO skein_stored.skein_events VALUES ('orders', 11, 'k', '4', '{"tenant":"7"}', 1800000000);
-INSERT INTO skein_stored.skein_events VALUES ('outbox', 12, NULL, '"event"', NULL, 1798979891);
+INSERT INTO skein_stored.skein_events VALUES ('outbox', 12, NULL, '"event"', NULL, 1798981465);
 
 INSERT INTO skein_stored.skein_harel_clock VALUES (true, 1800000000);
 
@@ -11061,7 +11083,7 @@ INSERT INTO skein_stored.skein_history VALUES ('all', '', 60, 1799999940, '', 0,
 INSERT INTO skein_stored.skein_history VALUES ('queue', 'worked', 60, 1800000000, '', 0, '{"dead": 1, "finished": 2, "running_5ms": 3, "waiting_5ms": 3, "running_seconds": 0.0, "waiting_seconds": 0.0}', 0, false);
 INSERT INTO skein_stored.skein_history VALUES ('all', '', 60, 1800000000, '', 0, '{"dead": 1, "finished": 2, "running_5ms": 3, "waiting_5ms": 3, "running_seconds": 0.0, "waiting_seconds": 0.0}', 0, false);
 
-INSERT INTO skein_stored.skein_home VALUES ('7726559638556170210 5 00000001', 17473, '2027-01-03 12:37:34.818765+00', '9e14993a-59fe-4b1e-a274-282667a7fcbc', NULL);
+INSERT INTO skein_stored.skein_home VALUES ('7726566550105350860 5 00000001', 16392, '2027-01-03 13:04:24.039591+00', '0bd4b05a-1f8a-41b3-ac8f-45cf0510bae7', NULL);
 
 INSERT INTO skein_stored.skein_job_ends OVERRIDING SYSTEM VALUE VALUES (1, 23, NULL);
 INSERT INTO skein_stored.skein_job_ends OVERRIDING SYSTEM VALUE VALUES (2, 24, 1800000000);
@@ -11089,9 +11111,9 @@ INSERT INTO skein_stored.skein_job_results VALUES (21, '42', 1800000000, 1800086
 INSERT INTO skein_stored.skein_job_results VALUES (50, '5', 1800000000, 1800000060);
 
 INSERT INTO skein_stored.skein_jobs VALUES (1, 'rebooted', 1, '1', 0, 3700, 0, 10, 1799999970, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 3700000000, 100000000, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, 1799999970000000, 0);
-INSERT INTO skein_stored.skein_jobs VALUES (3, 'throttled', -1, '2', 0, 1799999970, 1, 11, 1799999970, NULL, NULL, NULL, NULL, 0, 1, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 'rate_limit', 'hosts', 1799999970000000, 1, false, false, NULL, NULL, NULL, NULL, 1101);
-INSERT INTO skein_stored.skein_jobs VALUES (4, 'throttled', -1, '3', 0, 1799999970, 1, 11, 1799999970, NULL, NULL, NULL, NULL, 0, 1, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 'rate_limit', 'hosts', 1799999970000001, 1, false, false, NULL, NULL, NULL, NULL, 1105);
-INSERT INTO skein_stored.skein_jobs VALUES (7, 'worked', 5, '"hopeless"', 0, 1799999970, 1, 10, 1799999970, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, 1799999970, NULL, 'no such user', 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 1128);
+INSERT INTO skein_stored.skein_jobs VALUES (3, 'throttled', -1, '2', 0, 1799999970, 1, 11, 1799999970, NULL, NULL, NULL, NULL, 0, 1, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 'rate_limit', 'hosts', 1799999970000000, 1, false, false, NULL, NULL, NULL, NULL, 745);
+INSERT INTO skein_stored.skein_jobs VALUES (4, 'throttled', -1, '3', 0, 1799999970, 1, 11, 1799999970, NULL, NULL, NULL, NULL, 0, 1, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 'rate_limit', 'hosts', 1799999970000001, 1, false, false, NULL, NULL, NULL, NULL, 747);
+INSERT INTO skein_stored.skein_jobs VALUES (7, 'worked', 5, '"hopeless"', 0, 1799999970, 1, 10, 1799999970, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, 1799999970, NULL, 'no such user', 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 771);
 INSERT INTO skein_stored.skein_jobs VALUES (9, 'keyed ticks', 0, '"keyed"', 0, 1800000000, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, 'tick', false, 'ticks', '{"tenant":"7"}', '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
 INSERT INTO skein_stored.skein_jobs VALUES (10, 'ticks', 0, '"plain"', 2, 1800000000, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
 INSERT INTO skein_stored.skein_jobs VALUES (11, 'typed', 0, '{"kind":"resize","payload":{"width":64}}', 4, 1800000000, 0, 7, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
@@ -11101,53 +11123,53 @@ INSERT INTO skein_stored.skein_jobs VALUES (14, 'waiting', 0, '"ordinary"', 0, 1
 INSERT INTO skein_stored.skein_jobs VALUES (15, 'waiting', 0, '"urgent"', 5, 1800000000, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, '{"tenant":"7"}', '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
 INSERT INTO skein_stored.skein_jobs VALUES (16, 'waiting', 1, '"later"', 0, 1800003600, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800003600000000, 1800000000000000, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
 INSERT INTO skein_stored.skein_jobs VALUES (17, 'waiting', 1, '"expiring"', 0, 1800001200, 0, 10, 1800000000, 1800001800, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800001200000000, 1800000000000000, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
-INSERT INTO skein_stored.skein_jobs VALUES (18, 'leased', 2, '"resumable"', 0, 1800000000, 1, 10, 1800000000, NULL, 'old', 1800000300, 1800000000, 0, 0, NULL, false, NULL, NULL, '[]', '{"page":3}', NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, 0, NULL, NULL, NULL, 1167);
-INSERT INTO skein_stored.skein_jobs VALUES (19, 'stopping', 2, '"stopping"', 0, 1800000000, 1, 10, 1800000000, NULL, 'old', 1800000300, 1800000000, 1, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 1172);
-INSERT INTO skein_stored.skein_jobs VALUES (20, 'retried', 1, '"retried"', 0, 1800000600, 2, 4, 1800000000, NULL, NULL, NULL, NULL, 0, 1, NULL, false, NULL, NULL, '[{"at": 1800000000, "text": "timeout", "attempt": 1}]', NULL, NULL, NULL, 1800000000, NULL, 'timeout', 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800000600000000, 1800000000000000, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 1180);
-INSERT INTO skein_stored.skein_jobs VALUES (21, 'kept', 4, '"kept"', 0, 1800000000, 1, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, '{"tenant":"7"}', '[]', NULL, NULL, NULL, 1800000000, 1800086400, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 1192);
-INSERT INTO skein_stored.skein_jobs VALUES (25, 'ended', 5, '"dead"', 0, 1800000000, 1, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, 'u', false, 'c', '{"tenant":"7"}', '[]', NULL, NULL, NULL, 1800000000, NULL, 'broken', 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 1219);
-INSERT INTO skein_stored.skein_jobs VALUES (27, 'unique', 2, '"busy"', 0, 1800000000, 1, 10, 1800000000, NULL, 'old', 1800000300, 1800000000, 0, 0, 'busy', true, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 1230);
+INSERT INTO skein_stored.skein_jobs VALUES (18, 'leased', 2, '"resumable"', 0, 1800000000, 1, 10, 1800000000, NULL, 'old', 1800000300, 1800000000, 0, 0, NULL, false, NULL, NULL, '[]', '{"page":3}', NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, 0, NULL, NULL, NULL, 810);
+INSERT INTO skein_stored.skein_jobs VALUES (19, 'stopping', 2, '"stopping"', 0, 1800000000, 1, 10, 1800000000, NULL, 'old', 1800000300, 1800000000, 1, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 815);
+INSERT INTO skein_stored.skein_jobs VALUES (20, 'retried', 1, '"retried"', 0, 1800000600, 2, 4, 1800000000, NULL, NULL, NULL, NULL, 0, 1, NULL, false, NULL, NULL, '[{"at": 1800000000, "text": "timeout", "attempt": 1}]', NULL, NULL, NULL, 1800000000, NULL, 'timeout', 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800000600000000, 1800000000000000, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 823);
+INSERT INTO skein_stored.skein_jobs VALUES (21, 'kept', 4, '"kept"', 0, 1800000000, 1, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, '{"tenant":"7"}', '[]', NULL, NULL, NULL, 1800000000, 1800086400, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 834);
+INSERT INTO skein_stored.skein_jobs VALUES (25, 'ended', 5, '"dead"', 0, 1800000000, 1, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, 'u', false, 'c', '{"tenant":"7"}', '[]', NULL, NULL, NULL, 1800000000, NULL, 'broken', 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 863);
+INSERT INTO skein_stored.skein_jobs VALUES (27, 'unique', 2, '"busy"', 0, 1800000000, 1, 10, 1800000000, NULL, 'old', 1800000300, 1800000000, 0, 0, 'busy', true, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 873);
 INSERT INTO skein_stored.skein_jobs VALUES (28, 'unique', 0, '"next"', 0, 1800000000, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, 'next', false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
-INSERT INTO skein_stored.skein_jobs VALUES (29, 'repeated', 2, '1', 0, 1800000000, 1, 10, 1800000000, NULL, 'old', 1800000300, 1800000000, 0, 0, 'k', false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 1235);
+INSERT INTO skein_stored.skein_jobs VALUES (29, 'repeated', 2, '1', 0, 1800000000, 1, 10, 1800000000, NULL, 'old', 1800000300, 1800000000, 0, 0, 'k', false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 877);
 INSERT INTO skein_stored.skein_jobs VALUES (30, 'repeated', 0, '2', 0, 1800000000, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, 'k', false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
 INSERT INTO skein_stored.skein_jobs VALUES (32, 'limited', 0, '2', 0, 1800000000, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, 'c', NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
 INSERT INTO skein_stored.skein_jobs VALUES (33, 'limited', 3, '3', 0, 1800000000, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, 'c', NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
 INSERT INTO skein_stored.skein_jobs VALUES (34, 'limited', 3, '4', 0, 1800000000, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, 'c', NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
-INSERT INTO skein_stored.skein_jobs VALUES (31, 'limited', 2, '1', 0, 1800000000, 1, 10, 1800000000, NULL, 'old', 1800000300, 1800000000, 0, 0, NULL, false, 'c', NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 1246);
+INSERT INTO skein_stored.skein_jobs VALUES (31, 'limited', 2, '1', 0, 1800000000, 1, 10, 1800000000, NULL, 'old', 1800000300, 1800000000, 0, 0, NULL, false, 'c', NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 889);
 INSERT INTO skein_stored.skein_jobs VALUES (35, 'limited', 1, '5', 0, 1800003600, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, 'c', NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800003600000000, 1800000000000000, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
 INSERT INTO skein_stored.skein_jobs VALUES (36, 'paused', 0, '1', 0, 1800000000, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
 INSERT INTO skein_stored.skein_jobs VALUES (37, 'paused', 0, '2', 0, 1800000000, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, 'c', NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
 INSERT INTO skein_stored.skein_jobs VALUES (38, 'paused', 3, '3', 0, 1800000000, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, 'c', NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
 INSERT INTO skein_stored.skein_jobs VALUES (39, 'paused', 1, '4', 0, 1800003600, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800003600000000, 1800000000000000, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
-INSERT INTO skein_stored.skein_jobs VALUES (42, 'orders', -1, '"children"', 0, 1800000000, 1, 11, 1800000000, NULL, NULL, NULL, NULL, 0, 1, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 'other_jobs', NULL, 44, NULL, true, true, NULL, NULL, NULL, NULL, 1272);
-INSERT INTO skein_stored.skein_jobs VALUES (41, 'orders', 1, '"signal"', 0, 1800086400, 1, 11, 1800000000, NULL, NULL, NULL, NULL, 0, 1, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800086400000000, 1800000000000000, NULL, NULL, NULL, NULL, true, true, NULL, NULL, NULL, NULL, 1268);
+INSERT INTO skein_stored.skein_jobs VALUES (42, 'orders', -1, '"children"', 0, 1800000000, 1, 11, 1800000000, NULL, NULL, NULL, NULL, 0, 1, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 'other_jobs', NULL, 44, NULL, true, true, NULL, NULL, NULL, NULL, 916);
+INSERT INTO skein_stored.skein_jobs VALUES (41, 'orders', 1, '"signal"', 0, 1800086400, 1, 11, 1800000000, NULL, NULL, NULL, NULL, 0, 1, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800086400000000, 1800000000000000, NULL, NULL, NULL, NULL, true, true, NULL, NULL, NULL, NULL, 911);
 INSERT INTO skein_stored.skein_jobs VALUES (44, 'parts', 0, '1', 0, 1800000000, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, true, false, NULL, NULL, NULL, NULL, 0);
-INSERT INTO skein_stored.skein_jobs VALUES (40, 'orders', 1, '"sleep"', 0, 1800003600, 1, 11, 1800000000, NULL, NULL, NULL, NULL, 0, 1, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800003600000000, 1800000000000000, NULL, NULL, NULL, NULL, true, true, NULL, NULL, NULL, NULL, 1264);
+INSERT INTO skein_stored.skein_jobs VALUES (40, 'orders', 1, '"sleep"', 0, 1800003600, 1, 11, 1800000000, NULL, NULL, NULL, NULL, 0, 1, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800003600000000, 1800000000000000, NULL, NULL, NULL, NULL, true, true, NULL, NULL, NULL, NULL, 907);
 INSERT INTO skein_stored.skein_jobs VALUES (45, 'following', -1, '1', 0, 1800000000, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 'other_jobs', NULL, NULL, NULL, true, false, NULL, NULL, NULL, NULL, 0);
-INSERT INTO skein_stored.skein_jobs VALUES (46, 'declined', 1, '1', 0, 1800003600, 1, 2, 1800000000, NULL, NULL, NULL, NULL, 0, 1, NULL, false, 'c', NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800003600000000, 1800000000000000, NULL, NULL, NULL, NULL, true, true, NULL, NULL, NULL, NULL, 1290);
-INSERT INTO skein_stored.skein_jobs VALUES (47, 'paging', 1, '1', 0, 1800003600, 1, 2, 1800000000, NULL, NULL, NULL, NULL, 0, 1, NULL, false, 'c', NULL, '[]', '3', NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800003600000000, 1800000000000000, NULL, NULL, NULL, NULL, true, true, 1, NULL, NULL, NULL, 1297);
-INSERT INTO skein_stored.skein_jobs VALUES (48, 'wrong signal', 5, '1', 0, 1800000000, 2, 2, 1800000000, NULL, NULL, NULL, NULL, 0, 1, NULL, false, 'c', NULL, '[]', NULL, NULL, NULL, 1800000000, NULL, 'the value of the signal ''amount'' cannot be decoded: [json.exception.type_error.302] type must be number, but is string; correct it with replace_signal, or with skein signal --replace', 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800000004566032, 1800000000000000, NULL, NULL, NULL, NULL, true, true, NULL, NULL, NULL, NULL, 1322);
+INSERT INTO skein_stored.skein_jobs VALUES (46, 'declined', 1, '1', 0, 1800003600, 1, 2, 1800000000, NULL, NULL, NULL, NULL, 0, 1, NULL, false, 'c', NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800003600000000, 1800000000000000, NULL, NULL, NULL, NULL, true, true, NULL, NULL, NULL, NULL, 934);
+INSERT INTO skein_stored.skein_jobs VALUES (47, 'paging', 1, '1', 0, 1800003600, 1, 2, 1800000000, NULL, NULL, NULL, NULL, 0, 1, NULL, false, 'c', NULL, '[]', '3', NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800003600000000, 1800000000000000, NULL, NULL, NULL, NULL, true, true, 1, NULL, NULL, NULL, 941);
+INSERT INTO skein_stored.skein_jobs VALUES (48, 'wrong signal', 5, '1', 0, 1800000000, 2, 2, 1800000000, NULL, NULL, NULL, NULL, 0, 1, NULL, false, 'c', NULL, '[]', NULL, NULL, NULL, 1800000000, NULL, 'the value of the signal ''amount'' cannot be decoded: [json.exception.type_error.302] type must be number, but is string; correct it with replace_signal, or with skein signal --replace', 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800000004566032, 1800000000000000, NULL, NULL, NULL, NULL, true, true, NULL, NULL, NULL, NULL, 965);
 INSERT INTO skein_stored.skein_jobs VALUES (53, 'configured', 0, '2', 0, 1800000000, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
-INSERT INTO skein_stored.skein_jobs VALUES (60, 'exact', 1, '1', 0, 1800000002, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800000001250000, 1800000000000000, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
-INSERT INTO skein_stored.skein_jobs VALUES (62, 'skipped', 5, '"m1"', 0, 1800000000, 0, 3, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, '{"skein-encoding":"text","skein-group":"skipped","skein-seq":"2"}', '[]', NULL, NULL, NULL, 1800000000, NULL, 'skipped', 0, NULL, NULL, 'second', 'skipped', 0, NULL, 'm1', NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
 INSERT INTO skein_stored.skein_jobs VALUES (51, 'children', 0, '1', 0, 1800000000, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, true, false, NULL, NULL, NULL, NULL, 0);
-INSERT INTO skein_stored.skein_jobs VALUES (49, 'parents', 1, '1', 0, 1800003600, 1, 2, 1800000000, NULL, NULL, NULL, NULL, 0, 1, NULL, false, 'c', NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800003600000000, 1800000000000000, NULL, NULL, 51, NULL, true, true, NULL, NULL, NULL, NULL, 1311);
+INSERT INTO skein_stored.skein_jobs VALUES (49, 'parents', 1, '1', 0, 1800003600, 1, 2, 1800000000, NULL, NULL, NULL, NULL, 0, 1, NULL, false, 'c', NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800003600000000, 1800000000000000, NULL, NULL, 51, NULL, true, true, NULL, NULL, NULL, NULL, 955);
 INSERT INTO skein_stored.skein_jobs VALUES (54, 'configured', 0, '3', 0, 1800000000, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
-INSERT INTO skein_stored.skein_jobs VALUES (56, 'bounded', 5, '2', 0, 1800000000, 1, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, 1800000000, NULL, 'broken', 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 1357);
-INSERT INTO skein_stored.skein_jobs VALUES (58, 'bounded', 0, '4', 0, 1800000000, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
-INSERT INTO skein_stored.skein_jobs VALUES (8, 'lapsed', 0, '1', 0, 1799999970, 2, 11, 1799999970, NULL, NULL, NULL, NULL, 0, 1, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 1, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 1369);
 INSERT INTO skein_stored.skein_jobs VALUES (59, 'bounded', 0, '5', 0, 1800000000, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
+INSERT INTO skein_stored.skein_jobs VALUES (62, 'skipped', 5, '"m1"', 0, 1800000000, 0, 3, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, '{"skein-encoding":"text","skein-group":"skipped","skein-seq":"2"}', '[]', NULL, NULL, NULL, 1800000000, NULL, 'skipped', 0, NULL, NULL, 'second', 'skipped', 0, NULL, 'm1', NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
+INSERT INTO skein_stored.skein_jobs VALUES (56, 'bounded', 5, '2', 0, 1800000000, 1, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, 1800000000, NULL, 'broken', 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 1001);
+INSERT INTO skein_stored.skein_jobs VALUES (58, 'bounded', 0, '4', 0, 1800000000, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
 INSERT INTO skein_stored.skein_jobs VALUES (61, 'debounced', 1, '1', 0, 1800000060, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, 'k', false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800000060000000, 1800000000000000, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
-INSERT INTO skein_stored.skein_jobs VALUES (63, 'outbox', 0, '"job"', 0, 1798979891, 0, 10, 1798979891, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
+INSERT INTO skein_stored.skein_jobs VALUES (8, 'lapsed', 0, '1', 0, 1799999970, 2, 11, 1799999970, NULL, NULL, NULL, NULL, 0, 1, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 1, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 1012);
+INSERT INTO skein_stored.skein_jobs VALUES (60, 'exact', 1, '1', 0, 1800000002, 0, 10, 1800000000, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, 1800000001250000, 1800000000000000, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
+INSERT INTO skein_stored.skein_jobs VALUES (63, 'outbox', 0, '"job"', 0, 1798981465, 0, 10, 1798981465, NULL, NULL, NULL, NULL, 0, 0, NULL, false, NULL, NULL, '[]', NULL, NULL, NULL, NULL, NULL, NULL, 0, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, false, false, NULL, NULL, NULL, NULL, 0);
 
 INSERT INTO skein_stored.skein_key_settings VALUES ('configured', 'k', 1, 9, 1000000, 1, 1800000000111112, DEFAULT, DEFAULT);
 
-INSERT INTO skein_stored.skein_locks VALUES ('leader', 'old#1eb136dab6aab355', 1800000600, 2, 1800000000, NULL, NULL);
+INSERT INTO skein_stored.skein_locks VALUES ('leader', 'old#0d9907fdd0a2bf92', 1800000600, 2, 1800000000, NULL, NULL);
 
 INSERT INTO skein_stored.skein_message_errors VALUES ('second', 1, 'HTTP 503', 1800867570);
 
 INSERT INTO skein_stored.skein_notifications VALUES ('news', 2, NULL, '2', '{"tenant":"7"}', 1800000000);
-INSERT INTO skein_stored.skein_notifications VALUES ('outbox', 3, NULL, '"notification"', NULL, 1798979891);
+INSERT INTO skein_stored.skein_notifications VALUES ('outbox', 3, NULL, '"notification"', NULL, 1798981465);
 
 INSERT INTO skein_stored.skein_paced_limits VALUES ('permit 1/3600000000/1 hosts', 1800003570000000, DEFAULT);
 INSERT INTO skein_stored.skein_paced_limits VALUES ('permit 1/3600000000/3 paced', 1800007200000000, DEFAULT);
@@ -11172,9 +11194,9 @@ INSERT INTO skein_stored.skein_removed_events VALUES ('orders', 9);
 
 INSERT INTO skein_stored.skein_removed_notifications VALUES ('news', 1);
 
-INSERT INTO skein_stored.skein_review_requests VALUES ('0fb7145d-6dbb-438a-9a9b-393c34b7593e', 'orders', 42, 1284);
-INSERT INTO skein_stored.skein_review_requests VALUES ('87560fbe-226a-4343-a31e-0880b326fb2f', 'following', 45, 1285);
-INSERT INTO skein_stored.skein_review_requests VALUES ('1db1b301-18c3-423f-bc46-10145d1110ea', 'parents', 49, 1331);
+INSERT INTO skein_stored.skein_review_requests VALUES ('5274e139-5e78-46e2-95c7-fbfc65d7ff7f', 'orders', 42, 926);
+INSERT INTO skein_stored.skein_review_requests VALUES ('7b32b82e-f192-47fb-a2e7-2e6519678e19', 'following', 45, 929);
+INSERT INTO skein_stored.skein_review_requests VALUES ('1f13a8bf-68c0-4aba-8424-070a46183f49', 'parents', 49, 975);
 
 INSERT INTO skein_stored.skein_schedules OVERRIDING SYSTEM VALUE VALUES ('paused', 4, 'paused ticks', '* * * * *', '"paused"', 0, NULL, 10, false, 1800000000, NULL, NULL, 'all', 60, 'skip', NULL, false, NULL, 'skip', NULL, 1, NULL, NULL, NULL, NULL, NULL);
 INSERT INTO skein_stored.skein_schedules OVERRIDING SYSTEM VALUE VALUES ('keyed', 5, 'keyed ticks', '* * * * *', '"keyed"', 0, NULL, 10, true, 1800000060, NULL, 1, 'once', 60, 'allow', 'tick', false, NULL, 'skip', 'ticks', 1, '{"tenant":"7"}', 9, 1800000000, NULL, NULL);
@@ -11188,8 +11210,8 @@ INSERT INTO skein_stored.skein_signals VALUES ('amount', '"five"', 1800000000000
 INSERT INTO skein_stored.skein_steps VALUES (40, 1, 'function', 'charge', 1800000000000000, 1800000000000000, NULL, '20', NULL, NULL, NULL);
 INSERT INTO skein_stored.skein_steps VALUES (40, 2, 'sleep', 'cool off', 1800000000000000, NULL, 1800003600000000, NULL, 1, NULL, NULL);
 INSERT INTO skein_stored.skein_steps VALUES (41, 1, 'function', 'charge', 1800000000000000, 1800000000000000, NULL, '20', NULL, NULL, NULL);
-INSERT INTO skein_stored.skein_steps VALUES (42, 1, 'function', 'charge', 1800000000000000, 1800000000000000, NULL, '20', NULL, NULL, NULL);
 INSERT INTO skein_stored.skein_steps VALUES (41, 2, 'signal', 'approval', 1800000000000000, NULL, 1800086400000000, NULL, 1, NULL, NULL);
+INSERT INTO skein_stored.skein_steps VALUES (42, 1, 'function', 'charge', 1800000000000000, 1800000000000000, NULL, '20', NULL, NULL, NULL);
 INSERT INTO skein_stored.skein_steps VALUES (42, 2, 'children', 'pack', 1800000000000000, 1800000000000000, NULL, '[43,44]', NULL, NULL, NULL);
 INSERT INTO skein_stored.skein_steps VALUES (42, 3, 'jobs', 'jobs 43 to 44', 1800000000000000, NULL, NULL, NULL, 1, NULL, NULL);
 INSERT INTO skein_stored.skein_steps VALUES (46, 1, 'function', 'charge', 1800000000000000, 1800000000000000, NULL, '{"attempt":1,"base":"out_of_range","category":"","code":0,"declared_type":"","details":"","is_exact":true,"is_rehearsed":false,"message":"card declined","next_step":"rest","sqlite_code":0,"sqlstate":"","type":"std::out_of_range"}', NULL, 'card declined', NULL);
@@ -11200,38 +11222,38 @@ INSERT INTO skein_stored.skein_steps VALUES (49, 1, 'children', 'pack', 18000000
 INSERT INTO skein_stored.skein_steps VALUES (49, 2, 'jobs', 'jobs 50 to 51', 1800000000000000, NULL, 1800003600000000, NULL, 1, NULL, NULL);
 INSERT INTO skein_stored.skein_steps VALUES (48, 1, 'signal', 'amount', 1800000000000000, NULL, 1800003600000000, NULL, NULL, NULL, '"five"');
 
-INSERT INTO skein_stored.skein_sweeps VALUES ('rebooted', 100, 1089, NULL);
-INSERT INTO skein_stored.skein_sweeps VALUES ('throttled', 1799999970, 1097, NULL);
-INSERT INTO skein_stored.skein_sweeps VALUES ('worked', 1800000000, 1144, NULL);
-INSERT INTO skein_stored.skein_sweeps VALUES ('leased', 1800000000, 1167, NULL);
-INSERT INTO skein_stored.skein_sweeps VALUES ('stopping', 1800000000, 1172, NULL);
-INSERT INTO skein_stored.skein_sweeps VALUES ('retried', 1800000000, 1177, NULL);
-INSERT INTO skein_stored.skein_sweeps VALUES ('kept', 1800000000, 1192, NULL);
-INSERT INTO skein_stored.skein_sweeps VALUES ('ended', 1800000000, 1198, NULL);
-INSERT INTO skein_stored.skein_sweeps VALUES ('unique', 1800000000, 1225, NULL);
-INSERT INTO skein_stored.skein_sweeps VALUES ('repeated', 1800000000, 1235, NULL);
-INSERT INTO skein_stored.skein_sweeps VALUES ('limited', 1800000000, 1246, NULL);
-INSERT INTO skein_stored.skein_sweeps VALUES ('orders', 1800000000, 1264, NULL);
-INSERT INTO skein_stored.skein_sweeps VALUES ('parts', 1800000000, 1282, NULL);
-INSERT INTO skein_stored.skein_sweeps VALUES ('declined', 1800000000, 1287, NULL);
-INSERT INTO skein_stored.skein_sweeps VALUES ('paging', 1800000000, 1297, NULL);
-INSERT INTO skein_stored.skein_sweeps VALUES ('wrong signal', 1800000000, 1305, NULL);
-INSERT INTO skein_stored.skein_sweeps VALUES ('parents', 1800000000, 1311, NULL);
-INSERT INTO skein_stored.skein_sweeps VALUES ('children', 1800000000, 1329, NULL);
-INSERT INTO skein_stored.skein_sweeps VALUES ('configured', 1800000000, 1335, NULL);
-INSERT INTO skein_stored.skein_sweeps VALUES ('bounded', 1800000000, 1352, NULL);
-INSERT INTO skein_stored.skein_sweeps VALUES ('lapsed', 1800000000, 1369, NULL);
+INSERT INTO skein_stored.skein_sweeps VALUES ('rebooted', 100, 732, NULL);
+INSERT INTO skein_stored.skein_sweeps VALUES ('throttled', 1799999970, 740, NULL);
+INSERT INTO skein_stored.skein_sweeps VALUES ('worked', 1800000000, 789, NULL);
+INSERT INTO skein_stored.skein_sweeps VALUES ('leased', 1800000000, 810, NULL);
+INSERT INTO skein_stored.skein_sweeps VALUES ('stopping', 1800000000, 815, NULL);
+INSERT INTO skein_stored.skein_sweeps VALUES ('retried', 1800000000, 820, NULL);
+INSERT INTO skein_stored.skein_sweeps VALUES ('kept', 1800000000, 834, NULL);
+INSERT INTO skein_stored.skein_sweeps VALUES ('ended', 1800000000, 842, NULL);
+INSERT INTO skein_stored.skein_sweeps VALUES ('unique', 1800000000, 867, NULL);
+INSERT INTO skein_stored.skein_sweeps VALUES ('repeated', 1800000000, 877, NULL);
+INSERT INTO skein_stored.skein_sweeps VALUES ('limited', 1800000000, 889, NULL);
+INSERT INTO skein_stored.skein_sweeps VALUES ('orders', 1800000000, 907, NULL);
+INSERT INTO skein_stored.skein_sweeps VALUES ('parts', 1800000000, 925, NULL);
+INSERT INTO skein_stored.skein_sweeps VALUES ('declined', 1800000000, 931, NULL);
+INSERT INTO skein_stored.skein_sweeps VALUES ('paging', 1800000000, 941, NULL);
+INSERT INTO skein_stored.skein_sweeps VALUES ('wrong signal', 1800000000, 949, NULL);
+INSERT INTO skein_stored.skein_sweeps VALUES ('parents', 1800000000, 955, NULL);
+INSERT INTO skein_stored.skein_sweeps VALUES ('children', 1800000000, 972, NULL);
+INSERT INTO skein_stored.skein_sweeps VALUES ('configured', 1800000000, 978, NULL);
+INSERT INTO skein_stored.skein_sweeps VALUES ('bounded', 1800000000, 995, NULL);
+INSERT INTO skein_stored.skein_sweeps VALUES ('lapsed', 1800000000, 1012, NULL);
 
-INSERT INTO skein_stored.skein_usage VALUES ('542b00dc-17dd-41b2-9c55-8bcaabe1a1f6', 'bounded', 2, 2, 1, 1, 1, 1367, 1367, '{0,58}', '{1800000000,56}', 1800000000);
+INSERT INTO skein_stored.skein_usage VALUES ('96cd6fa8-6920-4ea4-8b43-f5ff0bd882f2', 'bounded', 2, 2, 1, 1, 1, 1010, 1010, '{0,58}', '{1800000000,56}', 1800000000);
 
 INSERT INTO skein_stored.skein_waiting_lists VALUES ('throttled', 'hosts', 'hosts', 3600000000, 1, 0, 1800003570000000, 1799999970000000);
 
-INSERT INTO skein_stored.skein_wake_secret VALUES ('2bb24da4-4392-49fc-9ca9-7169a256a7a7');
+INSERT INTO skein_stored.skein_wake_secret VALUES ('a73cc2e2-7530-444b-a90a-b20d779c04fe');
 
-INSERT INTO skein_stored.skein_wakes VALUES ('1428', '1428', 'queue outbox', '{skein_17526_2bb24da4-4392-49fc-9ca9-7169a256a7a7,skein_f23da750c7025a60014ffc1f5123a011}', '{3407637137545591428,4011119408533146477}');
-INSERT INTO skein_stored.skein_wakes VALUES ('1429', '1429', 'transport harel_', '{skein_17526_2bb24da4-4392-49fc-9ca9-7169a256a7a7,skein_69ce60852eac260ce2ff14a4b261621e}', '{3407637137545591428,7678425880716805795}');
-INSERT INTO skein_stored.skein_wakes VALUES ('1430', '1430', 'stream outbox', '{skein_17526_2bb24da4-4392-49fc-9ca9-7169a256a7a7,skein_25add9cccf6dbc43fb19774e3d91223c}', '{3407637137545591428,2270294767207892010}');
-INSERT INTO skein_stored.skein_wakes VALUES ('1431', '1431', 'channel outbox', '{skein_17526_2bb24da4-4392-49fc-9ca9-7169a256a7a7,skein_b54bf8ec19c9dea2ff7de6524841ed33}', '{3407637137545591428,-6328997534090062251}');
+INSERT INTO skein_stored.skein_wakes VALUES ('1071', '1071', 'queue outbox', '{skein_16445_a73cc2e2-7530-444b-a90a-b20d779c04fe,skein_21db4056a2ea8c46f93824fc89b7b654}', '{8171294828451357170,-9171073407574441921}');
+INSERT INTO skein_stored.skein_wakes VALUES ('1072', '1072', 'transport harel_', '{skein_16445_a73cc2e2-7530-444b-a90a-b20d779c04fe,skein_e40daa909f38787b9f1aff93f51d3e09}', '{8171294828451357170,-8235034254934070061}');
+INSERT INTO skein_stored.skein_wakes VALUES ('1073', '1073', 'stream outbox', '{skein_16445_a73cc2e2-7530-444b-a90a-b20d779c04fe,skein_3a24894c57b0773976a4c8840840fd21}', '{8171294828451357170,-4172392970825293679}');
+INSERT INTO skein_stored.skein_wakes VALUES ('1074', '1074', 'channel outbox', '{skein_16445_a73cc2e2-7530-444b-a90a-b20d779c04fe,skein_19f752a608f9ed4a060f76cf7f30f48b}', '{8171294828451357170,3037898703520400623}');
 
 INSERT INTO skein_stored.skein_watermarks VALUES ('queue bounded', '{(,)}', '{(,"{-2,9223372036854775807,9223372036854775807}"),["{-1,1800000000,55}",)}', false, 0, 0);
 
@@ -11239,7 +11261,7 @@ INSERT INTO skein_stored.skein_work_totals VALUES (true, 'second', '{"retried": 
 INSERT INTO skein_stored.skein_work_totals VALUES (false, 'throttled', '{"finished": 1, "running_5ms": 1, "waiting_5ms": 1, "running_seconds": 0.0, "waiting_seconds": 0.0}', 1799999970);
 INSERT INTO skein_stored.skein_work_totals VALUES (false, 'worked', '{"dead": 1, "finished": 2, "running_5ms": 3, "waiting_5ms": 3, "running_seconds": 0.0, "waiting_seconds": 0.0}', 1800000000);
 
-INSERT INTO skein_stored.skein_workers VALUES ('skein-nn8bnmug9-3', '{"pid": 2097, "host": "example", "name": "survivor", "slots": 1, "failed": 1, "queues": ["worked"], "version": "1.0.0-rc.1", "finished": 2, "busy_slots": 0}', 1799999970, 1800000000);
+INSERT INTO skein_stored.skein_workers VALUES ('skein-o18vofl0s-3', '{"pid": 21216, "host": "example", "name": "survivor", "slots": 1, "failed": 1, "queues": ["worked"], "version": "1.0.0-rc.1", "finished": 2, "busy_slots": 0}', 1799999970, 1800000000);
 
 SELECT pg_catalog.setval('skein_stored.harel_transport_messages_seq_seq', 8, true);
 
