@@ -30,7 +30,8 @@ public:
 
     /// Holds a result, or an exception.
     expected(std::in_place_t /*tag*/, value_type result) : value_(std::move(result)) {}
-    explicit expected(std::exception_ptr failure) noexcept { failure_.swap(failure); }
+    // NOLINTNEXTLINE(bugprone-throw-keyword-missing): this only initializes a member
+    explicit expected(std::exception_ptr failure) noexcept : failure_(std::move(failure)) {}
 
     /// Returns whether the operation has returned, whatever its result is.
     [[nodiscard]] bool has_value() const noexcept { return value_.has_value(); }
