@@ -37,7 +37,10 @@ target_compile_options(
     skein_asio_probe
     PRIVATE $<TARGET_PROPERTY:skein,COMPILE_OPTIONS> $<IF:$<BOOL:${MSVC}>,/GL-,-fno-lto>
 )
-set_target_properties(skein_asio_probe PROPERTIES CXX_EXTENSIONS OFF UNITY_BUILD OFF)
+# The probe needs only the headers of those libraries, so skein's sources need not wait for theirs.
+set_target_properties(
+    skein_asio_probe PROPERTIES CXX_EXTENSIONS OFF OPTIMIZE_DEPENDENCIES ON UNITY_BUILD OFF
+)
 
 add_custom_command(
     OUTPUT ${skein_built_asio_header}
