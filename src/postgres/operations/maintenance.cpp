@@ -46,24 +46,24 @@ runtime::request<bool> has_tables(backend::feature feature)
 
 runtime::request<std::vector<std::string>> queues_with_dead_letters()
 {
-    return make_query(nullptr, sql::maintenance::queues_with_ended_jobs.unprepared());
+    return make_query(queue_schema(), sql::maintenance::queues_with_ended_jobs.unprepared());
 }
 
 runtime::request<std::vector<std::string>> topics()
 {
-    return make_query(nullptr, sql::maintenance::topics.unprepared());
+    return make_query(log_schema(), sql::maintenance::topics.unprepared());
 }
 
 backend::bulk_operation prune_finished_jobs(const std::shared_ptr<server_engine>& server)
 {
     const auto redate = [server](const backend::slice_range& /*range*/) {
-        return make_redating(nullptr, sql::wrong_clock::redate_finished_jobs.unprepared(
-                                          {.clock = server->clock_argument()}));
+        return make_redating(queue_schema(), sql::wrong_clock::redate_finished_jobs.unprepared(
+                                                 {.clock = server->clock_argument()}));
     };
     const auto remove = [server](const backend::slice_range& /*range*/) {
-        return make_slice(
-            nullptr, sql::maintenance::prune_finished_jobs.unprepared(
-                         {.clock = server->clock_argument(), .max_count = backend::slice_size}));
+        return make_slice(queue_schema(), sql::maintenance::prune_finished_jobs.unprepared(
+                                              {.clock = server->clock_argument(),
+                                               .max_count = backend::slice_size}));
     };
     return {{.run_slice = redate}, {.run_slice = remove}};
 }
@@ -74,7 +74,7 @@ backend::bulk_operation prune_unique_keys(const std::shared_ptr<server_engine>& 
 {
     const auto queues = std::make_shared<std::vector<std::string>>();
     const auto find_last = [queues] {
-        return make_query(nullptr, sql::maintenance::queues_with_keys.unprepared(),
+        return make_query(queue_schema(), sql::maintenance::queues_with_keys.unprepared(),
                           [queues](std::vector<std::string> names) {
                               *queues = std::move(names);
                               return queues->empty()
@@ -91,7 +91,7 @@ backend::bulk_operation prune_unique_keys(const std::shared_ptr<server_engine>& 
             return backend::slice_result{
                 .count = removed, .has_more = next != last, .end = {.id = next}};
         };
-        return make_query(nullptr,
+        return make_query(queue_schema(),
                           sql::maintenance::prune_keys.unprepared(
                               {.queue = queue, .clock = server->clock_argument()}),
                           read);

@@ -368,20 +368,20 @@ public:
     {
         const auto deliver = [engine = engine_](const backend::slice_range& /*range*/) {
             return make_query(
-                nullptr,
+                queue_schema(),
                 workflow_sql::deliver_signals.unprepared({.clock = engine->clock_argument()}),
                 [](std::optional<bool> has_more) {
                     return backend::slice_result{.has_more = to_flag(has_more)};
                 });
         };
         const auto redate = [engine = engine_](const backend::slice_range& /*range*/) {
-            return make_redating(nullptr, sql::wrong_clock::redate_signals.unprepared(
-                                              {.clock = engine->clock_argument()}));
+            return make_redating(queue_schema(), sql::wrong_clock::redate_signals.unprepared(
+                                                     {.clock = engine->clock_argument()}));
         };
         const auto remove = [engine = engine_](const backend::slice_range& /*range*/) {
-            return make_slice(nullptr, workflow_sql::prune_signals.unprepared(
-                                           {.clock = engine->clock_argument(),
-                                            .max_count = backend::slice_size}));
+            return make_slice(queue_schema(), workflow_sql::prune_signals.unprepared(
+                                                  {.clock = engine->clock_argument(),
+                                                   .max_count = backend::slice_size}));
         };
         return {{.run_slice = deliver}, {.run_slice = redate}, {.run_slice = remove}};
     }
