@@ -110,9 +110,6 @@ skein_package(
 queues themselves."
     "libskein-dev ${same_version}, libskein-web${soname} ${same_version}, librestinio-dev"
 )
-# Up to 0.4, these files were in libskein-dev.
-set(CPACK_DEBIAN_SKEIN_WEB_DEVELOPMENT_PACKAGE_BREAKS "libskein-dev (<< 1.0.0~)")
-set(CPACK_DEBIAN_SKEIN_WEB_DEVELOPMENT_PACKAGE_REPLACES "libskein-dev (<< 1.0.0~)")
 skein_package(
     skein_extension skein-sqlite-extension database
     "durable queues as SQL functions for SQLite"

@@ -19,7 +19,7 @@ void step_log::load(stored_workflow workflow, bool has_checkpoint)
             {step.number, step.ended_at.has_value(), std::move(step.value), std::move(step.error)});
         last_number_ = step.number;
     }
-    // skein 0.4 did not store which step precedes a checkpoint. A repeated name indicates a loop.
+    // In an upgraded database, a checkpoint may lack its step. A repeated name indicates a loop.
     const bool is_in_loop = has_checkpoint && last != nullptr && last->records.size() > 1;
     checkpoint_step_ = workflow.checkpoint_step.value_or(is_in_loop ? last_number_ : 0);
     priority_ = workflow.priority;

@@ -15,7 +15,7 @@
 
 namespace skein::backend {
 
-/// A worker counts as dead after this long without a report. Older versions use the same limit.
+/// A worker counts as dead after this long without a report.
 inline constexpr std::chrono::seconds max_worker_silence{90};
 
 /// The longest time between two reports of a worker. They are all that an idle worker writes.

@@ -35,7 +35,7 @@ struct stored_workflow {
     std::vector<step_info> steps; ///< by number
     std::int64_t priority = 0;
     /// What `queue::save_checkpoint` has stored as `last_step`. Absent if the job has no
-    /// checkpoint, or one of skein 0.4.
+    /// checkpoint, and possibly in an upgraded database.
     std::optional<std::int64_t> checkpoint_step = {};
 };
 

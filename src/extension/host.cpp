@@ -2,7 +2,6 @@
 
 #include "sqlite/c_api/transaction.hpp"
 #include "sqlite/sql/extension/host.hpp"
-#include "sqlite/store/schema/long_names.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -113,7 +112,6 @@ sqlite::session& host_connection::tables()
     }
     if (lacks_additions(plan)) {
         const store::upgrade_plan additions = without_drops(plan);
-        store::refuse_long_names(file.to_read());
         // `with_write_lock` opens no savepoint in a transaction that already has the lock.
         atomically_anywhere([&] {
             store::run_upgrade(connection_, additions, read_clock());

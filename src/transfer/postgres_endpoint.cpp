@@ -258,7 +258,7 @@ public:
 
     void refuse_claims(const std::string& reason) override;
     void close(const std::string& reason) override;
-    void reopen() override { execute(server_sql::drop_refusals); }
+    void reopen() override;
 
     [[nodiscard]] std::size_t count(const copy_step& step) override
     {
@@ -271,6 +271,11 @@ private:
     struct finisher {
         void operator()(PGconn* server) const noexcept { PQfinish(server); }
     };
+
+    [[nodiscard]] postgres::installed_modules read_modules() const
+    {
+        return {run_query(server_.get(), postgres::sql::schema::versions.text), name()};
+    }
 
     const std::string schema_;
     std::unique_ptr<PGconn, finisher> server_;
@@ -304,8 +309,7 @@ void postgres_endpoint::create_tables(const std::vector<std::string>& prefixes)
     for (const std::string& text : postgres::installation_prologue(has_schema ? "" : schema_)) {
         run_script(server_.get(), text);
     }
-    const postgres::installed_modules installed(
-        run_query(server_.get(), postgres::sql::schema::versions.text), name());
+    const postgres::installed_modules installed = read_modules();
     std::vector<postgres::shared_module> modules = installed.outdated(postgres::find_schema_module);
     for (const postgres::shared_module& needed : postgres::schema_modules(prefixes)) {
         if (installed.state_of(*needed) == postgres::module_state::newer) {
@@ -344,6 +348,13 @@ void postgres_endpoint::close(const std::string& reason)
         execute(fill(server_sql::refuse_always, {{"<table>", table}}));
     }
     execute(server_sql::serve_watch_requests);
+}
+
+void postgres_endpoint::reopen()
+{
+    // This throws for a release whose refusals may have other names.
+    static_cast<void>(read_modules().state_of(*postgres::common_schema()));
+    execute(server_sql::drop_refusals);
 }
 
 /// Stores texts as the engine's connections do: escaped.

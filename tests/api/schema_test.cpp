@@ -228,13 +228,9 @@ TEST_F(Schema, ReadsOfAnEmptyFileCreateNothing)
     }
 }
 
-/// The tables of a transport as another program, or skein 0.1, has left them.
-struct older_transport {
-    sqlite::store::format_version format;
-    bool has_first_additions = false;
-};
-
-class OlderTransportSchema : public Schema, public ::testing::WithParamInterface<older_transport> {
+/// The tables of a transport as another program has left them.
+class OlderTransportSchema : public Schema,
+                             public ::testing::WithParamInterface<sqlite::store::format_version> {
 protected:
     OlderTransportSchema()
     {
@@ -244,17 +240,14 @@ protected:
 
     static void create_filled(const plain_connection& file)
     {
-        create_format(file, GetParam().format);
+        create_format(file, GetParam());
         file.sql("INSERT INTO harel_transport_messages (group_id, event, locked_by, lock_expiry)"
                  " VALUES ('leased', 'l', 'host', 110), ('parked', 'p', '__parked__', 120),"
                  " ('free', 'f', NULL, NULL), ('done', 'd', NULL, NULL);"
                  "DELETE FROM harel_transport_messages WHERE group_id = 'done'");
-        if (GetParam().format != sqlite::store::format_version::messages_only) {
+        if (GetParam() != sqlite::store::format_version::messages_only) {
             file.sql("INSERT INTO harel_transport_groups (group_id)"
                      " VALUES ('leased'), ('parked'), ('free')");
-        }
-        if (GetParam().has_first_additions) {
-            sqlite::store::add_first_additions(file);
         }
     }
 };
@@ -295,15 +288,13 @@ TEST_P(OlderTransportSchema, ReadsChangeNothing)
     EXPECT_EQ(definitions(skeins_), before);
 }
 
-INSTANTIATE_TEST_SUITE_P(
-    EveryFormat, OlderTransportSchema,
-    ::testing::Values(older_transport{sqlite::store::format_version::messages_only},
-                      older_transport{sqlite::store::format_version::no_indexes},
-                      older_transport{sqlite::store::format_version::no_keys},
-                      older_transport{sqlite::store::format_version::keys},
-                      older_transport{sqlite::store::format_version::keys, true}),
-    support::named({"messages_only", "without_indexes", "without_routing_keys", "without_additions",
-                    "of_skein_0_1"}));
+INSTANTIATE_TEST_SUITE_P(EveryFormat, OlderTransportSchema,
+                         ::testing::Values(sqlite::store::format_version::messages_only,
+                                           sqlite::store::format_version::no_indexes,
+                                           sqlite::store::format_version::no_keys,
+                                           sqlite::store::format_version::keys),
+                         support::named({"messages_only", "without_indexes", "without_routing_keys",
+                                         "without_additions"}));
 
 class HonkerSchema : public Schema,
                      public ::testing::WithParamInterface<sqlite::store::queue_format> {

@@ -246,29 +246,29 @@ TEST_F(Files, TablesOfOlderProgramsAreUpgraded)
     }
 }
 
-/// A file of skein 0.4, in which some columns have other names.
+/// A file of 1.0.0-rc.1. It lacks an index, so that any write has something to add.
 class ReleasedFile : public ::testing::Test {
 protected:
     ReleasedFile()
     {
         std::ostringstream dump;
-        dump << std::ifstream(std::string(paths::stored_databases) + "/0.4.0/sqlite.sql").rdbuf();
-        file_.sql(dump.str());
+        dump << std::ifstream(std::string(paths::stored_databases) + "/1.0.0-rc.1/sqlite.sql")
+                    .rdbuf();
+        file_.sql(dump.str() + "DROP INDEX _skein_dead_by_time");
     }
 
     void expect_upgrade_by(const std::string& statement) const
     {
         const std::string held_jobs =
-            " FROM _skein_limited_jobs; SELECT * FROM _skein_job_limits;"
+            "SELECT * FROM _skein_limited_jobs; SELECT * FROM _skein_job_limits;"
             "SELECT * FROM _skein_limited_letters; SELECT * FROM _skein_paused_jobs;"
             "SELECT * FROM _skein_holds; SELECT * FROM _honker_live";
-        // The first table gets the column has_begun.
-        const std::vector<std::string> before = file_.sql("SELECT *, 0" + held_jobs);
+        const std::vector<std::string> before = file_.sql(held_jobs);
         const extension_connection program(directory_ / "test.db");
         program.sql(statement);
-        EXPECT_EQ(file_.sql("SELECT *" + held_jobs), before);
+        EXPECT_EQ(file_.sql(held_jobs), before);
         EXPECT_EQ(file_.value("SELECT max(slot_state) FROM _skein_limited_jobs"), "2");
-        EXPECT_EQ(program.value("PRAGMA writable_schema"), "0");
+        EXPECT_EQ(file_.value("SELECT version FROM _skein_meta WHERE name = 'notifications'"), "3");
     }
 
     temporary_directory directory_;
@@ -291,17 +291,6 @@ TEST_F(ReleasedFile, IsUpgradedBesideAViewThatNeedsAnotherExtension)
 {
     file_.sql("CREATE VIEW own AS SELECT * FROM function_of_another_extension(1)");
     expect_upgrade_by("SELECT honker_bootstrap()");
-}
-
-TEST_F(Files, UpgradeByAWriteRefusesLongNamesOfAnEarlierSkein)
-{
-    sql("SELECT honker_bootstrap(); DROP TABLE _skein_job_notes;"
-        "UPDATE _skein_meta SET name = 'queue' WHERE name = 'main';"
-        "INSERT INTO _honker_live (queue, payload) VALUES (hex(zeroblob(5000)), '1')");
-    const extension_connection program(path_.string());
-    EXPECT_THAT(program.refusal("SELECT honker_enqueue('q', '1', NULL, NULL, 0, 3, NULL)"),
-                HasSubstr("cannot upgrade: _honker_live.queue"));
-    EXPECT_EQ(value("SELECT count(*) FROM _skein_meta WHERE name = 'main'"), "0");
 }
 
 TEST_F(Files, FailedUpgradeLeavesNothingInATransactionThatHasTheWriteLock)

@@ -86,7 +86,7 @@ protected:
     {
         const std::filesystem::path releases = skein::support::paths::stored_databases;
         std::ostringstream dump;
-        dump << std::ifstream(releases / "0.4.0" / "sqlite.sql").rdbuf();
+        dump << std::ifstream(releases / "1.0.0-rc.1" / "sqlite.sql").rdbuf();
         query(dump.str());
     }
 

@@ -9,11 +9,11 @@
 
 namespace skein::support {
 
-/// Replaces a schema with the one that skein 0.4.0 has filled; see conformance/upgrade/README.md.
+/// Replaces a schema with the one that 1.0.0-rc.1 has filled; see conformance/upgrade/README.md.
 /// `schema` must need no quotes.
-inline void restore_release_0_4(const std::string& server, const std::string& schema)
+inline void restore_rc_1(const std::string& server, const std::string& schema)
 {
-    std::ifstream file(std::filesystem::path(paths::stored_databases) / "0.4.0/postgres.sql");
+    std::ifstream file(std::filesystem::path(paths::stored_databases) / "1.0.0-rc.1/postgres.sql");
     std::string dump;
     std::getline(file, dump, '\0');
     const std::string stored = "skein_stored";

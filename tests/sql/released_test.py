@@ -12,7 +12,7 @@ import unittest
 from pathlib import Path
 
 from fixture import ENGINE, LIBRARY_WAY, ROOT, Fixture
-from intended_breaks import LOST_FACTS, REFUSED_CALLS, REFUSED_RELEASES, REFUSED_SERVER_CALLS, after_renaming
+from intended_breaks import LOST_FACTS, REFUSED_RELEASES
 from newer_release import SCRIPTS, column_of, revision_name
 
 FILE_NAME = f"{ENGINE}_interface.json"
@@ -223,8 +223,7 @@ class ReleasedInterface(Fixture):
             stored, release = json.loads(file.read_text()), file.parent.name
             lost = [fact for fact in stored["facts"] if fact not in facts and not fact.startswith(not_built)]
             if release in REFUSED_RELEASES:
-                lost = [fact for fact in lost
-                        if after_renaming(fact) not in facts and not re.match("|".join(LOST_FACTS), fact)]
+                lost = [fact for fact in lost if not re.match("|".join(LOST_FACTS), fact)]
                 stored |= {"parts": {}, "queries": {}}
             with self.subTest("these no longer hold", release=release):
                 self.assertEqual(lost, [])
@@ -235,20 +234,6 @@ class ReleasedInterface(Fixture):
             for name, (query, types) in stored["queries"].items():
                 with self.subTest(name, release=release):
                     self.assertEqual(self.prepared(query), types)
-
-    def test_calls_whose_form_has_changed_fail_and_change_nothing(self):
-        job = self.value("skein_enqueue('q', '0')")
-        for call, error in (REFUSED_CALLS | (REFUSED_SERVER_CALLS if ENGINE == "postgres" else {})).items():
-            with self.subTest(call):
-                self.assertRaisesRegex(Exception, error, self.rows, call)
-        self.assertEqual(self.rows("id, claim_number FROM skein_claim('q', 'w', 9)"), [(job, 1)])
-
-    def test_a_worker_that_reads_columns_by_position_keeps_its_fence_and_its_attempts(self):
-        self.value("skein_enqueue('q', '1')")
-        for function in "skein_release", "skein_ack":
-            [(job, _payload, attempt, max_attempts, _headers)] = self.rows("* FROM skein_claim('q', 'w')")
-            self.assertEqual(max_attempts - attempt, 9)
-            self.assertTrue(self.value(f"{function}(?, 'w', ?)", job, attempt))
 
 
 unittest.main()

@@ -1,4 +1,4 @@
-"""A release uses a database that a newer one has upgraded, or refuses it; see fixture.py.
+"""A release uses a database of another one, or refuses it; see fixture.py.
 
 `./cmake/dev rollback` sets SKEIN_PREVIOUS_BUILD to the build folder of a real earlier release.
 """
@@ -23,17 +23,13 @@ USES_OF_EVERY_FEATURE = [
     "init", "enqueue q 1", "claim q", "work q --until-empty -- true", "pause q", "configure q --concurrency 1",
     "signal s", "dead redrive --queue q --all", "publish g 1", "publish g 1 --transport another", "stream publish t 1",
     "notify c 1", "schedule add s q @daily", "lock run l -- true", "prune",
-    "ls", "jobs q", "group ls", "stream read t", "schedule ls"]
-if ENGINE == "sqlite":  # on a server, 0.4 reads an empty list of workers without checking the version
-    USES_OF_EVERY_FEATURE.append("workers")
+    "ls", "jobs q", "group ls", "stream read t", "schedule ls", "workers"]
 
 
 class Releases(Fixture):
     """Uses only commands that the previous release has too."""
 
     def call(self, program, line, codes=(0,)):
-        if program == PREVIOUS and IS_PREVIOUS_REFUSED:  # 0.4 has other names for these
-            line = line.replace("jobs ", "find ").replace("--queue ", "").replace("--unique-key", "--unique")
         done = subprocess.run([program, "--db", self.address[0], "--timeout=2min", *line.split()],
                               stdin=subprocess.DEVNULL, capture_output=True, text=True)
         self.assertIn(done.returncode, codes, f"{program} {line}: {done.stderr}")
@@ -73,14 +69,14 @@ class Releases(Fixture):
                            "SELECT tablename FROM pg_tables WHERE schemaname = current_schema()")
         return schema_of(self.db) | {f"{table} {row}" for table in tables for row in self.rows(f"* FROM {table}")}
 
-    def expect_refusals(self):
+    def expect_refusals(self, program=PREVIOUS, extension=PREVIOUS_EXTENSION, advice="Install that version of skein",
+                        load_error="version"):
         before = self.contents()
         for line in USES_OF_EVERY_FEATURE:
             with self.subTest(line):
-                self.assertIn("Install that version of skein", self.call(PREVIOUS, line, codes=[3]))
+                self.assertIn(advice, self.call(program, line, codes=[3]))
         if ENGINE == "sqlite":
-            self.assertRaisesRegex(sqlite3.Error, "initialization.*version", self.pass_job_through_extension,
-                                   PREVIOUS_EXTENSION)
+            self.assertRaisesRegex(sqlite3.Error, f"initialization.*{load_error}", self.pass_job_through_extension, extension)
         self.assertEqual(before ^ self.contents(), set())
 
 
@@ -126,7 +122,38 @@ class ImitatedNewerRelease(Releases):
         self.skein("enqueue", "q", "1")
 
 
-@unittest.skipUnless(IS_PREVIOUS_REFUSED, "./cmake/dev rollback runs it for a major release")
+class ImitatedOlderRelease(Releases):
+    """Has the records of skein 0.4 or earlier."""
+
+    def expect_advice(self, options=""):
+        advice = f"init{options}` with skein 1.0.0-rc.1"
+        self.expect_refusals(SKEIN, ENGINE_FILE, advice, advice)
+
+    @unittest.skipUnless(ENGINE == "sqlite", "it needs a file")
+    def test_a_file_is_refused_while_1_0_0_rc_1_has_not_upgraded_every_schema(self):
+        for records, options in [
+                ("('notifications', 1)", ""),
+                ("('main', 1), ('transport a', 2), ('transport b', 2)", " --transport a --transport b"),
+                ("('notifications', 2), ('transport harel', 3), ('main', 1)", ""),
+                ("('notifications', 2), ('transport harel', 3), ('queue', 1)", ""),
+                ("('notifications', 2), ('main', 2), ('queue', 1), ('transport a', 2)", " --transport a")]:
+            self.db.executescript(f"DELETE FROM _skein_meta; INSERT INTO _skein_meta VALUES {records}")
+            self.expect_advice(options)
+        self.db.execute("DELETE FROM _skein_meta WHERE name = 'transport a'")
+        self.skein("enqueue", "q", "1")
+
+    @unittest.skipIf(ENGINE == "sqlite", "it needs a server")
+    def test_a_schema_is_refused_also_by_a_move_and_by_the_script(self):
+        self.db.execute("UPDATE skein_parts SET version = 18, min_version = 18")
+        self.expect_advice()
+        before = self.contents()
+        for line in f"move {self.enterContext(tempfile.TemporaryDirectory())}/new.db", "move --undo":
+            self.assertIn("with skein 1.0.0-rc.1", self.call(SKEIN, line, codes=[3]))
+        self.assertRaisesRegex(Exception, "with skein 1.0.0-rc.1", self.db.execute, self.skein("schema"))
+        self.assertEqual(before ^ self.contents(), set())
+
+
+@unittest.skipUnless(IS_PREVIOUS_REFUSED, "./cmake/dev rollback runs it if the previous release is refused")
 class NewDatabase(Releases):
     def create_tables(self):
         """Each test does that."""
@@ -146,14 +173,14 @@ class PreviousRelease(Releases):
     def create_tables(self):
         self.call(PREVIOUS, "init")
 
-    @unittest.skipUnless(IS_PREVIOUS_REFUSED, "it has the same major version")
+    @unittest.skipUnless(IS_PREVIOUS_REFUSED, "it runs beside this version")
     def test_is_refused_after_the_upgrade_and_its_work_is_finished(self):
         self.leave_work(PREVIOUS)
         self.skein("init")
         self.expect_refusals()
         self.finish_work(SKEIN)
 
-    @unittest.skipIf(IS_PREVIOUS_REFUSED, "it has another major version")
+    @unittest.skipIf(IS_PREVIOUS_REFUSED, "it cannot run beside this version")
     def test_each_release_finishes_the_work_of_the_other(self):
         self.leave_work(PREVIOUS)
         self.finish_work(SKEIN)

@@ -58,44 +58,6 @@ void create_unprefixed(const support::plain_connection& file, format_version ver
     create_tables(file, version, "messages", "groups");
 }
 
-void add_first_additions(const support::plain_connection& file)
-{
-    file.sql(R"sql(
-ALTER TABLE harel_transport_groups ADD COLUMN blocked_until REAL;
-UPDATE harel_transport_groups SET blocked_until = (SELECT lock_expiry
-    FROM harel_transport_messages m
-    WHERE m.group_id = harel_transport_groups.group_id ORDER BY seq LIMIT 1);
-CREATE INDEX _skein_harel_free_by_priority
-ON harel_transport_groups (min(priority, 4), last_claimed_at)
-WHERE blocked_until IS NULL AND priority >= 0;
-CREATE INDEX _skein_harel_free_by_key
-ON harel_transport_groups (routing_key, last_claimed_at)
-WHERE blocked_until IS NULL AND priority >= 0 AND routing_key IS NOT NULL;
-CREATE INDEX _skein_harel_free_by_key_and_priority
-ON harel_transport_groups (routing_key, min(priority, 4), last_claimed_at)
-WHERE blocked_until IS NULL AND priority >= 0;
-CREATE INDEX _skein_harel_blocked_by_time
-ON harel_transport_groups (blocked_until)
-WHERE blocked_until IS NOT NULL;
-CREATE TRIGGER _skein_harel_lock_changed
-AFTER UPDATE OF locked_by, lock_expiry ON harel_transport_messages
-BEGIN
-    UPDATE harel_transport_groups SET blocked_until = NEW.lock_expiry
-    WHERE group_id = NEW.group_id AND blocked_until IS NOT NEW.lock_expiry;
-END;
-CREATE TRIGGER _skein_harel_lock_deleted
-AFTER DELETE ON harel_transport_messages
-WHEN OLD.locked_by IS NOT NULL
-BEGIN
-    UPDATE harel_transport_groups
-    SET blocked_until = (SELECT lock_expiry FROM harel_transport_messages
-        WHERE group_id = OLD.group_id ORDER BY seq LIMIT 1)
-    WHERE group_id = OLD.group_id;
-END;
-CREATE TABLE _skein_meta (name TEXT PRIMARY KEY, version INTEGER NOT NULL);
-INSERT INTO _skein_meta VALUES ('transport harel', 1))sql");
-}
-
 older_program::older_program(const std::filesystem::path& path)
     : sql_([file = std::make_shared<support::plain_connection>(path)](
                const std::string& statements) { return file->sql(statements); })

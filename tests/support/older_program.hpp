@@ -28,9 +28,6 @@ void create_format(const support::plain_connection& file, format_version version
 /// always had one.
 void create_unprefixed(const support::plain_connection& file, format_version version);
 
-/// Adds to the newest shape what skein 0.1.0 did.
-void add_first_additions(const support::plain_connection& file);
-
 /// The other program that uses these tables and does not know skein's additions: it works in plain
 /// SQL, publishes in two commits, finishes messages by their number alone, and iterates over the
 /// groups.

@@ -165,8 +165,7 @@ asio::awaitable<bool> migrator::has_tables(shared_connection link, shared_module
     if (!installed.outdated(find_module_).empty()) {
         throw error(errc::storage_failure,
                     database_ + ": the schema is from an older skein, and reading does not upgrade "
-                                "it; stop the older programs, and run `skein init` as its owner. A "
-                                "schema from before 0.4 must first be upgraded by skein 0.4.0");
+                                "it; stop the older programs, and run `skein init` as its owner");
     }
     if (!may_create_ && !is_read_only_) {
         throw missing_error(*needed);

@@ -20,7 +20,6 @@
 #include "postgres/sql/tables/common.hpp"
 #include "postgres/sql/tables/workers.hpp"
 #include "postgres/sql/upgrade/checks.hpp"
-#include "postgres/sql/upgrade/from_0_4.hpp"
 #include "postgres/sql/upgrade/prepare.hpp"
 #include "postgres/wire/call.hpp"
 
@@ -35,11 +34,14 @@ namespace skein::postgres {
 
 namespace {
 
-// Each release that changes a table or a function raises this. 0.4 used numbers below 100.
-constexpr std::int64_t schema_version = 100;
+// Each release that changes a table or a function raises this.
+constexpr std::int64_t schema_version = 101;
 
 // Programs whose `schema_version` is lower than this are refused.
-constexpr std::int64_t min_program_version = 100;
+constexpr std::int64_t min_program_version = 101;
+
+// The version of 1.0.0-rc.1. Older modules are refused.
+constexpr std::int64_t min_upgraded_version = 100;
 
 void append_scripts(std::vector<std::string>& statements, const std::vector<sql_script>& scripts,
                     const std::string& prefix = {})
@@ -105,6 +107,11 @@ module_state installed_modules::state_of(const schema_module& needed_module) con
     if (entry->second.min_version > schema_version) {
         throw error(errc::schema_too_new,
                     database_ + ": a newer skein has extended the tables of " + needed_module.name);
+    }
+    if (entry->second.version < min_upgraded_version) {
+        throw error(errc::storage_failure,
+                    database_ + ": it has tables of skein 0.4 or earlier; first run `skein init` "
+                                "with skein 1.0.0-rc.1 (commit 4dee5159)");
     }
     if (entry->second.version < schema_version) {
         return module_state::outdated;
@@ -173,11 +180,10 @@ std::vector<std::string> installation_statements(const std::vector<shared_module
     for (const shared_module& next : modules) {
         names += (names.empty() ? "" : ", ") + next->name;
     }
-    for (const std::string_view check : {checks::refuse_downgrade, checks::refuse_before_0_4,
+    for (const std::string_view check : {checks::refuse_downgrade, checks::refuse_before_rc_1,
                                          checks::refuse_partial_upgrade, checks::lock_tables}) {
         statements.push_back(with_versions(check, names));
     }
-    append_scripts(statements, {sql::upgrade::from_0_4::statements});
     for (const shared_module& next : modules) {
         const std::size_t first = statements.size();
         append_scripts(statements, next->tables, next->prefix);

@@ -55,9 +55,7 @@ FROM (SELECT name, max(starts_at) AS last FROM skein_rate_windows
 JOIN skein_rate_windows w ON w.name = l.name AND w.starts_at = l.last ORDER BY w.name;
 
 -- name: paced_limits() -> many (name: text, arrival: int)
--- Skips the rows in which skein 0.3 has left the turns of throttled jobs.
-SELECT key AS name, arrival FROM skein_paced_limits WHERE key NOT LIKE 'permit 0/%'
-ORDER BY key LIMIT 1000;
+SELECT key AS name, arrival FROM skein_paced_limits ORDER BY key LIMIT 1000;
 
 -- name: hours_of_oldest_transaction() -> one int
 SELECT floor(extract(epoch FROM max(now() - xact_start)) / 3600)::bigint FROM pg_stat_activity

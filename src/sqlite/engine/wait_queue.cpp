@@ -415,6 +415,8 @@ bool poller::poll_or_fail(wait_queue& queue)
         waiters_.fail(queue, to_error(failure, file_));
     } catch (const store::schema_too_new& too_new) {
         waiters_.fail(queue, error(errc::schema_too_new, file_ + ": " + too_new.what()));
+    } catch (const store::outdated_schema& outdated) {
+        waiters_.fail(queue, error(errc::storage_failure, file_ + ": " + outdated.what()));
     }
     return false;
 }

@@ -36,13 +36,7 @@ INSERT INTO _skein_rate_limits (name, arrival) VALUES (:key, :arrival)
 ON CONFLICT (name) DO UPDATE SET arrival = excluded.arrival;
 
 -- name: list_paced(limit: int) -> many (key: text, arrival: int)
--- Skips the rows in which skein 0.3 has left the turns of throttled jobs. Their keys end in a
--- blank, "0/", and more digits and slashes.
-SELECT name AS key, arrival FROM _skein_rate_limits
-WHERE name < x''
-    AND substr(CAST(name AS BLOB), length(CAST(rtrim(name, '0123456789/') AS BLOB)) + 1, 2)
-        <> CAST('0/' AS BLOB)
-ORDER BY name LIMIT :limit;
+SELECT name AS key, arrival FROM _skein_rate_limits WHERE name < x'' ORDER BY name LIMIT :limit;
 
 -- name: prune_paced(now: int, limit: int)
 -- Removes limits whose full burst is available again.

@@ -18,16 +18,6 @@ FROM main.harel_transport_messages m GROUP BY group_id;
 SELECT lock_expiry FROM main.harel_transport_messages m
 WHERE m.group_id = main.harel_transport_groups.group_id ORDER BY seq LIMIT 1;
 
--- text: children_of_dependencies
--- Stands in for the table of children, which skein 0.4 did not have.
-SELECT dependency_id AS id, job_id AS parent_id, job_id AS root_id FROM main._skein_dependencies
-WHERE is_child AND dependency_id > job_id;
-
--- text: jobs_with_steps
--- Stands in for the table of jobs that have begun, which skein 0.4 did not have.
-SELECT id, queue, state, priority, run_at FROM main._honker_live
-WHERE id IN (SELECT job_id FROM main._skein_steps);
-
 -- text: no_sequences
 -- Stands in for SQLite's table `sqlite_sequence`.
 SELECT NULL AS name, NULL AS seq WHERE 0;

@@ -68,14 +68,10 @@ public:
 
     void change(const std::string& statements) override { sql(statements); }
 
-    /// Leaves out the versions that 0.2 and 0.3 record for parts of the main schema. An upgrade
-    /// keeps those rows, and a new file does not get them.
     [[nodiscard]] std::vector<std::string> schema() const override
     {
         return normalized(sql("SELECT sql FROM sqlite_schema WHERE sql IS NOT NULL;"
-                              "SELECT * FROM _skein_meta WHERE name NOT IN ('queue',"
-                              " 'finished_jobs', 'streams', 'locks',"
-                              " 'rate_limits', 'schedules', 'scheduled_jobs', 'workers')"));
+                              "SELECT * FROM _skein_meta"));
     }
 
     [[nodiscard]] std::vector<std::string> rows() const override
@@ -193,25 +189,6 @@ private:
 #endif
 
 } // namespace
-
-std::vector<const char*> releases_since(std::string_view first)
-{
-    // Oldest first. As text, a release would sort before its candidates.
-    const std::vector<const char*> releases{"0.2.0", "0.3.0", "0.4.0", "1.0.0-rc.1"};
-    const auto find = [&](std::string_view release) {
-        return std::find(releases.begin(), releases.end(), release);
-    };
-    const bool is_server = support::tested_engine() == engine_kind::postgres;
-    return {std::max(find(first), find(is_server ? "0.4.0" : "0.2.0")), releases.end()};
-}
-
-void remove_long_name(const stored_database& stored)
-{
-    if (support::tested_engine() == engine_kind::sqlite) {
-        support::plain_connection(stored.storage().path())
-            .sql("DELETE FROM _honker_live WHERE queue LIKE 'nnn%'");
-    }
-}
 
 std::unique_ptr<stored_database> make_empty_database()
 {

@@ -2,6 +2,7 @@
 
 #include "support/test_storage.hpp"
 
+#include <array>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -22,7 +23,7 @@ public:
     /// Runs the dump that the release has left for this engine, see README.md.
     virtual void restore(std::string_view release) = 0;
 
-    /// Runs statements, to add what a dump lacks.
+    /// Runs statements, to change what a dump has restored.
     virtual void change(const std::string& statements) = 0;
 
     /// One line for each object of the schema and for each recorded version, sorted. Comments and
@@ -33,11 +34,7 @@ public:
     [[nodiscard]] virtual std::vector<std::string> rows() const = 0;
 };
 
-/// The releases from `first` on whose databases the tested engine upgrades.
-[[nodiscard]] std::vector<const char*> releases_since(std::string_view first);
-
-/// Deletes the job whose queue has a name of 1,100 bytes, which prevents the upgrade of a file.
-void remove_long_name(const stored_database& stored);
+inline constexpr std::array stored_releases{"1.0.0-rc.1"};
 
 [[nodiscard]] std::unique_ptr<stored_database> make_empty_database();
 

@@ -31,7 +31,6 @@ protected:
     {
         std::unique_ptr<stored_database> stored = make_empty_database();
         stored->restore(GetParam());
-        remove_long_name(*stored);
         if (support::tested_engine() == engine_kind::postgres) {
             // A server's schema can be read only after its upgrade; see `PostgresOldSchema`.
             support::manual_database first = open(*stored);
@@ -82,9 +81,6 @@ protected:
         const auto events = db_.run(database_.stream("ids").read_since(0, 1, {.key = name}));
         return std::stoll(events.at(0).payload);
     }
-
-    /// Whether the release had registered workers, throttling and typed jobs.
-    static bool is_since_0_3() { return std::string_view(GetParam()) != "0.2.0"; }
 
     const skein::headers tenant_{{"tenant", "7"}};
     const std::unique_ptr<stored_database> stored_ = restored();

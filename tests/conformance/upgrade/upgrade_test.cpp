@@ -49,7 +49,7 @@ TEST_P(StoredDatabase, IsReadWithoutAChange)
     EXPECT_EQ(contents.channels.at("news"), 1U);
     EXPECT_EQ(contents.active_schedules, 2U);
     EXPECT_TRUE(contents.locks.contains("leader"));
-    EXPECT_EQ(contents.rate_limits.size(), is_since_0_3() ? 3U : 2U);
+    EXPECT_EQ(contents.rate_limits.size(), 3U);
     EXPECT_EQ(db_.run(database_.queue("limited").list()).size(), 5U);
     EXPECT_EQ(db_.run(database_.find_job(id_of("dead"))).value().headers, tenant_);
     EXPECT_EQ(db_.run(database_.results().get(id_of("kept"))), "42");
@@ -68,31 +68,25 @@ TEST_P(StoredDatabase, IsReadWithoutAChange)
     EXPECT_EQ(stored_->rows(), rows);
 }
 
-/// The releases that accepted names of any length.
-class StoredLongName : public ::testing::TestWithParam<const char*> {};
-
-TEST_P(StoredLongName, UpgradeIsRefusedWithoutAChangeWhileALongNameIsInUse)
+TEST(DatabaseBeforeRc1, IsRefusedWithoutAChange)
 {
-    if (support::tested_engine() == engine_kind::postgres) {
-        GTEST_SKIP() << "a server refuses all schemas of these releases";
-    }
     const std::unique_ptr<stored_database> stored = make_empty_database();
-    stored->restore(GetParam());
+    stored->restore("1.0.0-rc.1");
+    stored->change(support::tested_engine() == engine_kind::sqlite
+                       ? "UPDATE _skein_meta SET version = 1"
+                       : "UPDATE skein_parts SET version = 18, min_version = 18");
     const std::vector<std::string> schema = stored->schema();
     const std::vector<std::string> rows = stored->rows();
     support::manual_database db(stored->storage(), support::manual_database::quick());
-    const auto enqueue = [&] { return db.run(db.database().queue("new").enqueue("1")); };
+    const queue jobs = db.database().queue("waiting");
 
-    support::expect_refused(errc::storage_failure, "queue has a name of 1100 bytes", enqueue);
+    const char* const advice = "with skein 1.0.0-rc.1";
+    support::expect_refused(errc::storage_failure, advice, [&] { db.run(jobs.enqueue("1")); });
+    support::expect_refused(errc::storage_failure, advice, [&] { db.run(jobs.claim()); });
+    support::expect_refused(errc::storage_failure, advice, [&] { db.run(jobs.counts()); });
     EXPECT_EQ(stored->schema(), schema);
     EXPECT_EQ(stored->rows(), rows);
-
-    remove_long_name(*stored);
-    EXPECT_TRUE(enqueue().is_created());
 }
-
-INSTANTIATE_TEST_SUITE_P(Release, StoredLongName, ::testing::Values("0.2.0", "0.3.0"),
-                         support::named_by_text);
 
 asio::awaitable<void> do_nothing(job& /*held*/)
 {
@@ -368,16 +362,14 @@ TEST_P(StoredDatabase, RemembersThePermitsThatWereTaken)
     }
 }
 
-INSTANTIATE_TEST_SUITE_P(Release, StoredDatabase, ::testing::ValuesIn(releases_since("0.2.0")),
+INSTANTIATE_TEST_SUITE_P(Release, StoredDatabase, ::testing::ValuesIn(stored_releases),
                          support::named_by_text);
 
-/// The features that release 0.3 has added.
 class StoredWorkers : public StoredDatabase {};
 
-TEST_P(StoredWorkers, HistoryIsEmptyOnlyIfTheReleaseRecordedNone)
+TEST_P(StoredWorkers, KeepTheirHistory)
 {
-    EXPECT_EQ(db_.run(database_.history()).all_queues.empty(),
-              std::string_view(GetParam()) == "0.3.0");
+    EXPECT_FALSE(db_.run(database_.history()).all_queues.empty());
 }
 
 TEST_P(StoredWorkers, AreListedWithTheirTotals)
@@ -427,7 +419,7 @@ TEST_P(StoredWorkers, FindTypedJobsAndNamesOfAnyBytes)
     EXPECT_THAT(serve("not UTF-8: \xff"), ElementsAre(R"("odd")"));
 }
 
-INSTANTIATE_TEST_SUITE_P(Release, StoredWorkers, ::testing::ValuesIn(releases_since("0.3.0")),
+INSTANTIATE_TEST_SUITE_P(Release, StoredWorkers, ::testing::ValuesIn(stored_releases),
                          support::named_by_text);
 
 } // namespace

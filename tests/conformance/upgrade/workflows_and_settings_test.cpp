@@ -17,7 +17,6 @@ using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 using ::testing::UnorderedElementsAre;
 
-/// The features that release 0.4 has added.
 class StoredWorkflowsAndSettings : public StoredDatabase {};
 
 TEST_P(StoredWorkflowsAndSettings, SuspendedJobsContinueAfterTheirStoredSteps)
@@ -56,32 +55,6 @@ TEST_P(StoredWorkflowsAndSettings, SuspendedJobsHaveBegunAndKnowTheirChildren)
     EXPECT_EQ(db_.run(database_.cancel_with_descendants(parent)), 1U);
 }
 
-TEST(StoredParent, KeepsTheResultOfItsChildAndLosesItsExpiryAndItsFailures)
-{
-    const bool is_file = support::tested_engine() == engine_kind::sqlite;
-    const std::string results = is_file ? "_honker_results" : "skein_job_results";
-    const std::string jobs = is_file ? "_honker_live" : "skein_jobs";
-    const std::string steps = is_file ? "_skein_steps" : "skein_steps";
-    const std::unique_ptr<stored_database> stored = make_empty_database();
-    stored->restore("0.4.0");
-    remove_long_name(*stored);
-    stored->change("INSERT INTO " + results + " VALUES (42, '5', 1800000000, 1800000060)");
-    stored->change("UPDATE " + jobs + " SET attempts = 3, expires_at = 1800000060 WHERE id = 41");
-    stored->change("UPDATE " + steps + " SET suspended_attempt = 3 WHERE kind = 'jobs'");
-
-    support::manual_database db(
-        stored->storage(), support::manual_database::quick(),
-        std::make_shared<testing::manual_clock>(support::at(1'800'000'000)));
-    job child = db.run(db.database().queue("parts").claim());
-    db.advance(2min);
-    db.run(db.database().results().prune());
-    EXPECT_TRUE(db.run(child.ack()));
-    job parent = db.run(db.database().queue("orders").try_claim()).value();
-    EXPECT_EQ(parent.attempt(), 1);
-    const std::vector<std::int64_t> children{42, 43};
-    EXPECT_EQ(db.run(parent.wait_all(children)).at(0).result, "5");
-}
-
 TEST_P(StoredWorkflowsAndSettings, RatesAndCapacitiesStillApply)
 {
     EXPECT_EQ(db_.run(database_.queue("configured").settings()).key_concurrency, 2);
@@ -108,10 +81,9 @@ TEST_P(StoredWorkflowsAndSettings, JobsKeepTheirLapsesExactTimesAndOrigins)
                 UnorderedElementsAre("s1", "m1"));
 }
 
-INSTANTIATE_TEST_SUITE_P(Release, StoredWorkflowsAndSettings,
-                         ::testing::ValuesIn(releases_since("0.4.0")), support::named_by_text);
+INSTANTIATE_TEST_SUITE_P(Release, StoredWorkflowsAndSettings, ::testing::ValuesIn(stored_releases),
+                         support::named_by_text);
 
-/// The state that release 1.0 has added.
 class StoredProgress : public StoredDatabase {};
 
 TEST_P(StoredProgress, StepsKeepTheirFailuresAndTheirPlaceBeforeACheckpoint)
@@ -154,7 +126,7 @@ TEST_P(StoredProgress, QueuesKeepTheirRetentionTheirLastDropAndTheTrueStartOfADe
     EXPECT_THAT(serve("rebooted"), ElementsAre("1"));
 }
 
-INSTANTIATE_TEST_SUITE_P(Release, StoredProgress, ::testing::ValuesIn(releases_since("1.0.0-rc.1")),
+INSTANTIATE_TEST_SUITE_P(Release, StoredProgress, ::testing::ValuesIn(stored_releases),
                          support::named_by_text);
 
 } // namespace

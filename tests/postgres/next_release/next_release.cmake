@@ -11,8 +11,9 @@ set(copy ${CMAKE_CURRENT_BINARY_DIR}/next_release/schema_module.cpp)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${original})
 file(READ ${original} text)
 string(REGEX REPLACE " schema_version = [0-9]+" " schema_version = 1000" text "${text}")
-string(REGEX REPLACE "[^\n]*sql::upgrade::from_0_4::statements[^\n]*"
-    "statements.emplace_back(\"ALTER TABLE skein_jobs ADD COLUMN release_note TEXT\");" text "${text}"
+string(REGEX REPLACE "[^\n]*sql::schema::grant_new_objects[^\n]*"
+    "statements.emplace_back(\"ALTER TABLE skein_jobs ADD COLUMN release_note TEXT\");\\0" text
+    "${text}"
 )
 file(WRITE ${copy}.new "${text}")
 file(COPY_FILE ${copy}.new ${copy} ONLY_IF_DIFFERENT)

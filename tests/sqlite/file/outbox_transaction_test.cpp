@@ -46,7 +46,8 @@ protected:
 
 TEST_F(OutboxTransaction, UpgradeThatDropsBesideAnOpenCursorSaysWhatToDo)
 {
-    own_.exec("CREATE TABLE _skein_throughput (n); INSERT INTO orders VALUES (1), (2)");
+    own_.exec("INSERT INTO orders VALUES (1), (2)");
+    own_.exec("CREATE INDEX _honker_live_claim ON orders (id)"); // the upgrade drops this name
     outbox box = make();
     begin();
     {

@@ -17,7 +17,7 @@ using namespace skein;
 using support::manual_database;
 using ::testing::ElementsAre;
 
-constexpr const char* triggers_of_0_2 = R"sql(
+constexpr const char* other_triggers = R"sql(
 DROP TRIGGER _skein_harel_lock_changed;
 DROP TRIGGER _skein_harel_lock_deleted;
 
@@ -41,7 +41,7 @@ BEGIN
     WHERE group_id = OLD.group_id;
 END)sql";
 
-/// A file of skein 0.2 with two messages in one group.
+/// A file with the version of 1.0.0-rc.1, triggers that differ, and two messages in one group.
 class OutdatedTriggers : public ::testing::Test {
 protected:
     OutdatedTriggers()
@@ -49,8 +49,8 @@ protected:
         db_.run(db_.database().transport().publish("g", "1"));
         db_.run(db_.database().transport().publish("g", "2"));
         current_schema_ = schema();
-        other_.sql(triggers_of_0_2);
-        other_.sql("UPDATE _skein_meta SET version = 2 WHERE name = 'transport harel'");
+        other_.sql(other_triggers);
+        other_.sql("UPDATE _skein_meta SET version = 2 WHERE name = 'notifications'");
         outdated_schema_ = schema();
         db_.reopen();
     }
@@ -85,7 +85,7 @@ TEST_F(OutdatedTriggers, AreReplacedByTheFirstWriteAndByNoRead)
 TEST_F(OutdatedTriggers, UpgradeRecordsASchemaVersionThatTheOlderReleaseRefuses)
 {
     db_.run(db_.database().transport().publish("g", "3"));
-    EXPECT_THAT(other_.sql("SELECT * FROM _skein_meta"), ::testing::Contains("transport harel|3"));
+    EXPECT_THAT(other_.sql("SELECT * FROM _skein_meta"), ::testing::Contains("notifications|3"));
 }
 
 TEST_F(OutdatedTriggers, AreReplacedByTheBootstrapOfTheExtension)

@@ -3,7 +3,7 @@
 
 #include "conformance/workflow/workflow_fixture.hpp"
 #include "sqlite/operations/fixtures.hpp"
-#include "support/paths.hpp"
+#include "support/older_queue_program.hpp"
 #include "support/refusal.hpp"
 #include "support/statement_cost.hpp"
 #include "support/statement_counter.hpp"
@@ -11,8 +11,6 @@
 
 #include <skein/outbox.hpp>
 
-#include <fstream>
-#include <sstream>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -356,18 +354,15 @@ TEST_F(WorkflowInFile, KeepsAResultThatAnotherProgramSavesAfterTheAckAndPrunes)
     EXPECT_EQ(ends_.at(0).result, "2");
 }
 
-TEST(WorkflowInOlderFile, IsReadWithoutAnUpgradeAndCanAwaitTheStoredJobs)
+TEST(WorkflowInFileOfHonker, IsReadWithoutAnUpgradeAndCanAwaitTheStoredJobs)
 {
     const support::temporary_directory directory;
     const std::filesystem::path path = directory / "older.db";
     const support::plain_connection file(path);
-    std::ostringstream dump;
-    dump << std::ifstream(std::string(support::paths::stored_databases) + "/0.3.0/sqlite.sql")
-                .rdbuf();
-    file.sql(dump.str());
-    file.sql("DELETE FROM _honker_live WHERE queue LIKE 'nnn%'");
-    const std::vector<std::int64_t> stored{
-        std::stoll(file.value("SELECT min(id) FROM _honker_live WHERE state = 'processing'"))};
+    sqlite::store::create_queue_format(file, sqlite::store::queue_format::newest);
+    file.sql("INSERT INTO _honker_live (id, queue, payload, state, claim_expires_at) "
+             "VALUES (7, 'q', '1', 'processing', 1000)");
+    const std::vector<std::int64_t> stored{7};
 
     support::manual_database db(path);
     EXPECT_THAT(db.run(db.database().find_workflow(stored[0])).steps, IsEmpty());

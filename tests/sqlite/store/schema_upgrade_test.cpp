@@ -221,20 +221,6 @@ TEST_F(MainSchema, MissingColumnReadsAsDefaultUntilUpgradeAddsIt)
     EXPECT_EQ(file_.value(query), "s|3");
 }
 
-TEST_F(MainSchema, ColumnWithFormerNameIsReadAndThenRenamedWithoutRebuildingItsIndex)
-{
-    const std::vector<std::string> complete = definitions();
-    file_.sql("ALTER TABLE _skein_limited_jobs RENAME COLUMN slot_state TO place;"
-              "INSERT INTO _skein_limited_jobs (id, queue, key, place, priority, run_at)"
-              " VALUES (1, 'q', 'k', 2, 0, 0)");
-    const std::string query = "SELECT slot_state FROM _skein_limited_jobs";
-    EXPECT_EQ(first_value(tables_.to_read(), query), "2");
-    EXPECT_THAT(tables_.plan().altered_indexes, IsEmpty());
-    upgrade(file_);
-    EXPECT_EQ(definitions(), complete);
-    EXPECT_EQ(file_.value(query), "2");
-}
-
 TEST_F(MainSchema, MissingTableReadsAsEmpty)
 {
     file_.sql("INSERT INTO _honker_locks VALUES ('l', 'me', 5); DROP TABLE _skein_lock_fences");

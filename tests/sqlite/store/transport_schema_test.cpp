@@ -200,11 +200,10 @@ TEST_F(TransportSchema, ForgetsLeasesThatEndedWhileItsTriggersWereGone)
                 ::testing::ElementsAre("1"));
 }
 
-TEST_F(TransportSchema, Version01IsUpgradedToTheSchemaOfANewFile)
+TEST_F(TransportSchema, TablesOfAnotherProgramAreUpgradedToTheSchemaOfANewFile)
 {
     const plain_connection file(path_);
     create_format(file, format_version::keys);
-    add_first_additions(file);
     EXPECT_FALSE(store_client(path_, schema_owner::somebody_else).is_current());
     store_client client(path_);
     EXPECT_TRUE(client.is_current());

@@ -14,19 +14,13 @@ BEGIN
     END IF;
 END $$;
 
--- text: refuse_before_0_4
--- Up to 0.4, each module had its own numbering. These are the versions of 0.4.0.
+-- text: refuse_before_rc_1
+-- The modules of 1.0.0-rc.1 have the version 100.
 DO $$
-DECLARE
-    too_old CONSTANT TEXT := (SELECT min(part.name) FROM skein_parts part
-        JOIN (VALUES ('common', 10), ('locks', 8), ('logs', 9), ('queues', 18), ('rate limits', 7),
-            ('schedules', 7), ('transport %', 15)) AS released (pattern, version)
-            ON part.name LIKE released.pattern AND part.version < released.version
-        WHERE part.name = ANY ('{<modules>}'));
 BEGIN
-    IF too_old IS NOT NULL THEN
-        RAISE 'cannot upgrade, because the module "%" is older than skein 0.4', too_old
-            USING HINT = 'Run `skein init` of skein 0.4.0 first. The changelog names its commit.';
+    IF EXISTS (SELECT FROM skein_parts WHERE name = ANY ('{<modules>}') AND version < 100) THEN
+        RAISE 'cannot upgrade the tables of skein 0.4 or earlier'
+            USING HINT = 'First run `skein init` with skein 1.0.0-rc.1 (commit 4dee5159).';
     END IF;
 END $$;
 

@@ -84,22 +84,7 @@ BEGIN
     WHERE id = OLD.id;
 END;
 
--- ---- After skein 0.4, or after a table or a trigger was missing --------------------------------
-
--- A suspended job has made progress since its failures, which 0.4 went on counting.
-UPDATE _honker_live
-SET max_attempts = min(9223372036854775807 /* MAX_INTEGER */, max_attempts + max(0, attempts
-    - coalesce((SELECT attempts FROM _skein_uncounted_attempts WHERE id = _honker_live.id), 0)))
-WHERE (id, attempts) IN (SELECT job_id, suspended_attempt FROM _skein_steps);
-
-INSERT INTO _skein_uncounted_attempts (id, attempts)
-SELECT id, attempts FROM _honker_live
-WHERE (id, attempts) IN (SELECT job_id, suspended_attempt FROM _skein_steps)
-ON CONFLICT (id) DO UPDATE SET attempts = excluded.attempts;
-
-DELETE FROM _skein_job_lapses WHERE job_id IN (
-    SELECT id FROM _honker_live
-    WHERE (id, attempts) IN (SELECT job_id, suspended_attempt FROM _skein_steps));
+-- ---- After a table or a trigger was missing ----------------------------------------------------
 
 INSERT INTO _skein_begun_jobs (id, queue, state, priority, run_at)
 SELECT id, queue, state, priority, run_at FROM _honker_live

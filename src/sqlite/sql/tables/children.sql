@@ -39,19 +39,5 @@ BEGIN
     WHERE id = OLD.id AND NOT EXISTS (SELECT 1 FROM _honker_live WHERE id = OLD.id);
 END;
 
--- skein 0.4 recorded children only as dependencies. One that is older than its parent has merely
--- held a unique key.
-INSERT INTO _skein_children (id, parent_id, root_id)
-WITH RECURSIVE links (id, parent_id) AS MATERIALIZED (
-    SELECT dependency_id, min(job_id) FROM _skein_dependencies
-    WHERE is_child AND dependency_id > job_id AND NOT EXISTS (SELECT 1 FROM _skein_children)
-    GROUP BY dependency_id
-), tree (id, parent_id, root_id) AS (
-    SELECT id, parent_id, parent_id FROM links WHERE parent_id NOT IN (SELECT id FROM links)
-    UNION ALL
-    SELECT links.id, links.parent_id, root_id FROM tree JOIN links ON links.parent_id = tree.id
-)
-SELECT id, parent_id, root_id FROM tree;
-
 DELETE FROM _skein_children
 WHERE id NOT IN (SELECT id FROM _honker_live) AND id NOT IN (SELECT id FROM _honker_dead);

@@ -81,13 +81,6 @@ BEGIN
     WHERE group_id = OLD.group_id;
 END;
 
--- The indexes of skein 0.1.
-DROP INDEX IF EXISTS _skein_harel_free_by_priority;
-
-DROP INDEX IF EXISTS _skein_harel_free_by_key;
-
-DROP INDEX IF EXISTS _skein_harel_free_by_key_and_priority;
-
 -- The first version of the format had no table of groups.
 INSERT INTO harel_transport_groups (group_id)
 SELECT group_id FROM harel_transport_messages

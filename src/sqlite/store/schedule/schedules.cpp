@@ -57,8 +57,8 @@ core::job_options read_job_options(sql::schedule::jobs::find_row&& row)
 
 /// Adds the last job of a schedule, and the options of its jobs.
 ///
-/// A last job in our own table of schedules takes precedence: skein 0.1 wrote only there. Keys and
-/// headers apply only to schedules in that table, because other programs do not support them.
+/// A last job in our own table of schedules takes precedence. Keys and headers apply only to
+/// schedules in that table, because other programs do not support them.
 void add_job_details(session& db, schedule_row& row)
 {
     auto jobs = sql::schedule::jobs::find(db, {.name = row.stored.name});

@@ -12,20 +12,6 @@ namespace skein::sqlite::store {
 
 namespace {
 
-struct renamed_column {
-    std::string_view table;
-    std::string_view former_name;
-    std::string_view name;
-};
-
-/// Only a major release may rename a column, because older releases cannot use the file afterwards.
-constexpr std::array<renamed_column, 5> renamed_columns{
-    {{"_skein_job_limits", "most", "slot_count"},
-     {"_skein_job_limits", "asked", "requested_limit"},
-     {"_skein_limited_jobs", "place", "slot_state"},
-     {"_skein_limited_letters", "most", "requested_limit"},
-     {"_skein_message_errors", "error", "last_error"}}};
-
 bool has_word(const std::vector<std::string>& words, std::string_view word)
 {
     return std::ranges::find(words, word) != words.end();
@@ -145,17 +131,7 @@ bool catalog::has_as_declared(const declaration& object) const
         return false;
     }
     const std::string declared = as_stored(object.text);
-    if (stored->second == declared) {
-        return true;
-    }
-    std::vector<std::string> tokens = tokens_of(stored->second);
-    // SQLite renames a column in its indexes too, so they need not be rebuilt.
-    for (const renamed_column& renamed : renamed_columns) {
-        if (object.type == declaration::kind::index && has_word(tokens, renamed.table)) {
-            std::ranges::replace(tokens, renamed.former_name, renamed.name);
-        }
-    }
-    return tokens == tokens_of(declared);
+    return stored->second == declared || tokens_of(stored->second) == tokens_of(declared);
 }
 
 std::vector<column_definition> catalog::missing_columns(const declaration& table) const
@@ -167,14 +143,6 @@ std::vector<column_definition> catalog::missing_columns(const declaration& table
     std::vector<column_definition> missing = table.columns();
     std::erase_if(missing,
                   [&](const column_definition& column) { return has_word(stored, column.name); });
-    for (column_definition& column : missing) {
-        for (const renamed_column& renamed : renamed_columns) {
-            if (renamed.table == table.name && renamed.name == column.name &&
-                has_word(stored, renamed.former_name)) {
-                column.former_name = renamed.former_name;
-            }
-        }
-    }
     return missing;
 }
 

@@ -16,9 +16,6 @@ namespace skein::sqlite::store {
 struct column_definition {
     std::string name;
     std::string text; ///< its line in CREATE TABLE, without the comma
-    /// Set by `catalog::missing_columns` if the file has the column under the name that it had up
-    /// to skein 0.4.
-    std::string former_name = {};
 };
 
 /// One statement of a script.

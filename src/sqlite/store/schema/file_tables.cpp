@@ -2,7 +2,6 @@
 
 #include "sqlite/sql/catalog.hpp"
 #include "sqlite/store/schema/catalog.hpp"
-#include "sqlite/store/schema/long_names.hpp"
 #include "sqlite/store/schema/stand_ins.hpp"
 
 #include <algorithm>
@@ -129,9 +128,6 @@ void file_tables::unsettle() noexcept
 
 void file_tables::upgrade(const schema& target, std::int64_t now)
 {
-    if (target.record.name == main_schema().record.name && !plan(target).empty()) {
-        refuse_long_names(to_read(target));
-    }
     run_upgrade(connection(), plan_upgrade(catalog(plain_), target), now);
     // An upgrade that only records a revision does not change SQLite's `schema_version`.
     for (auto& [name, status] : schemas_) {

@@ -7,22 +7,15 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <stdexcept>
 #include <string>
 
 namespace skein::sqlite::store {
-
-/// A schema of the file is not current, and the caller may not upgrade it. The text says what to
-/// do.
-class outdated_schema : public std::runtime_error {
-    using std::runtime_error::runtime_error;
-};
 
 /// The only place that knows whether a schema of a file is current. It hands out sessions in which
 /// every table of the schema exists, so the store never asks.
 ///
 /// It belongs to one connection, and must be destroyed before that closes. All functions throw
-/// `schema_too_new`.
+/// what `plan_upgrade` throws.
 class file_tables {
 public:
     explicit file_tables(sqlite::connection connection) : plain_(connection) {}

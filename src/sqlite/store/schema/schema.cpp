@@ -31,7 +31,6 @@
 #include "sqlite/sql/tables/older_honker.hpp"
 #include "sqlite/sql/tables/queue_settings.hpp"
 #include "sqlite/sql/tables/rate_limits.hpp"
-#include "sqlite/sql/tables/retired.hpp"
 #include "sqlite/sql/tables/schedules.hpp"
 #include "sqlite/sql/tables/steps.hpp"
 #include "sqlite/sql/tables/stop_requests.hpp"
@@ -77,8 +76,6 @@ script versions_script()
     return {"versions", table_sql::versions::statements};
 }
 
-/// Revision 1 lacks a column that skein 0.4 expects. That makes 0.4 refuse even the schemas that a
-/// file does not have yet, and whose versions it therefore cannot record.
 script workers_script()
 {
     return {.name = "workers", .statements = table_sql::workers::statements, .revision = 1};
@@ -98,7 +95,7 @@ script notifications_script()
 
 version_row file_version()
 {
-    return {"notifications", 2};
+    return {"notifications", 3};
 }
 
 const schema& main_schema()
@@ -107,7 +104,6 @@ const schema& main_schema()
     static const core::immortal instance(
         schema{.record = version_row{"main", 2},
                .scripts = {versions_script(),
-                           {"retired", table_sql::retired::statements},
                            {"jobs", table_sql::jobs::statements},
                            {"older_honker", table_sql::older_honker::statements},
                            {"job_attempts", table_sql::job_attempts::statements},

@@ -50,8 +50,8 @@ struct schema {
     }
 };
 
-/// The version of the file as a whole, which every schema checks and records. It has the name of
-/// the only row that the extension of skein 0.4 checks when it is loaded.
+/// The version of the file as a whole, which every schema checks and records. Other releases
+/// look it up by its name, so that must never change.
 [[nodiscard]] version_row file_version();
 
 /// Everything except transports.

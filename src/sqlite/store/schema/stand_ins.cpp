@@ -17,12 +17,6 @@ std::string stand_in_for_table(const catalog& file, const schema& target, const 
         file.has(target.with_prefix("harel_transport_messages"))) {
         return target.with_prefix(sql::upgrade::groups_of_messages);
     }
-    if (table.name == "_skein_children" && file.has("_skein_dependencies")) {
-        return std::string(sql::upgrade::children_of_dependencies);
-    }
-    if (table.name == "_skein_begun_jobs" && file.has("_skein_steps") && file.has("_honker_live")) {
-        return std::string(sql::upgrade::jobs_with_steps);
-    }
     std::string select = "SELECT NULL AS rowid";
     for (const column_definition& column : table.columns()) {
         select += ", NULL AS " + column.name;
@@ -33,9 +27,6 @@ std::string stand_in_for_table(const catalog& file, const schema& target, const 
 std::string stand_in_for_column(const catalog& file, const schema& target,
                                 const column_definition& column)
 {
-    if (!column.former_name.empty()) {
-        return column.former_name;
-    }
     if (column.name == "blocked_until" &&
         file.has(target.with_prefix("harel_transport_messages"))) {
         return '(' + target.with_prefix(sql::upgrade::expiry_of_head) + ')';

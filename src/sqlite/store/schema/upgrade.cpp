@@ -6,6 +6,7 @@
 #include <absl/strings/ascii.h>
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace skein::sqlite::store {
@@ -29,6 +30,29 @@ void require_known_version(const catalog& file, const version_row& known)
     }
 }
 
+/// The numbers are those of 1.0.0-rc.1, which upgrades each schema of a file by itself. A file that
+/// only honker or harel has written records no versions.
+void refuse_before_rc_1(const catalog& file)
+{
+    const auto is_recorded = [&](const char* name) { return file.version_of(name) != 0; };
+    // Up to 0.3, these parts had their own records instead of "main".
+    constexpr std::array parts{"queue", "streams", "locks", "rate_limits", "schedules"};
+    const bool has_old_main =
+        is_recorded("main") ? file.version_of("main") < 2 : std::ranges::any_of(parts, is_recorded);
+    std::string old_transports;
+    for (const auto& [name, version] : file.versions()) {
+        if (name.starts_with("transport ") && version < 3) {
+            old_transports += " --" + name;
+        }
+    }
+    const bool is_old_file = !file.versions().empty() && file.version_of(file_version().name) < 2;
+    if (is_old_file || has_old_main || !old_transports.empty()) {
+        throw outdated_schema(
+            "it has tables of skein 0.4 or earlier; first run `skein --db FILE init" +
+            old_transports + "` with skein 1.0.0-rc.1 (commit 4dee5159)");
+    }
+}
+
 void plan_table(const catalog& file, const declaration& table, upgrade_plan& plan)
 {
     if (!file.has(table.name)) {
@@ -38,11 +62,7 @@ void plan_table(const catalog& file, const declaration& table, upgrade_plan& pla
     }
     plan.existing_tables.push_back(table.name);
     for (const column_definition& column : file.missing_columns(table)) {
-        const std::string change =
-            column.former_name.empty()
-                ? " ADD COLUMN " + column.text
-                : " RENAME COLUMN " + column.former_name + " TO " + column.name;
-        plan.statements.push_back("ALTER TABLE " + table.name + change);
+        plan.statements.push_back("ALTER TABLE " + table.name + " ADD COLUMN " + column.text);
     }
 }
 
@@ -160,34 +180,12 @@ void plan_records(const catalog& file, const std::vector<version_row>& records, 
     }
 }
 
-/// SQLite renames no column while any view or trigger of the file is invalid on this connection,
-/// such as one that needs the application's own extension. A writable schema skips that check.
-void rename_without_check(sqlite::connection connection, const std::string& statement)
-{
-    const auto set_writable = [&](int value) {
-        sqlite3_db_config(connection.handle(), SQLITE_DBCONFIG_WRITABLE_SCHEMA, value, nullptr);
-    };
-    set_writable(1);
-    try {
-        connection.execute(statement);
-    } catch (...) {
-        set_writable(0);
-        throw;
-    }
-    set_writable(0);
-}
-
 /// SQLite's own text for a DROP beside a running statement does not say what to do.
 void run_statement(sqlite::connection connection, const std::string& statement)
 {
     try {
         connection.execute(statement);
     } catch (const sqlite::api_error& failure) {
-        if (failure.primary_code() == SQLITE_ERROR &&
-            statement.find(" RENAME COLUMN ") != std::string::npos) {
-            rename_without_check(connection, statement);
-            return;
-        }
         if (failure.extended_code() != SQLITE_LOCKED) {
             throw;
         }
@@ -215,6 +213,7 @@ upgrade_plan plan_upgrade(const catalog& file, const schema& target, trigger_cho
     plan.is_recorded = file.version_of(target.record.name) != 0;
     require_known_version(file, target.record);
     require_known_version(file, file_version());
+    refuse_before_rc_1(file);
     std::vector<version_row> records{target.record, file_version()};
     for (const script& source : target.scripts) {
         if (source.triggers) {

@@ -20,6 +20,11 @@ class schema_too_new : public std::runtime_error {
     using std::runtime_error::runtime_error;
 };
 
+/// A schema of the file is not current, and the caller cannot upgrade it. The text says what to do.
+class outdated_schema : public std::runtime_error {
+    using std::runtime_error::runtime_error;
+};
+
 /// What it takes to make one schema of a file current.
 struct upgrade_plan {
     /// Empty if the schema is current. They must run in one write transaction.
@@ -47,7 +52,7 @@ enum class trigger_choice {
     all,
 };
 
-/// Throws `schema_too_new`.
+/// Throws `schema_too_new`, and `outdated_schema` if any part of the file is older than 1.0.0-rc.1.
 [[nodiscard]] upgrade_plan plan_upgrade(const catalog& file, const schema& target,
                                         trigger_choice triggers = trigger_choice::installed);
 

@@ -1,14 +1,5 @@
 -- What an upgrade does after a table or a trigger of held jobs was missing or has changed.
 
--- The names that four triggers had up to skein 0.4.
-DROP TRIGGER IF EXISTS _skein_settle_places;
-
-DROP TRIGGER IF EXISTS _skein_free_place;
-
-DROP TRIGGER IF EXISTS _skein_limit_job;
-
-DROP TRIGGER IF EXISTS _skein_hold_waiting_job;
-
 -- Passes on the slots of jobs that were deleted meanwhile.
 DELETE FROM _skein_limited_jobs WHERE id NOT IN (SELECT id FROM _honker_live);
 

@@ -1,4 +1,4 @@
-// The upgrade from 0.4 happens completely or not at all. conformance/upgrade checks its result.
+// The upgrade from 1.0.0-rc.1 is done completely or not at all. conformance/upgrade has its result.
 
 #include "postgres/postgres_fixture.hpp"
 #include "postgres/stored_schema.hpp"
@@ -23,7 +23,7 @@ class PostgresOldSchema : public support::postgres_fixture {
 protected:
     PostgresOldSchema()
     {
-        support::restore_release_0_4(server_, old_);
+        support::restore_rc_1(server_, old_);
         other_.sql("SET search_path = " + old_);
     }
 
@@ -59,7 +59,7 @@ protected:
     {
         std::string as_owner = on_path_ + " user=" + old_;
         other_.sql("CREATE ROLE " + old_ + " LOGIN SUPERUSER; CREATE ROLE " + old_ + "_user LOGIN");
-        support::restore_release_0_4(as_owner, old_);
+        support::restore_rc_1(as_owner, old_);
         other_.sql("ALTER ROLE " + old_ + " NOSUPERUSER");
         other_.sql("REVOKE ALL ON ALL FUNCTIONS IN SCHEMA " + old_ + " FROM PUBLIC");
         other_.sql(support::guide_sql("grants.sql", old_, old_ + "_user"));
@@ -67,10 +67,17 @@ protected:
         return as_owner;
     }
 
-    /// How many modules refuse the programs of 0.4, whose highest version was 18.
+    /// Leaves a function that the upgrade cannot replace.
+    void spoil_last_module() const
+    {
+        other_.sql("DROP FUNCTION _skein_second_take_turn CASCADE;"
+                   "CREATE FUNCTION _skein_second_take_turn() RETURNS INT RETURN 1");
+    }
+
+    /// How many modules refuse the programs of 1.0.0-rc.1.
     [[nodiscard]] std::string upgraded_modules() const
     {
-        return other_.sql("SELECT count(*) FROM skein_parts WHERE min_version > 18");
+        return other_.sql("SELECT count(*) FROM skein_parts WHERE min_version > 100");
     }
 
     const std::string old_ = support::new_schema_name('_');
@@ -78,7 +85,7 @@ protected:
     const std::string script_ = postgres::schema_text({"harel", "second"});
 };
 
-TEST_F(PostgresOldSchema, IsUpgradedInOneTransactionThatRebuildsOnlyTwoIndexes)
+TEST_F(PostgresOldSchema, IsUpgradedInOneTransactionThatRebuildsNothing)
 {
     other_.sql("CREATE TEMP TABLE files AS SELECT relname, relfilenode FROM pg_class WHERE"
                " relnamespace = current_schema()::regnamespace AND relname ~ "
@@ -88,7 +95,7 @@ TEST_F(PostgresOldSchema, IsUpgradedInOneTransactionThatRebuildsOnlyTwoIndexes)
     EXPECT_EQ(other_.sql("SELECT count(DISTINCT xmin::text) FROM skein_parts"), "1");
     EXPECT_EQ(other_.sql("SELECT array_agg(relname ORDER BY relname) FROM files"
                          " WHERE relfilenode NOT IN (SELECT relfilenode FROM pg_class)"),
-              "{skein_jobs_limited,skein_jobs_ready}");
+              "");
 }
 
 TEST_F(PostgresOldSchema, IsUpgradedByAWriteInATransaction)
@@ -136,18 +143,17 @@ TEST_F(PostgresOldSchema, UpgradeBlocksNoOtherTableWhileItWaitsForOne)
 
 TEST_F(PostgresOldSchema, StaysUnchangedIfItsLastModuleFails)
 {
-    other_.sql("DROP FUNCTION skein_second_take_turn CASCADE;"
-               "CREATE FUNCTION _skein_second_take_turn() RETURNS INT RETURN 1");
+    spoil_last_module();
     EXPECT_THAT(refused_upgrade().what(), HasSubstr("cannot change return type"));
 }
 
-TEST_F(PostgresOldSchema, IsRefusedIfAnyModuleIsOlderThan04)
+TEST_F(PostgresOldSchema, IsRefusedIfAnyModuleIsOlderThanRc1)
 {
     for (const std::string name : {"common", "queues", "transport second_"}) {
         const std::string row = " WHERE name = '" + name + "'";
         other_.sql("UPDATE skein_parts SET version = version - 1" + row);
-        EXPECT_THAT(refused_upgrade().what(), HasSubstr("of skein 0.4.0 first"));
-        EXPECT_THAT(run_script(script_), HasSubstr(name));
+        EXPECT_THAT(refused_upgrade().what(), HasSubstr("with skein 1.0.0-rc.1"));
+        EXPECT_THAT(run_script(script_), HasSubstr("with skein 1.0.0-rc.1"));
         other_.sql("UPDATE skein_parts SET version = version + 1" + row);
     }
 }
@@ -163,10 +169,7 @@ TEST_F(PostgresOldSchema, RefusesAScriptThatLeavesOutATransport)
 TEST_F(PostgresOldSchema, UpgradeDropsNoObjectOfTheUser)
 {
     other_.sql("CREATE FUNCTION skein_mine() RETURNS BIGINT RETURN skein_notify('new', '1');"
-               "CREATE VIEW my_jobs AS SELECT id FROM skein_shown_jobs;"
-               "CREATE VIEW my_settings AS SELECT * FROM skein_settings('q')");
-    EXPECT_THAT(refused_upgrade().what(), HasSubstr("view my_settings depends"));
-    other_.sql("DROP VIEW my_settings");
+               "CREATE VIEW my_jobs AS SELECT id FROM skein_shown_jobs");
     upgrade();
     EXPECT_EQ(other_.sql("SELECT skein_mine() > 0 FROM my_jobs LIMIT 1"), "t");
 }
@@ -204,10 +207,10 @@ TEST_F(PostgresOldSchema, UpgradeByASuperuserKeepsTheOwnerAndWidensNoPrivilege)
 TEST_F(PostgresOldSchema, IsReopenedAfterAMoveOfItsOwnRelease)
 {
     other_.sql(R"sql(
-        CREATE FUNCTION skein_refuse_moved() RETURNS TRIGGER LANGUAGE plpgsql
+        CREATE FUNCTION _skein_refuse_moved() RETURNS TRIGGER LANGUAGE plpgsql
             AS 'BEGIN RAISE ''everything was moved''; END';
         CREATE TRIGGER skein_moved_changes BEFORE INSERT ON skein_jobs
-            EXECUTE FUNCTION skein_refuse_moved())sql");
+            EXECUTE FUNCTION _skein_refuse_moved())sql");
     sync_wait(postgres::transfer("unused.db", on_path_).reopen_server());
     EXPECT_TRUE(sync_wait(open_old().queue("new").enqueue("1")).is_created());
 }
@@ -218,12 +221,12 @@ TEST_F(PostgresOldSchema, RefusedScriptChangesNothingEvenInPsqlWithoutATransacti
     std::ofstream(folder / "skein.sql") << script_;
     const std::string psql =
         "psql -Xq '" + on_path_ + "' -f '" + (folder / "skein.sql").string() + "' 2>/dev/null";
-    other_.sql("CREATE VIEW my_settings AS SELECT * FROM skein_settings('q')");
+    spoil_last_module();
     const std::string before = support::catalog_versions(other_, old_);
     EXPECT_EQ(std::system(psql.c_str()), 0) << "psql goes on after an error";
     EXPECT_EQ(support::catalog_versions(other_, old_), before);
 
-    other_.sql("DROP VIEW my_settings");
+    other_.sql("DROP FUNCTION _skein_second_take_turn");
     EXPECT_EQ(std::system(psql.c_str()), 0);
     EXPECT_EQ(upgraded_modules(), "8");
 }
