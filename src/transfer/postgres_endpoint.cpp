@@ -327,6 +327,7 @@ void postgres_endpoint::refuse_claims(const std::string& reason)
 {
     const std::string literal = quote_literal(reason);
     execute(server_sql::create_refusal);
+    execute(server_sql::revoke_refusal);
     execute(fill(server_sql::refuse_job_claims, {{"<reason>", literal}}));
     for (const std::string& prefix : transport_prefixes()) {
         execute(
@@ -343,6 +344,7 @@ void postgres_endpoint::close(const std::string& reason)
     }
     const std::string literal = quote_literal(reason);
     execute(server_sql::create_refusal);
+    execute(server_sql::revoke_refusal);
     for (const std::string& table : tables) {
         execute(fill(server_sql::refuse_changes, {{"<table>", table}, {"<reason>", literal}}));
         execute(fill(server_sql::refuse_always, {{"<table>", table}}));

@@ -73,6 +73,7 @@ TEST_F(PostgresAbsentJob, IsUnknownUnderRowLevelSecurity)
     const std::string role = '"' + schema_ + '"';
     other_.sql("BEGIN; CREATE ROLE " + role + "; GRANT USAGE ON SCHEMA " + role + " TO " + role +
                "; GRANT SELECT ON ALL TABLES IN SCHEMA " + role + " TO " + role +
+               "; GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA " + role + " TO " + role +
                "; GRANT USAGE ON ALL SEQUENCES IN SCHEMA " + role + " TO " + role +
                "; ALTER TABLE skein_jobs ENABLE ROW LEVEL SECURITY; SET LOCAL ROLE " + role);
     EXPECT_EQ(other_.sql("SELECT outcome FROM skein_result(1)"), "unknown");

@@ -79,6 +79,7 @@ protected:
         add(sql_folder() / "functions/interface/arguments.sql"); // the other files need these two
         add(sql_folder() / "functions/interface/options.sql");
         std::ranges::for_each(files_in("functions/interface"), add);
+        command += " -c 'SELECT _skein_grant_new_objects()'";
         return std::system(command.c_str());
     }
 

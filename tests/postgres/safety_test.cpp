@@ -143,7 +143,8 @@ TEST_F(PostgresSafety, ReadingCreatesNothing)
 TEST_F(PostgresSafety, ShowsAllToARoleThatMayOnlyRead)
 {
     use_all_features();
-    other_.sql("GRANT SELECT ON ALL TABLES IN SCHEMA " + name_ + " TO " + name_);
+    other_.sql("GRANT SELECT ON ALL TABLES IN SCHEMA " + name_ + " TO " + name_ +
+               "; GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA " + name_ + " TO " + name_);
     const database reader =
         postgres::open(stranger(), {.read_only = true, .postgres = {.schema = schema_}});
     EXPECT_EQ(look(reader), 4U);

@@ -15,6 +15,7 @@ from fixture import ROOT, SCHEMA, SKEIN, Fixture, server_uri
 OWNER, SERVICE, WEB, STRANGER = ROLES = [f"{SCHEMA}_{name}" for name in ("owner", "service", "web", "stranger")]
 SHARED = f"{SCHEMA}_shared"  # a schema in which every role may create objects
 ENQUEUE = f"SELECT {SCHEMA}_web.enqueue_email('1', 'ann')"
+CONSTRUCTORS = {"skein_range", "skein_ranges"}
 
 # Any role can write any of these. Each says why that gains it nothing.
 SETTINGS = {
@@ -40,13 +41,14 @@ DEFINERS = {
 # For each file: how many statements it composes on the server, and from what.
 DYNAMIC_SQL = {
     "common/failover.sql": (2, "quoted names from the catalog"),
-    "common/installation.sql": (6, "quoted names and privileges from the catalog, and constant comments"),
+    "common/installation.sql": (8, "quoted names and privileges from the catalog, and constant comments"),
     "common/wake.sql": (1, "a quoted channel"),
     "interface/messages.sql": (3, "a prefix that has passed _skein_checked_prefix"),
     "queues/dead_letters.sql": (1, "a stored prefix, inside the quoted name of a function of skein"),
     "queues/inspect.sql": (1, "the options that the owner has given to the view"),
     "transport/low_watermarks.sql": (1, "the quoted schema of the checked table"),
     "upgrade/checks.sql": (1, "quoted names from the catalog"),
+    "upgrade/from_rc_1.sql": (2, "quoted names from the catalog"),
 }
 
 # What C++ fills into statements.
@@ -88,7 +90,9 @@ class Sources(unittest.TestCase):
         self.assertEqual(placeholders, set(PLACEHOLDERS))
 
 
-class Attacks(Fixture):
+class Roles(Fixture):
+    """An empty schema, whose owner is an ordinary role."""
+
     def create_tables(self):
         admin = self.enterContext(psycopg.connect(server_uri(), autocommit=True))
         for role in ROLES:
@@ -98,12 +102,6 @@ class Attacks(Fixture):
         admin.execute(f"ALTER SCHEMA {SCHEMA} OWNER TO {OWNER}; GRANT USAGE ON SCHEMA {SCHEMA} TO PUBLIC;"
                       f"CREATE SCHEMA {SHARED} AUTHORIZATION {OWNER}; GRANT ALL ON SCHEMA {SHARED} TO PUBLIC")
         self.address = [self.address_of(OWNER)]
-        self.skein("init")
-        admin.execute(f"CREATE SCHEMA {SCHEMA}_web AUTHORIZATION {OWNER}")
-        for name in "enqueue_only.sql", "grants.sql":
-            text = (ROOT / "examples/operations/roles" / name).read_text().replace("CREATE SCHEMA work_web;", "")
-            text = re.sub("TO (service|web)", rf"TO {SCHEMA}_\1", text.replace(" work", f" {SCHEMA}"))
-            self.log_in(OWNER).execute(text)
         self.admin = admin
         self.file = self.enterContext(tempfile.TemporaryDirectory()) + "/app.db"
 
@@ -121,8 +119,8 @@ class Attacks(Fixture):
     def open_functions_to_all(self):
         self.admin.execute(f"GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA {SCHEMA} TO PUBLIC")
 
-    def roles_that_run_a_forged_type(self, role):
-        """Compiles skein's functions while `text` means a domain that runs code, and then calls the wrapper."""
+    def forge_type(self, role):
+        """Returns a session in which `text` means a domain that reports who runs it, and the list of those reports."""
         attacker = self.log_in(role)
         notices = self.notices_of(attacker)
         attacker.execute("""CREATE FUNCTION pg_temp.report() RETURNS BOOLEAN LANGUAGE plpgsql
@@ -133,6 +131,121 @@ class Attacks(Fixture):
                 AND has_function_privilege(p.oid, 'EXECUTE')""")
         with contextlib.suppress(InsufficientPrivilege):
             attacker.execute("SELECT _skein_escape_rounds('')")
+        return attacker, notices
+
+    def unsafe_wrappers(self):
+        return [finding["what"] for finding in self.records("check") if finding["kind"] == "unsafe_wrapper"]
+
+
+class DefaultPrivileges(Roles):
+    """The owner revokes nothing."""
+
+    def functions_of(self, role):
+        return {name for name, in self.rows("""proname FROM pg_proc WHERE pronamespace = current_schema()::regnamespace
+            AND has_function_privilege(?, oid, 'EXECUTE')""", role)}
+
+    def expect_all_functions_for(self, *roles):
+        definers = {name for name, in self.rows("proname FROM pg_proc WHERE prosecdef")}
+        for role in roles:
+            self.assertEqual(self.functions_of(role) - definers, self.functions_of(OWNER) - definers, role)
+
+    def expect_a_trigger_to_be_safe(self):
+        self.db.execute(f"""CREATE TABLE {SHARED}.orders (id INT); GRANT INSERT ON {SHARED}.orders TO {WEB};
+            CREATE FUNCTION {SHARED}.announce() RETURNS TRIGGER LANGUAGE plpgsql SECURITY DEFINER
+                SET search_path = {SCHEMA}, pg_temp AS $$ BEGIN PERFORM skein_enqueue('placed', '1'); RETURN NULL; END $$;
+            CREATE TRIGGER announce AFTER INSERT ON {SHARED}.orders FOR EACH ROW EXECUTE FUNCTION {SHARED}.announce()""")
+        attacker, reports = self.forge_type(WEB)
+        attacker.execute(f"INSERT INTO {SHARED}.orders VALUES (1)")
+        self.assertEqual(set(reports), set())
+        self.assertEqual(self.value("count(*) FROM skein_jobs WHERE queue = 'placed'"), 1)
+        self.assertEqual(self.functions_of("public"), CONSTRUCTORS)
+
+    def restore_rc_1(self):
+        dump = (ROOT / "tests/conformance/upgrade/1.0.0-rc.1/postgres.sql").read_text()
+        self.admin.execute(f"DROP SCHEMA {SCHEMA}; ALTER ROLE {OWNER} SUPERUSER")
+        self.log_in(OWNER).execute(re.sub(r"\bskein_stored\b", SCHEMA, dump))
+        self.admin.execute(f"ALTER ROLE {OWNER} NOSUPERUSER; GRANT USAGE ON SCHEMA {SCHEMA} TO PUBLIC")
+
+    def test_after_init_a_trigger_is_safe(self):
+        self.skein("init")
+        self.expect_a_trigger_to_be_safe()
+        self.assertEqual(self.unsafe_wrappers(), [])
+
+    def test_after_first_writes_a_trigger_is_safe(self):
+        for command in "enqueue q 1", "notify c 1", "publish --transport other g 1":
+            self.skein(*command.split())
+        self.expect_a_trigger_to_be_safe()
+
+    def test_after_the_script_a_trigger_is_safe(self):
+        self.db.execute(self.skein("schema", "postgres"))
+        self.expect_a_trigger_to_be_safe()
+
+    def test_after_a_move_a_trigger_is_safe(self):
+        subprocess.check_output([SKEIN, "--db", self.file, "enqueue", "q", "1"])
+        subprocess.check_output([SKEIN, "--db", self.file, "move", self.address[0]])
+        self.expect_a_trigger_to_be_safe()
+        self.skein("move", self.file + ".back")
+        self.assertEqual(self.functions_of("public"), CONSTRUCTORS)
+
+    def test_after_an_upgrade_a_trigger_is_safe(self):
+        self.restore_rc_1()
+        self.skein("init")
+        self.expect_a_trigger_to_be_safe()
+
+    def test_a_superuser_leaves_the_constructors_public(self):
+        self.admin.execute(f"SET search_path = {SCHEMA};" + self.skein("schema", "postgres"))
+        self.assertEqual(self.functions_of("public"), CONSTRUCTORS)
+
+    def test_an_upgrade_grants_the_functions_to_the_roles_that_use_a_table(self):
+        self.restore_rc_1()
+        self.db.execute(f"""GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA {SCHEMA} TO {SERVICE};
+            GRANT SELECT (id) ON skein_shown_jobs TO {STRANGER}; GRANT ALL ON harel_transport_groups TO {WEB};
+            CREATE FUNCTION skein_mine() RETURNS INT RETURN 1""")
+        self.admin.execute(f"SET search_path = {SCHEMA};" + self.skein("schema", "--transport=harel", "--transport=second"))
+        self.skein("publish", "--transport", "other", "g", "1")
+        self.expect_all_functions_for(SERVICE, STRANGER)
+        self.assertEqual(self.rows("proname FROM pg_proc WHERE prosecdef AND has_function_privilege(?, oid, 'EXECUTE')"
+                                   " AND pronamespace = current_schema()::regnamespace", SERVICE), [])
+        self.assertEqual(self.functions_of(WEB), CONSTRUCTORS | {"skein_mine"})
+        self.log_in(SERVICE).execute("SELECT skein_ack(id, 'w', claim_number) FROM skein_claim('waiting', 'w')")
+
+    def test_an_upgrade_does_not_grant_what_the_owner_has_revoked(self):
+        self.restore_rc_1()
+        self.db.execute(f"GRANT SELECT ON ALL TABLES IN SCHEMA {SCHEMA} TO {WEB};"
+                        f"REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA {SCHEMA} FROM PUBLIC")
+        self.skein("init", "--transport", "other")
+        self.assertEqual(self.functions_of(WEB), CONSTRUCTORS)
+
+    def test_an_installation_grants_the_functions_to_the_roles_that_get_its_tables(self):
+        self.db.execute(f"ALTER DEFAULT PRIVILEGES IN SCHEMA {SCHEMA} GRANT INSERT ON TABLES TO {SERVICE}")
+        self.skein("init")
+        self.db.execute(f"ALTER DEFAULT PRIVILEGES IN SCHEMA {SCHEMA} REVOKE INSERT ON TABLES FROM {SERVICE}")
+        self.expect_all_functions_for(SERVICE)
+        self.assertEqual(self.functions_of(WEB), CONSTRUCTORS)
+
+    def test_a_reader_of_all_data_needs_one_grant_also_for_later_functions(self):
+        self.skein("enqueue", "q", "1")
+        self.admin.execute(f"GRANT pg_read_all_data TO {STRANGER}")
+        read = lambda: self.log_in(STRANGER).execute("SELECT count(*) FROM skein_shown_jobs").fetchall()
+        self.assertRaises(InsufficientPrivilege, read)
+        self.db.execute(f"GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA {SCHEMA} TO {STRANGER}")
+        self.skein("notify", "c", "1")
+        self.assertEqual(read(), [(1,)])
+        self.expect_all_functions_for(STRANGER)
+
+
+class Attacks(Roles):
+    def create_tables(self):
+        super().create_tables()
+        self.skein("init")
+        self.admin.execute(f"CREATE SCHEMA {SCHEMA}_web AUTHORIZATION {OWNER}")
+        for name in "enqueue_only.sql", "grants.sql":
+            text = (ROOT / "examples/operations/roles" / name).read_text().replace("CREATE SCHEMA work_web;", "")
+            text = re.sub("TO (service|web)", rf"TO {SCHEMA}_\1", text.replace(" work", f" {SCHEMA}"))
+            self.log_in(OWNER).execute(text)
+
+    def roles_that_run_a_forged_type(self, role):
+        attacker, notices = self.forge_type(role)
         if role == SERVICE:
             self.assertRaises(InsufficientPrivilege, attacker.execute, ENQUEUE)
             attacker.execute("DELETE FROM skein_home; SELECT skein_publish_message('g', '1');"
@@ -140,9 +253,6 @@ class Attacks(Fixture):
         else:
             attacker.execute(ENQUEUE)
         return set(notices)
-
-    def unsafe_wrappers(self):
-        return [finding["what"] for finding in self.records("check") if finding["kind"] == "unsafe_wrapper"]
 
     def test_a_forged_type_runs_no_code_as_the_owner_unless_check_warns(self):
         self.assertEqual(self.roles_that_run_a_forged_type(WEB), set())

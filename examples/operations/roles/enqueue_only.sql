@@ -2,7 +2,6 @@
 -- this as the owner of the schema, after `skein init`. No role may be able to call both this
 -- wrapper and skein's own functions; SECURITY.md says why.
 
-REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA work FROM PUBLIC;
 CREATE SCHEMA work_web;
 CREATE FUNCTION work_web.enqueue_email(payload JSON, customer TEXT) RETURNS BIGINT
 LANGUAGE sql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$

@@ -20,6 +20,7 @@
 #include "postgres/sql/tables/common.hpp"
 #include "postgres/sql/tables/workers.hpp"
 #include "postgres/sql/upgrade/checks.hpp"
+#include "postgres/sql/upgrade/from_rc_1.hpp"
 #include "postgres/sql/upgrade/prepare.hpp"
 #include "postgres/wire/call.hpp"
 
@@ -184,6 +185,7 @@ std::vector<std::string> installation_statements(const std::vector<shared_module
                                          checks::refuse_partial_upgrade, checks::lock_tables}) {
         statements.push_back(with_versions(check, names));
     }
+    append_scripts(statements, {sql::upgrade::from_rc_1::statements});
     for (const shared_module& next : modules) {
         const std::size_t first = statements.size();
         append_scripts(statements, next->tables, next->prefix);

@@ -166,12 +166,10 @@ public:
     }
 
 private:
-    /// Functions are not public here, so that the grants alone must be enough.
     static std::string install(const std::string& schema)
     {
         return "CREATE SCHEMA " + schema + "; SET search_path = " + schema + ';' +
-               postgres::schema_text() + "REVOKE ALL ON ALL FUNCTIONS IN SCHEMA " + schema +
-               " FROM PUBLIC;" + guide_sql("grants.sql", schema, service_role);
+               postgres::schema_text() + guide_sql("grants.sql", schema, service_role);
     }
 
     /// Returns a name that no other process uses for as long as this one is connected.

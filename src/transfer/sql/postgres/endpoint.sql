@@ -74,6 +74,9 @@ BEGIN
     RETURN NEW;
 END $$;
 
+-- text: revoke_refusal
+REVOKE ALL ON FUNCTION _skein_refuse_moved() FROM PUBLIC;
+
 -- text: refuse_job_claims
 CREATE OR REPLACE TRIGGER skein_moved_claims BEFORE UPDATE OF state ON skein_jobs FOR EACH ROW
 WHEN (NEW.state = _skein_processing() AND NEW.attempts > OLD.attempts)

@@ -16,16 +16,27 @@ BEGIN
     END IF;
 END $$;
 
--- Makes a new function like the older ones: not public if those are not, and owned by their owner
--- even if a superuser has created it. Otherwise that owner could not run the next upgrade.
+-- Makes a new function like the oldest one. It gets the same owner even if a superuser has created
+-- it, or that owner could not run the next upgrade. The same roles may call it, unless it runs as
+-- its definer. A new installation has only new functions, and takes those roles from the privileges
+-- of `skein_parts`. SECURITY.md says why PUBLIC loses its default privilege.
 CREATE OR REPLACE FUNCTION _skein_align_function(target REGPROCEDURE) RETURNS VOID
 LANGUAGE plpgsql AS $$
 DECLARE
     oldest CONSTANT REGPROCEDURE := '_skein_min_bigint()';
     owner CONSTANT NAME := (SELECT pg_get_userbyid(proowner) FROM pg_proc WHERE oid = oldest);
+    is_new_installation CONSTANT BOOLEAN :=
+        oldest <> ALL (current_setting('skein.old_objects')::oid[]);
+    callers TEXT;
 BEGIN
-    IF NOT has_function_privilege('public', oldest, 'EXECUTE') THEN
-        EXECUTE format('REVOKE ALL ON FUNCTION %s FROM PUBLIC', target);
+    SELECT string_agg(CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END, ', ')
+    INTO callers
+    FROM aclexplode(CASE WHEN is_new_installation
+        THEN (SELECT relacl FROM pg_class WHERE oid = 'skein_parts'::regclass)
+        ELSE (SELECT proacl FROM pg_proc WHERE oid = oldest) END) AS a;
+    EXECUTE format('REVOKE ALL ON FUNCTION %s FROM PUBLIC', target);
+    IF callers IS NOT NULL AND NOT (SELECT prosecdef FROM pg_proc WHERE oid = target) THEN
+        EXECUTE format('GRANT EXECUTE ON FUNCTION %s TO %s', target, callers);
     END IF;
     IF owner <> current_user AND pg_has_role(owner, 'USAGE') THEN
         EXECUTE format('ALTER FUNCTION %s OWNER TO %I', target, owner);
@@ -52,9 +63,9 @@ END $$;
 --
 --     a new table       gets the privileges of `skein_parts`, and so does a new view
 --     a new sequence    can be used by the roles that may insert there
---     a new function    can be called by those that may select there, unless it runs as its definer
 --
--- Objects that upgrade/prepare.sql has seen keep the privileges that their owner has chosen.
+-- Objects that upgrade/prepare.sql has seen keep the privileges that their owner has chosen. The
+-- constructors of ranges stay public, because they belong to a superuser, who alone can grant them.
 CREATE OR REPLACE FUNCTION _skein_grant_new_objects() RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
     creator CONSTANT OID := quote_ident(current_user)::regrole;
@@ -66,7 +77,8 @@ DECLARE
         EXCEPT SELECT unnest(current_setting('skein.old_objects')::oid[]));
     -- The names and the owner exclude what other sessions have created meanwhile.
     new_functions CONSTANT OID[] := ARRAY(SELECT p.oid FROM pg_proc p
-        WHERE p.oid = ANY (new_objects) AND p.proowner = creator AND p.proname ~ '^_?skein_');
+        WHERE p.oid = ANY (new_objects) AND p.proowner = creator AND p.proname ~ '^_?skein_'
+            AND p.proname NOT IN ('skein_range', 'skein_ranges'));
     new_relations CONSTANT OID[] := ARRAY(SELECT c.oid FROM pg_class c
         WHERE c.oid = ANY (new_objects
                 || ARRAY(SELECT t.typrelid FROM pg_type t WHERE t.oid = ANY (new_objects)))
@@ -89,10 +101,6 @@ BEGIN
             FROM pg_class c
             WHERE c.oid = ANY (new_relations)
                 AND (c.relkind IN ('r', 'v') OR c.relkind = 'S' AND model.privilege = 'INSERT')
-            UNION ALL
-            SELECT 'EXECUTE', 'FUNCTION ' || p.oid::regprocedure FROM pg_proc p
-            WHERE p.oid = ANY (new_functions) AND model.privilege = 'SELECT' AND NOT p.prosecdef
-                AND NOT has_function_privilege('public', p.oid, 'EXECUTE')
         LOOP
             EXECUTE format('GRANT %s ON %s TO %s', target.privilege, target.name, model.grantee);
         END LOOP;
