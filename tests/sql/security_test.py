@@ -233,6 +233,15 @@ class DefaultPrivileges(Roles):
         self.assertEqual(read(), [(1,)])
         self.expect_all_functions_for(STRANGER)
 
+    def test_a_wrapper_with_a_cast_is_safe_only_if_its_path_ends_with_pg_temp(self):
+        self.skein("init")
+        for path, reporters in (SCHEMA, {OWNER}), (f"{SCHEMA}, pg_temp", set()):
+            self.db.execute(f"""CREATE OR REPLACE FUNCTION {SHARED}.enqueue(number INT) RETURNS BIGINT LANGUAGE sql
+                SECURITY DEFINER SET search_path = {path} AS $$ SELECT skein_enqueue(number::text, '1') $$""")
+            attacker, reports = self.forge_type(WEB)
+            attacker.execute(f"SELECT {SHARED}.enqueue(1)")
+            self.assertEqual(set(reports), reporters)
+
 
 class Attacks(Roles):
     def create_tables(self):
