@@ -72,8 +72,9 @@ std::shared_ptr<const core::suspended_wait> job_task::overrule(handled& outcome)
         }
         return nullptr;
     }
-    if (runtime::is_caught_as<unavailable>(held()->steps->ending_reason())) {
-        outcome = detail::handled_failure(held()->steps->ending_reason());
+    const std::exception_ptr& reason = held()->steps->ending_reason();
+    if (reason && runtime::is_caught_as<unavailable>(reason)) {
+        outcome = detail::handled_failure(reason);
         return nullptr;
     }
     const bool is_race = ending->wait && outcome.how == handled::way::suspended_in_race;

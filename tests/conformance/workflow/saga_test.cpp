@@ -160,6 +160,20 @@ TEST_F(Sagas, CatchingAnUndeclaredTypeFailsBeforeAnyEffectUntilTheTypeIsDeclared
     EXPECT_THAT(effects_, ElementsAre("sold out no wool"));
 }
 
+TEST_F(Sagas, HandlerThatCatchesOnlyAnUndeclaredTypeFailsWithAdvice)
+{
+    workflow_ = [this](job& held) -> asio::awaitable<void> {
+        try {
+            co_await held.step("ship", [this] { ship(); });
+        } catch (const sold_out&) { // NOLINT(bugprone-empty-catch): it goes on to the refund
+        }
+        co_await held.step("refund", [this] { effects_.emplace_back("refund"); });
+    };
+    enqueue();
+    EXPECT_THAT(work().failures.at(0).error, HasSubstr("sold_out from the step 'ship'"));
+    EXPECT_THAT(effects_, IsEmpty());
+}
+
 TEST_F(Sagas, DoNotCompensateForInfrastructureErrors)
 {
     for (const std::exception_ptr& trouble :
