@@ -71,7 +71,7 @@ asio::awaitable<void> use_forever(skein::database db, std::stop_token stop)
         next.expires_after(20ms);
         const std::string name = std::to_string(round);
         co_await use_everything(db, name);
-        co_await reader.next();
+        co_await skein::until(stop, reader.next());
         co_await reader.save();
         if (round % 100 == 0) {
             co_await db.inspect();

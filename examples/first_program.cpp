@@ -5,18 +5,18 @@
 #include <asio/signal_set.hpp>
 #include <iostream>
 
-asio::awaitable<void> produce(skein::queue orders)
+asio::awaitable<void> produce(skein::queue orders, std::stop_token stop)
 {
-    co_await orders.enqueue(R"({"item": "a spinning wheel"})");
-    co_await orders.enqueue(R"({"item": "and wool for it"})", {.due = std::chrono::seconds{1}});
+    const skein::enqueue_options later{.due = std::chrono::seconds{1}};
+    co_await skein::until(stop, orders.enqueue(R"({"item": "a spinning wheel"})"));
+    co_await skein::until(stop, orders.enqueue(R"({"item": "and wool for it"})", later));
 }
 
-asio::awaitable<void> consume(skein::queue orders)
+asio::awaitable<void> consume(skein::queue orders, std::stop_token stop)
 {
-    while (true) {
-        skein::job job = co_await orders.claim(); // waits until a job is due
-        std::cout << job.payload() << std::endl;
-        co_await job.ack(); // without this, the job comes back
+    while (auto job = co_await skein::until(stop, orders.claim())) { // waits until a job is due
+        std::cout << job->payload() << std::endl;
+        co_await skein::until(stop, job->ack()); // without this, the job comes back
     }
 }
 
@@ -24,9 +24,9 @@ int main()
 {
     asio::io_context io;
     const skein::database db{"app.db"};
-    skein::task_group tasks; // its stop lets the current job finish, and ends the next claim
-    tasks.start([&](std::stop_token) { return produce(db.queue("orders")); });
-    tasks.start([&](std::stop_token) { return consume(db.queue("orders")); });
+    skein::task_group tasks;
+    tasks.start([&](std::stop_token stop) { return produce(db.queue("orders"), stop); });
+    tasks.start([&](std::stop_token stop) { return consume(db.queue("orders"), stop); });
 
     asio::signal_set signals(io, SIGINT, SIGTERM);
     signals.async_wait([&](asio::error_code, int) { tasks.request_stop(); });

@@ -6,7 +6,6 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/post.hpp>
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -101,23 +100,22 @@ asio::awaitable<void> serve(tcp::socket socket, skein::queue webhooks)
 asio::awaitable<void> accept_connections(tcp::acceptor& acceptor, skein::task_group& tasks,
                                          skein::queue webhooks, std::stop_token stop)
 {
-    // Any thread may request the stop, but only the acceptor's executor may close the acceptor.
-    const std::stop_callback on_stop(stop, [&acceptor] {
-        asio::post(acceptor.get_executor(), [&acceptor] { acceptor.close(); });
-    });
     while (!stop.stop_requested()) {
         tcp::socket socket(acceptor.get_executor());
         boost::system::error_code failure;
-        co_await acceptor.async_accept(socket, asio::redirect_error(asio::use_awaitable, failure));
-        if (!failure) {
+        auto accepting =
+            acceptor.async_accept(socket, asio::redirect_error(asio::use_awaitable, failure));
+        const bool has_ended = co_await skein::until(stop, std::move(accepting));
+        if (has_ended && !failure) {
             tasks.start([client = std::move(socket), webhooks](const std::stop_token&) mutable {
                 return serve(std::move(client), webhooks);
             });
-        } else if (!stop.stop_requested()) { // for example, there are too many open files
+        } else { // for example, there are too many open files
             asio::steady_timer pause(acceptor.get_executor(), 100ms);
-            co_await pause.async_wait(asio::use_awaitable);
+            co_await skein::until(stop, pause.async_wait(asio::use_awaitable));
         }
     }
+    acceptor.close();
 }
 
 /// The job handler. If it throws, the job is retried.

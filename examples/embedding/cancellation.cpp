@@ -29,7 +29,8 @@ asio::awaitable<void> wait_within_a_limit(skein::transport messages)
 
 // Anything else a program waits for can race with a claim. If the claim already has its message
 // when the other side wins, the unused handle gives the message back at once. Without
-// `as_expected`, the operator would ignore an error of the claim, and wait for the other side.
+// `as_expected`, the operator would ignore an error of the claim, and wait for the other side. The
+// operator needs a single thread, as here, or a strand, such as that of a task in a `task_group`.
 asio::awaitable<void> race(skein::transport messages, std::chrono::milliseconds limit)
 {
     auto winner = co_await (skein::as_expected(messages.claim()) || pause(limit));

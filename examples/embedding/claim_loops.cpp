@@ -7,13 +7,17 @@
 #include <asio/co_spawn.hpp>
 #include <asio/io_context.hpp>
 #include <asio/signal_set.hpp>
+#include <asio/steady_timer.hpp>
+#include <asio/use_awaitable.hpp>
 
 #include <csignal>
 #include <exception>
 #include <iostream>
+#include <stop_token>
 #include <string>
 #include <thread>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 using namespace std::chrono_literals;
@@ -37,45 +41,90 @@ asio::awaitable<void> book(std::string account, std::string entry)
 
 asio::awaitable<void> deliver_all(skein::queue emails, std::stop_token stop)
 {
-    while (true) {
-        skein::job job = co_await emails.claim();
+    while (auto job = co_await skein::until(stop, emails.claim())) {
         try {
-            const auto outgoing = job.payload<email>();
+            const auto outgoing = job->payload<email>();
             co_await deliver(outgoing);
         } catch (const std::exception& failure) {
-            if (stop.stop_requested()) {
-                std::ignore = job.release(); // an interrupted job keeps its attempt
-            } else {
-                std::ignore = job.retry(std::nullopt, failure.what());
-            }
+            std::ignore = job->retry(std::nullopt, failure.what());
             continue;
         }
-        co_await job.ack();
+        co_await skein::until(stop, job->ack());
     }
 }
 
 asio::awaitable<void> book_all(skein::transport accounts, std::stop_token stop)
 {
-    while (true) {
-        skein::message message = co_await accounts.claim();
+    while (auto message = co_await skein::until(stop, accounts.claim())) {
         try {
-            co_await book(std::string(message.group()), message.payload<std::string>());
+            co_await book(std::string(message->group()), message->payload<std::string>());
         } catch (const std::exception&) {
-            std::ignore = stop.stop_requested() ? message.snooze() : message.nack(30s);
+            std::ignore = message->nack(30s);
             continue;
         }
-        co_await message.ack();
+        co_await skein::until(stop, message->ack());
     }
 }
 
-/// Stands in for the requests of clients.
-asio::awaitable<void> serve(skein::queue emails, skein::transport accounts)
+asio::awaitable<void> deliver_with_permit(skein::rate_limit limit, email outgoing)
 {
-    const email welcome{"ann@example.org"};
-    co_await accounts.publish("ann", "a deposit"); // the group, and the payload
-    const auto added = co_await skein::as_expected(emails.enqueue(welcome, {.max_attempts = 5}));
-    if (!added.has_value()) {
-        std::cerr << "try again later: " << added.code().message() << '\n';
+    co_await limit.take();
+    co_await deliver(outgoing);
+}
+
+asio::awaitable<void> deliver_to_all(skein::rate_limit limit, std::vector<email> recipients)
+{
+    skein::task_group parts;
+    for (const email& outgoing : recipients) {
+        parts.start([=](std::stop_token) { return deliver_with_permit(limit, outgoing); });
+    }
+    co_await parts.join(); // throws if a part has failed
+}
+
+asio::awaitable<void> send_newsletters(skein::database db, std::stop_token stop)
+{
+    const skein::queue newsletters = db.queue("newsletters");
+    const skein::rate_limit limit = db.rate_limit("mail", skein::paced(100, 1s));
+    while (auto job = co_await skein::until(stop, newsletters.claim())) {
+        try {
+            const auto guard = co_await skein::until(stop, db.lock("newsletter").acquire());
+            if (!guard) {
+                std::ignore = job->release(); // nothing is done yet, so it keeps its attempt
+                break;
+            }
+            auto recipients = job->payload<std::vector<email>>();
+            co_await deliver_to_all(limit, std::move(recipients));
+        } catch (const std::exception& failure) {
+            std::ignore = job->retry(std::nullopt, failure.what());
+            continue;
+        }
+        co_await skein::until(stop, job->ack());
+    }
+}
+
+asio::awaitable<void> remind_hourly(skein::queue emails, std::stop_token stop)
+{
+    const email reminder{"ann@example.org"};
+    asio::steady_timer timer(co_await asio::this_coro::executor);
+    while (!stop.stop_requested()) {
+        auto adding = skein::until(stop, emails.enqueue(reminder));
+        const auto added = co_await skein::as_expected(std::move(adding));
+        if (!added.has_value()) {
+            std::cerr << "no reminder this time: " << added.code().message() << '\n';
+        }
+        timer.expires_after(1h);
+        co_await skein::until(stop, timer.async_wait(asio::use_awaitable));
+    }
+}
+
+/// Stands in for the requests of clients, and for the operator who stops the server.
+asio::awaitable<void> act_as_clients(skein::database db, std::stop_token stop)
+{
+    const std::vector<email> readers{{"ben@example.org"}, {"cleo@example.org"}};
+    co_await skein::until(stop, db.transport().publish("ann", "a deposit"));
+    const auto added = co_await skein::until(stop, db.queue("newsletters").enqueue(readers));
+    if (added) {
+        co_await skein::until(stop, db.results().wait(added->id));
     }
     std::raise(SIGTERM);
 }
@@ -89,7 +138,9 @@ int main()
         tasks.start([&](std::stop_token stop) { return deliver_all(db.queue("emails"), stop); });
         tasks.start([&](std::stop_token stop) { return book_all(db.transport(), stop); });
     }
-    tasks.start([&](std::stop_token) { return serve(db.queue("emails"), db.transport()); });
+    tasks.start([&](std::stop_token stop) { return send_newsletters(db, stop); });
+    tasks.start([&](std::stop_token stop) { return remind_hourly(db.queue("emails"), stop); });
+    tasks.start([&](std::stop_token stop) { return act_as_clients(db, stop); });
 
     asio::signal_set signals(io, SIGINT, SIGTERM);
     signals.async_wait([&](asio::error_code, int) { tasks.request_stop(); });

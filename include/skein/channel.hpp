@@ -59,9 +59,8 @@ struct notification_options {
 /// from any process, in commit order.
 ///
 ///     skein::listener inbox = co_await db.channel("orders").listen();
-///     while (true) {
-///         const skein::notification note = co_await inbox.next();
-///         std::cout << note.payload << '\n';
+///     while (const auto note = co_await skein::until(stop, inbox.next())) {
+///         std::cout << note->payload << '\n';
 ///     }
 ///
 /// Each listener has its own read position, so busy channels and other listeners do not affect it.

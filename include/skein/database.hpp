@@ -126,8 +126,8 @@ enum class engine_kind {
 ///   Earlier commits are in the old file. Close the database, and open the file that is there now;
 /// - `errc::forked`: the database was opened before a fork, and this is the child.
 ///
-/// `asio::error::operation_aborted` is thrown only if the caller has cancelled the operation, or
-/// has stopped its `task_group`. `as_expected` returns any failure as a value.
+/// `asio::error::operation_aborted` is thrown only if the caller has cancelled the operation.
+/// `as_expected` returns any failure as a value.
 ///
 /// Other threads resume your coroutines, so an `io_context` that was made with
 /// `ASIO_CONCURRENCY_HINT_UNSAFE` is refused with `errc::invalid_argument`.

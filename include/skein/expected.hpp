@@ -70,7 +70,8 @@ private:
 ///     if (added.code() == skein::errc::queue_full) { … }
 ///
 /// Use it for each operation on either side of `||`. That operator waits for the first side that
-/// *succeeds*, so `claim() || timer` would hide every error of the claim behind a timeout.
+/// *succeeds*, so `claim() || timer` would hide every error of the claim behind a timeout. On an
+/// executor with several threads, `||` also needs a strand, such as that of a `task_group`'s task.
 ///
 /// Cancellation: is passed on to `operation`, and returned like any other failure; see
 /// `is_cancellation`. In a coroutine that was cancelled earlier, `co_await` itself throws.

@@ -45,14 +45,13 @@ class queue;
 /// **Dropping an unsettled job** gives it back. If its payload or checkpoint was read, the attempt
 /// has failed: the job gets an error text, a warning is logged, and the job is due again after a
 /// pause. The pause starts at 5 s, and doubles with each attempt up to an hour. A destructor cannot
-/// inspect an exception, so an Asio cancellation that interrupts the work also fails the attempt,
-/// unless you call `release`.
+/// inspect an exception, so a stop or a cancellation that interrupts the work also fails the
+/// attempt, unless you call `release`.
 ///
-/// A dropped job comes back at once, without using an attempt, if it was not read, if the
-/// `task_group` of its claim was stopped, if the database is closed, or if its coroutine is
-/// destroyed with its `io_context`. An unread job that is dropped more than ten times pauses for up
-/// to a minute. If `ack` has failed with an error, dropping the handle keeps the lease, which then
-/// runs out.
+/// A dropped job comes back at once, without using an attempt, if it was not read, if the database
+/// is closed, or if its coroutine is destroyed with its `io_context`. An unread job that is dropped
+/// more than ten times pauses for up to a minute. If `ack` has failed with an error, dropping the
+/// handle keeps the lease, which then runs out.
 ///
 /// Functions that settle the job act only while it still belongs to this claim, and return whether
 /// they did. Even after its lease has lapsed, a job belongs to this claim until another worker
@@ -75,8 +74,7 @@ class queue;
 ///   removed when the job ends otherwise, or with `job_change::starts_over`;
 /// - give the job back, without using an attempt, if the database is locked or out of reach, if
 ///   their transaction finds a queue full, or if the worker is stopping. Under `run` they throw
-///   `suspension` then. In your own claim loop, they throw the error, or a cancellation if its
-///   `task_group` has stopped;
+///   `suspension` then. In your own claim loop, they throw the error;
 /// - throw `errc::lease_lost` if they find that the job no longer belongs to this claim;
 ///   `errc::invalid_argument` for a name that is empty or longer than 1,000 bytes; and the other
 ///   errors of `database`;

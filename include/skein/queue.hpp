@@ -207,8 +207,8 @@ public:
     enqueue_many(range_of<new_job> jobs) const;
     std::vector<enqueued_job> enqueue_many(transaction& tx, range_of<new_job> jobs) const;
 
-    /// Leases the first job that is due, and waits for one indefinitely. To stop waiting, cancel
-    /// the call, close the database, or use `claim_within`.
+    /// Leases the first job that is due, and waits for one indefinitely. To stop waiting, use
+    /// `until` or `claim_within`, cancel the call, or close the database.
     ///
     /// While thousands of expired jobs are being removed, the jobs behind them do not wait, and may
     /// overtake an unexpired job that is queued between the expired ones.

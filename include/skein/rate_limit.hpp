@@ -88,8 +88,7 @@ struct permit_outcome {
 /// permit each time before you do it:
 ///
 ///     const skein::rate_limit mails = db.rate_limit("mails", skein::paced(10, 60s));
-///     while (true) {
-///         const skein::job job = co_await emails.claim();
+///     while (auto job = co_await skein::until(stop, emails.claim())) {
 ///         co_await mails.take();
 ///         …
 ///     }

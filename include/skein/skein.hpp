@@ -40,6 +40,7 @@
 #include <skein/retry.hpp>          // backoff with jitter, and how a handler fails or snoozes
 #include <skein/task_group.hpp>     // runs and stops workers and other tasks together
 #include <skein/throttled.hpp>      // puts a handler under a rate limit
+#include <skein/until.hpp>          // ends any wait when a stop is requested
 #include <skein/worker.hpp>         // `run`, which calls a handler for each job or message
 #include <skein/worker_options.hpp> // concurrency, time limits, batch sizes and graceful stop
 

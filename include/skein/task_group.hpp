@@ -26,13 +26,13 @@ namespace skein::inline v1_0 {
 ///     tasks.start([&](std::stop_token stop) { return db.scheduler().run(stop); });
 ///     co_await tasks.join(); // until request_stop(), or until one of them fails
 ///
-/// A stop is a graceful shutdown. It ends the waits of skein in each task with `operation_aborted`:
-/// a claim, an enqueue that waits for room, and a wait for a lock, a permit, an event or a result.
-/// Later calls of that kind throw at once, except for the `try_` forms. A stop also stops each
-/// `run`, `relay` and `maintain` there. Nothing else is interrupted, so a claim loop finishes and
-/// acknowledges its job, and ends at its next claim. For your own timers and sockets, use the
-/// token. The stop reaches every coroutine on the task's `asio::this_coro::executor`, which wraps
-/// the group's executor, or on a strand over it.
+/// A stop fires the tasks' tokens and does nothing else, as with `std::jthread`. So **a task that
+/// ignores its token does not end.** Pass the token to `run`, a relay, the scheduler or
+/// maintenance, and wrap any other wait in `until`.
+///
+/// Each task runs on a strand of its own, so it may use Asio's `||` and `&&` on any executor.
+/// Different tasks run in parallel if the executor has several threads, and so do the handlers of a
+/// `run` and the tasks of another group that a task awaits.
 ///
 /// When a task throws, the others are asked to stop, and `join` rethrows that first failure once
 /// all have ended. When a task returns, the others continue.
@@ -59,9 +59,8 @@ public:
     ///
     /// `task`: called with a stop token, returns `asio::awaitable<void>`. It may itself be a
     /// coroutine, and is kept until the coroutine has ended. If it throws, the task has failed, and
-    /// `join` rethrows the failure. Tasks run in parallel if the executor has several threads. A
-    /// task that is added after a stop is still called, with a token that already requests the
-    /// stop.
+    /// `join` rethrows the failure. A task that is added after a stop is still called, with a token
+    /// that already requests the stop.
     template <class Task>
     void start(Task&& task)
     {
@@ -78,10 +77,12 @@ public:
 
     /// Waits until all tasks have ended, including those started meanwhile.
     ///
-    /// Throws: the first failure of a task; after a stop, `operation_aborted` is not a failure.
-    /// `errc::invalid_argument` while another `join` of the group waits.
-    /// Cancellation: every type acts as `request_stop()`; `join` returns when all tasks have ended.
-    /// The coroutine that awaited it is itself cancelled then, as after `run`.
+    /// Throws: the first failure of a task; after a stop, a task's `operation_aborted` is not a
+    /// failure. `errc::invalid_argument` while another `join` of the group waits. A stop is final,
+    /// so if anything but `request_stop` has stopped the group, each later `join` throws
+    /// `operation_aborted`.
+    /// Cancellation: every type stops the tasks. `join` waits for them, and then throws
+    /// `operation_aborted`, unless a task has failed.
     [[nodiscard]] asio::awaitable<void> join();
 
 private:

@@ -54,7 +54,6 @@ public:
             runtime::fail_unsubmitted(std::move(*this), std::current_exception());
             return;
         }
-        this->request_.op->set_stop_token(runtime::stop_token_of(this->get_executor()));
         runtime::start_operation()(std::move(this->handler_), target_->engine(),
                                    std::move(this->request_), Convert());
     }

@@ -51,7 +51,7 @@ listener_state::next(std::shared_ptr<listener_state> self, runtime::timeout time
     if (follower.is_empty()) {
         co_await follower.fetch(listener_page_size, timeout);
     } else {
-        co_await follower.suspend_once(timeout);
+        co_await follower.suspend_once();
     }
     std::optional<notification> first;
     std::vector<notification> entries = follower.take(1);

@@ -72,10 +72,7 @@ consumer_state::next(std::shared_ptr<consumer_state> self, std::size_t max_count
         const bool reads_ahead = follower.remaining() >= min_page_size && !self->auto_save_;
         self->read_ahead_ = reads_ahead ? std::min(2 * follower.remaining(), max_page_size) : 0;
     } else {
-        // A stop in the middle of a page would repeat the events that are not saved yet.
-        const runtime::timeout stoppable =
-            self->auto_save_ ? runtime::timeout{std::chrono::seconds{0}} : timeout;
-        co_await follower.suspend_once(stoppable);
+        co_await follower.suspend_once();
     }
     std::vector<stream_event> events = follower.take(max_count);
     if (!events.empty()) {

@@ -13,8 +13,7 @@
 namespace skein::api {
 
 exclusive_run::exclusive_run(const asio::any_io_executor& executor, exclusive_run_settings settings)
-    : strand_(runtime::without_stop_token(executor)), settings_(std::move(settings)),
-      pause_(settings_.initial_pause)
+    : strand_(executor), settings_(std::move(settings)), pause_(settings_.initial_pause)
 {
 }
 

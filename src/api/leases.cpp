@@ -51,8 +51,7 @@ drop_verdict judge_drop(const Lease& lease)
 {
     runtime::engine& database = lease.engine();
     const bool is_unwinding = std::uncaught_exceptions() != 0;
-    if (lease.task_stop.stop_requested() || database.is_close_requested() ||
-        runtime::context_lifetime::is_any_ending_here()) {
+    if (database.is_close_requested() || runtime::context_lifetime::is_any_ending_here()) {
         return {};
     }
     if (!lease.is_attempt_started) {

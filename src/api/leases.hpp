@@ -22,14 +22,13 @@ namespace skein::api {
 template <class Lease, class Convert>
 struct hand_out {
     template <class Handle>
-    auto operator()(std::vector<Handle> claimed, const runtime::wait_end& end) const
+    auto operator()(std::vector<Handle> claimed, bool is_cancelled) const
     {
-        if (end.is_cancelled) {
+        if (is_cancelled) {
             claimed.clear();
             std::rethrow_exception(runtime::cancelled_failure());
         }
         for (const Handle& handle : claimed) {
-            Lease::of(handle)->task_stop = end.task_stop;
             Lease::of(handle)->is_handed_out = true;
         }
         return Convert()(std::move(claimed));

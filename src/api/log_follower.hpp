@@ -70,8 +70,8 @@ public:
         const auto next_page = [this, max_count](runtime::timeout time_left) {
             return log_->next_page(cursor_, max_count, time_left);
         };
-        const auto unless_cancelled = [](page_handle page, const runtime::wait_end& end) {
-            if (end.is_cancelled) { // the caller would not receive the result
+        const auto unless_cancelled = [](page_handle page, bool is_cancelled) {
+            if (is_cancelled) { // the caller would not receive the result
                 std::rethrow_exception(runtime::cancelled_failure());
             }
             return page;
@@ -83,16 +83,13 @@ public:
 
     /// Call this before taking entries from a page that an earlier call fetched. A coroutine that
     /// never suspends completes some time after it returns, and a cancellation in between would
-    /// lose its result. It throws if the caller is cancelled meanwhile, or if the caller's
-    /// `task_group` has been stopped and the call is one that may wait.
-    asio::awaitable<void> suspend_once(runtime::timeout timeout)
+    /// lose its result. It throws if the caller is cancelled meanwhile.
+    static asio::awaitable<void> suspend_once()
     {
-        const asio::any_io_executor executor = co_await asio::this_coro::executor;
         const asio::cancellation_state cancellation = co_await asio::this_coro::cancellation_state;
         const asio::cancellation_type before = cancellation.cancelled();
         co_await asio::post(asio::use_awaitable);
-        if (cancellation.cancelled() != before ||
-            (!timeout.is_immediate() && runtime::stop_token_of(executor).stop_requested())) {
+        if (cancellation.cancelled() != before) {
             std::rethrow_exception(runtime::cancelled_failure());
         }
     }

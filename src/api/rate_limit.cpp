@@ -28,7 +28,7 @@ asio::awaitable<bool> wait_for_permit(const limit_handle& state, runtime::timeou
     return runtime::await_wait(
         state->engine(), timeout,
         [state](runtime::timeout time_left) { return state->take(time_left); },
-        [](permit_outcome permit, const runtime::wait_end& /*end*/) { return permit.is_taken; });
+        [](permit_outcome permit, bool /*is_cancelled*/) { return permit.is_taken; });
 }
 
 /// Advances the manual clock of a drain to the next permit, since waiting would never end.

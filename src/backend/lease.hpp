@@ -194,9 +194,6 @@ public:
     /// Whether a user's own claim has returned it.
     bool is_handed_out = false;
 
-    /// The stop of the `task_group` in which the user has claimed it; otherwise empty.
-    std::stop_token task_stop;
-
     /// Used only while a worker runs a handler for it.
     handler_state handler;
 

@@ -5,11 +5,9 @@
 #include "runtime/engine.hpp"
 #include "runtime/errors.hpp"
 #include "runtime/operation.hpp"
-#include "runtime/task_executor.hpp"
 
 #include <skein/detail/defer_errors.hpp>
 
-#include <atomic>
 #include <exception>
 #include <memory>
 #include <optional>
@@ -118,7 +116,6 @@ struct start_operation {
             fail_unsubmitted(std::move(handler), std::current_exception());
             return;
         }
-        op->watch_stop_token(cancel);
         owner.submit(std::move(op));
     }
 };
@@ -286,26 +283,30 @@ asio::awaitable<void> await_run(std::shared_ptr<Run> run)
         start_run{}, asio::use_awaitable, std::move(run));
 }
 
-/// Runs a long-running task that `stop` or the coroutine's `task_group` can stop. The first of them
-/// calls `run->cancel()`: on any thread, possibly before `start` or after the task has ended.
+/// Like `await_run`, but a stop also calls `run->cancel()`: on any thread, possibly before `start`
+/// or after the task has ended.
+template <class Run>
+asio::awaitable<void> await_stoppable(std::shared_ptr<Run> run, std::stop_token stop)
+{
+    const asio::any_io_executor executor = co_await asio::this_coro::executor;
+    const auto lifetime = context_lifetime::of(executor.context());
+    const std::stop_callback on_stop(std::move(stop), [&] {
+        // Pinning fails if the context is ending, which ends the task anyway.
+        if (lifetime->pin()) {
+            run->cancel();
+            lifetime->unpin();
+        }
+    });
+    co_await await_run(run);
+}
+
+/// Runs a worker, a relay or the like, which `stop` or any type of cancellation stops.
 template <class Run>
 asio::awaitable<void> await_run(std::shared_ptr<Run> run, std::stop_token stop)
 {
     // Otherwise, a coroutine started by co_spawn ignores every type but `terminal`.
     co_await asio::this_coro::reset_cancellation_state(asio::enable_total_cancellation());
-    const asio::any_io_executor executor = co_await asio::this_coro::executor;
-    const auto lifetime = context_lifetime::of(executor.context());
-    std::atomic<bool> is_stopped = false;
-    const auto stop_once = [&] {
-        // Pinning fails if the context is ending, which ends the task anyway.
-        if (!is_stopped.exchange(true) && lifetime->pin()) {
-            run->cancel();
-            lifetime->unpin();
-        }
-    };
-    const std::stop_callback on_own_stop(std::move(stop), stop_once);
-    const std::stop_callback on_task_stop(stop_token_of(executor), stop_once);
-    co_await await_run(run);
+    co_await await_stoppable(std::move(run), std::move(stop));
 }
 
 /// Runs an operation for a caller that is not a coroutine; calls `on_done(failure)` on `executor`,

@@ -68,9 +68,6 @@ bool decision::try_again_after(const std::exception_ptr& failure)
     if (!outlasts(failure) || engine_.is_close_requested()) {
         return false;
     }
-    if (state_ == state::awaited && task_stop_.stop_requested()) {
-        cancel_wait();
-    }
     if (state_ != state::awaited && can_pile_up()) {
         const steady_time now = engine_.steady_now();
         unawaited_since_ = unawaited_since_.value_or(now);

@@ -10,7 +10,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <stop_token>
 #include <string>
 #include <type_traits>
 #include <utility>
@@ -45,7 +44,6 @@ public:
                     }
                 });
             }
-            task_stop_ = stop_token_of(asio::get_associated_executor(handler));
             // The handler owns this object.
             caller_.set(std::move(handler),
                         [this] { change_state(state::awaited, state::unawaited); });
@@ -98,7 +96,6 @@ private:
     engine& engine_;
     std::atomic<state> state_ = state::unawaited;
     caller caller_;              ///< set before the state is `awaited`
-    std::stop_token task_stop_;  ///< set before the state is `awaited`
     std::exception_ptr failure_; ///< set before the state is `ended`
 
     // These need no lock: only `on_complete` uses them after the start, one call at a time.

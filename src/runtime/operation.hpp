@@ -12,7 +12,6 @@
 #include <exception>
 #include <functional>
 #include <memory>
-#include <stop_token>
 #include <type_traits>
 #include <utility>
 
@@ -54,18 +53,6 @@ public:
     void set_listener(std::shared_ptr<completion_listener> listener) noexcept
     {
         listener_ = std::move(listener);
-    }
-
-    /// Makes a stop request cancel the operation, once it is awaited.
-    void set_stop_token(std::stop_token stop) noexcept { stop_ = std::move(stop); }
-
-    /// Calls `cancel` when the operation's stop token is triggered. Call it after `set_caller`.
-    template <class Cancel>
-    void watch_stop_token(const Cancel& cancel) noexcept
-    {
-        if (stop_.stop_possible()) {
-            on_stop_ = std::make_unique<std::stop_callback<std::function<void()>>>(stop_, cancel);
-        }
     }
 
     /// Lets the operation run although the database is being closed; see `engine_hold`.
@@ -125,8 +112,6 @@ public:
 private:
     caller caller_;
     std::shared_ptr<completion_listener> listener_;
-    std::stop_token stop_;
-    std::unique_ptr<std::stop_callback<std::function<void()>>> on_stop_;
     bool is_allowed_while_closing_ = false;
     std::atomic<bool> cancel_requested_ = false;
     bool is_complete_ = false;

@@ -6,18 +6,11 @@
 
 namespace skein::runtime {
 
-wait_attempts::wait_attempts(std::shared_ptr<engine> database, timeout limit, std::stop_token stop)
-    : engine_(std::move(database)), limit_(limit), stop_(std::move(stop)),
+wait_attempts::wait_attempts(std::shared_ptr<engine> database, timeout limit)
+    : engine_(std::move(database)), limit_(limit),
       began_at_(limit.limit && !limit.is_immediate() ? engine_->steady_now() : steady_time()),
       time_left_(limit)
 {
-}
-
-void wait_attempts::make_stoppable(operation& op) const noexcept
-{
-    if (!limit_.is_immediate()) {
-        op.set_stop_token(stop_);
-    }
 }
 
 asio::awaitable<bool> wait_attempts::pause_after(std::exception_ptr failure)
@@ -30,7 +23,6 @@ asio::awaitable<bool> wait_attempts::pause_after(std::exception_ptr failure)
         const std::shared_ptr<operation> pause =
             engine_->make_pause({std::min(length, time_left_.limit.value_or(length))},
                                 "a waiting call is trying again: " + one_line_of(failure));
-        make_stoppable(*pause);
         co_await await_operation(engine_, pause);
     }
     const bool has_time = update_time_left();

@@ -3,6 +3,7 @@
 #include "runtime/engine.hpp"
 #include "runtime/errors.hpp"
 #include "runtime/standing_clock.hpp"
+#include "runtime/task_strand.hpp"
 #include "worker/due_schedules.hpp"
 #include "worker/job_source.hpp"
 #include "worker/message_source.hpp"
@@ -67,7 +68,7 @@ asio::awaitable<void> run_until_stopped(std::shared_ptr<task_source> source, run
                                         std::stop_token stop)
 {
     const asio::any_io_executor executor = co_await asio::this_coro::executor;
-    const auto run = std::make_shared<worker_run>(runtime::without_stop_token(executor),
+    const auto run = std::make_shared<worker_run>(runtime::without_task_strand(executor),
                                                   std::move(source), settings);
     co_await runtime::await_run(run, std::move(stop));
 }
@@ -113,7 +114,7 @@ asio::awaitable<testing::drain_report> run_until_empty(std::shared_ptr<task_sour
         }
     }
     const auto run =
-        std::make_shared<worker_run>(runtime::without_stop_token(executor), source, settings);
+        std::make_shared<worker_run>(runtime::without_task_strand(executor), source, settings);
     co_await runtime::await_run(run, std::stop_token());
     testing::drain_report report{run->counts(), run->failures()};
     co_return report;

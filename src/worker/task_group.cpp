@@ -2,11 +2,13 @@
 #include "runtime/await.hpp"
 #include "runtime/caller.hpp"
 #include "runtime/errors.hpp"
+#include "runtime/task_strand.hpp"
 
 #include <skein/detail/defer_errors.hpp>
 #include <skein/error.hpp>
 #include <skein/task_group.hpp>
 
+#include <atomic>
 #include <cstddef>
 #include <exception>
 #include <memory>
@@ -29,7 +31,14 @@ public:
     }
 
     void add(task_function task);
-    void request_stop() noexcept { stopper_.request_stop(); }
+
+    /// The owner's request. Only after this do tasks that were cut short count as a success.
+    void request_stop() noexcept
+    {
+        has_owner_stopped_ = true;
+        stop_tasks();
+    }
+    void stop_tasks() noexcept { stopper_.request_stop(); }
 
     /// Starts the queued tasks on `executor`, unless the group already has one. The group uses it
     /// for as long as the caller keeps it alive.
@@ -38,7 +47,7 @@ public:
     // For `runtime::await_run`.
 
     void start(std::unique_ptr<runtime::caller> waiter);
-    void cancel() noexcept { request_stop(); }
+    void cancel() noexcept;
 
 private:
     void begin(const asio::any_io_executor& executor, task_function task);
@@ -48,12 +57,14 @@ private:
 
     const shared_executor own_executor_;
     std::stop_source stopper_;
+    std::atomic<bool> has_owner_stopped_ = false;
     std::mutex mutex_; ///< guards the members below
     std::weak_ptr<const asio::any_io_executor> executor_;
     std::vector<task_function> unstarted_; ///< queued while there is no executor
     std::size_t running_ = 0;
     std::exception_ptr failure_; ///< the first failure
     std::unique_ptr<runtime::caller> joining_;
+    bool is_join_cancelled_ = false;
 };
 
 namespace {
@@ -103,7 +114,7 @@ void running_tasks::borrow(const shared_executor& executor)
 void running_tasks::begin(const asio::any_io_executor& executor, task_function task)
 {
     try {
-        asio::co_spawn(runtime::with_stop_token(executor, stopper_.get_token()),
+        asio::co_spawn(runtime::make_task_strand(executor),
                        run_task(std::move(task), stopper_.get_token()),
                        [tasks = shared_from_this()](std::exception_ptr failure) {
                            tasks->on_ended(std::move(failure));
@@ -123,7 +134,7 @@ void running_tasks::on_ended(std::exception_ptr failure)
                 failure_ = std::move(failure);
             }
         }
-        request_stop(); // outside the lock, because it calls user code
+        stop_tasks(); // outside the lock, because it calls user code
     }
     std::unique_ptr<runtime::caller> joining;
     std::exception_ptr first;
@@ -145,7 +156,10 @@ void running_tasks::on_ended(std::exception_ptr failure)
 std::exception_ptr running_tasks::end_join() noexcept
 {
     executor_ = own_executor_;
-    return std::exchange(failure_, nullptr);
+    const bool is_aborted = std::exchange(is_join_cancelled_, false) ||
+                            (stopper_.stop_requested() && !has_owner_stopped_);
+    return is_aborted && !failure_ ? runtime::cancelled_failure()
+                                   : std::exchange(failure_, nullptr);
 }
 
 /// Whether a task ended only because it was asked to stop.
@@ -173,6 +187,18 @@ void running_tasks::start(std::unique_ptr<runtime::caller> waiter)
     waiter->resume(std::move(failure));
 }
 
+void running_tasks::cancel() noexcept
+{
+    {
+        const std::lock_guard lock(mutex_);
+        if (!joining_) {
+            return; // all tasks have ended, and the join is about to return
+        }
+        is_join_cancelled_ = true;
+    }
+    stop_tasks();
+}
+
 } // namespace skein::worker
 
 namespace skein::inline v1_0 {
@@ -186,8 +212,6 @@ asio::awaitable<void> wait_for_all(std::shared_ptr<worker::running_tasks> tasks)
     const asio::any_io_executor current = co_await asio::this_coro::executor;
     const auto executor = std::make_shared<const asio::any_io_executor>(current);
     tasks->borrow(executor);
-    const std::stop_callback on_outer_stop(runtime::stop_token_of(current),
-                                           [&tasks] { tasks->request_stop(); });
     co_await runtime::await_run(tasks);
 }
 
@@ -203,7 +227,7 @@ task_group::task_group(asio::any_io_executor executor)
 
 task_group::~task_group()
 {
-    tasks_->request_stop();
+    tasks_->stop_tasks();
 }
 
 void task_group::add(worker::task_function task)

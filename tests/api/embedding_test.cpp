@@ -210,12 +210,11 @@ TEST_F(LoopBesideALock, LockWaitOfAStepDoesNotCountTowardTheTimeLimit)
 
 TEST_F(LoopBesideALock, StopsWaitingForAnAckThatIsStillCommitted)
 {
-    task_group tasks;
-    tasks.start([&](const std::stop_token&) { return support::detail::drop_result(held_.ack()); });
-    auto joined = db_.launch(tasks.join());
-    tasks.request_stop();
-    db_.pass(6s, 100ms);
-    EXPECT_NO_THROW(joined.result());
+    std::stop_source stopper;
+    auto acking = db_.launch(until(stopper.get_token(), held_.ack()));
+    stopper.request_stop();
+    db_.settle();
+    EXPECT_EQ(acking.result(), std::nullopt);
     unlock_after(1min);
     EXPECT_TRUE(is_acknowledged());
 }

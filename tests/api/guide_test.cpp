@@ -342,9 +342,9 @@ TEST(Guide, OnboardingWaitsThreeDaysOnlyForAUserWhoDoesNotConfirm)
     EXPECT_EQ(skein::sync_wait(skein::testing::drain(signups, onboard)).finished, 1U);
 }
 
-asio::awaitable<void> deliver_until_stopped(skein::queue emails)
+asio::awaitable<void> deliver_until_stopped(skein::queue emails, std::stop_token stop)
 {
-    co_await skein::run(emails, deliver, {.concurrency = 8}); // awaits deliver(email) for each job
+    co_await skein::run(emails, deliver, {.concurrency = 8}, stop); // calls deliver for each job
 }
 
 TEST(Guide, RunsAWorkerOnTheUsersExecutorUntilItsGroupStops)
@@ -354,7 +354,7 @@ TEST(Guide, RunsAWorkerOnTheUsersExecutorUntilItsGroupStops)
     asio::io_context io;
     const skein::database db{io.get_executor(), file}; // the strand runs on your io_context
     skein::task_group tasks(io.get_executor());
-    tasks.start([&](const std::stop_token&) { return deliver_until_stopped(db.queue("emails")); });
+    tasks.start([&](auto stop) { return deliver_until_stopped(db.queue("emails"), stop); });
     io.poll();
     EXPECT_FALSE(io.stopped());
     tasks.request_stop();

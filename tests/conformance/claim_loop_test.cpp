@@ -37,18 +37,17 @@ protected:
         }
     }
 
-    /// Expects the operation to wait in a task group until that is stopped.
+    /// Expects the operation to wait until a stop is requested.
     template <class Result>
     void expect_end_at_stop(asio::awaitable<Result> wait)
     {
-        task_group tasks;
-        tasks.start(
-            [&](const std::stop_token&) { return support::detail::drop_result(std::move(wait)); });
-        auto joined = db_.launch(tasks.join());
-        EXPECT_FALSE(joined.is_done());
-        tasks.request_stop();
+        std::stop_source stopper;
+        auto waiting =
+            db_.launch(until(stopper.get_token(), support::detail::drop_result(std::move(wait))));
+        EXPECT_FALSE(waiting.is_done());
+        stopper.request_stop();
         db_.settle();
-        EXPECT_NO_THROW(joined.result());
+        EXPECT_FALSE(waiting.result());
     }
 
     const transport groups_ = db_.database().transport();
@@ -204,14 +203,14 @@ TEST_F(ClaimLoop, SeesAnErrorThroughARaceWithATimer)
     EXPECT_THROW(claimed.value(), error);
 }
 
-TEST_F(ClaimLoop, EndsEveryWaitWhenItsTaskGroupStops)
+TEST_F(ClaimLoop, EndsAnyWaitAtAStop)
 {
     const database& db = db_.database();
     expect_end_at_stop(queue_.claim());
     expect_end_at_stop(queue_.claim_many_within(1h, 2));
     expect_end_at_stop(groups_.claim());
-    expect_end_at_stop(db.scheduler().run());
-    expect_end_at_stop(db.maintain());
+    asio::steady_timer never(db_.context(), asio::steady_timer::time_point::max());
+    expect_end_at_stop(never.async_wait(asio::use_awaitable));
     expect_end_at_stop(db_.run(db.stream("t").consumer("c")).next());
     expect_end_at_stop(db_.run(db.channel("c").listen()).next());
 
@@ -228,33 +227,96 @@ TEST_F(ClaimLoop, EndsEveryWaitWhenItsTaskGroupStops)
     expect_end_at_stop(db.results().wait(ids[0]));
     expect_end_at_stop(db.results().wait_many(ids));
     task_group inner;
-    inner.start([&](const std::stop_token&) { return hourly.take(); });
+    inner.start([&](std::stop_token stop) {
+        return support::detail::drop_result(until(std::move(stop), hourly.take()));
+    });
     expect_end_at_stop(inner.join());
 }
 
-TEST_F(ClaimLoop, KeepsTheAttemptOfAJobWhoseWaitTheStopEnds)
+TEST_F(ClaimLoop, LosesNoJobToAStopAtAnyStageOfItsClaim)
 {
-    db_.run(queue_.replace_settings({.max_jobs = 1}));
-    enqueue("1", {.max_attempts = 1});
-    const auto forward = [this]() -> asio::awaitable<void> {
-        const job held = co_await queue_.claim();
-        co_await queue_.enqueue(held.payload());
-    };
-    expect_end_at_stop(forward());
-    EXPECT_THAT(serve(), ElementsAre("1"));
+    const std::int64_t id = enqueue("1", {.max_attempts = 1});
+    for (int handlers = 1;; ++handlers) {
+        std::stop_source stopper;
+        auto claiming = db_.start(until(stopper.get_token(), queue_.claim()));
+        db_.poll(handlers);
+        stopper.request_stop();
+        db_.settle();
+        if (std::optional<job> claimed = claiming.result()) {
+            EXPECT_TRUE(db_.run(claimed->ack()));
+            break;
+        }
+        ASSERT_EQ(state_of(id), "pending") << handlers;
+    }
 }
 
-TEST_F(ClaimLoop, StillChargesTheJobsThatItDrainsAfterAStop)
+TEST_F(ClaimLoop, FinishesItsJobAfterAStopAndClaimsNoFurtherOne)
 {
-    const std::int64_t id = enqueue();
+    const std::array ids{enqueue(), enqueue()};
+    const auto loop = [this](std::stop_token stop, task_group* tasks) -> asio::awaitable<void> {
+        while (auto held = co_await until(stop, queue_.claim())) {
+            tasks->request_stop();
+            const lock_guard guard = co_await db_.database().lock("l").acquire();
+            co_await db_.database().rate_limit("r", paced(1, 1h)).take();
+            co_await until(stop, held->ack());
+        }
+    };
     task_group tasks;
-    tasks.request_stop();
-    tasks.start([this](std::stop_token) -> asio::awaitable<void> {
-        const std::optional<job> held = co_await queue_.try_claim();
-        std::ignore = held.value().payload();
-    });
+    tasks.start([&](std::stop_token stop) { return loop(std::move(stop), &tasks); });
     db_.run(tasks.join());
-    EXPECT_EQ(state_of(id), "scheduled");
+    EXPECT_EQ(state_of(ids[0]), "gone");
+    EXPECT_EQ(state_of(ids[1]), "pending");
+}
+
+TEST_F(ClaimLoop, FinishesAllPartsOfAJobThatFansOutDespiteAStop)
+{
+    const rate_limit limit = db_.database().rate_limit("r", paced(1, 1s));
+    int parts = 0;
+    const auto do_part = [&](std::stop_token /*stop*/) -> asio::awaitable<void> {
+        co_await limit.take();
+        ++parts;
+    };
+    task_group tasks;
+    tasks.start([&](std::stop_token /*stop*/) -> asio::awaitable<void> {
+        task_group inner;
+        for (int part = 0; part != 10; ++part) {
+            inner.start(do_part);
+        }
+        co_await inner.join();
+    });
+    auto joined = db_.launch(tasks.join());
+    tasks.request_stop();
+    db_.pass(10s, 1s);
+    joined.result();
+    EXPECT_EQ(parts, 10);
+}
+
+TEST_F(ClaimLoop, KeepsTheAttemptOfAnInterruptedJobOnlyIfItReleasesTheJob)
+{
+    const std::array ids{enqueue("1", {.max_attempts = 1}), enqueue("2", {.max_attempts = 1})};
+    job released = claim();
+    job dropped = claim();
+    const auto work = [this](job* held) -> asio::awaitable<void> {
+        std::ignore = held->payload();
+        co_await groups_.claim();
+    };
+    expect_end_at_stop(work(&released));
+    expect_end_at_stop(work(&dropped));
+    std::ignore = released.release();
+    dropped = job();
+    EXPECT_EQ(state_of(ids[0]), "pending");
+    EXPECT_EQ(state_of(ids[1]), "dead: it was dropped before it was settled");
+}
+
+TEST_F(ClaimLoop, SeesErrorsAndOuterCancellationsThroughUntil)
+{
+    std::stop_source stopper;
+    auto cancelled = db_.launch(until(stopper.get_token(), queue_.claim()));
+    auto closed = db_.launch(until(stopper.get_token(), groups_.claim()));
+    cancelled.cancel();
+    db_.run(db_.database().close());
+    EXPECT_EQ(cancelled.error(), support::operation_aborted);
+    EXPECT_EQ(closed.error(), errc::closed);
 }
 
 TEST_F(ClaimLoop, HasTheUnawaitedDecisionOfAHandlerWrittenBeforeItsWorkerGoesOn)

@@ -111,20 +111,20 @@ asio::awaitable<void> claim_loops::run_until_stopped(loop* self)
         tasks.request_stop();
     });
     if (self->method == stop_method::task_group) {
-        tasks.start([this, self](const std::stop_token& /*unused*/) { return run_loop(self); });
+        tasks.start([this, self](std::stop_token stop) { return run_loop(self, std::move(stop)); });
         co_await tasks.join();
     } else if (self->method == stop_method::race) {
         asio_error_code woken;
-        auto race =
-            run_loop(self) || rival.async_wait(asio::redirect_error(asio::use_awaitable, woken));
+        auto race = run_loop(self, {}) ||
+                    rival.async_wait(asio::redirect_error(asio::use_awaitable, woken));
         co_await std::move(race);
     } else {
-        co_await run_loop(self);
+        co_await run_loop(self, {});
     }
 }
 
 /// Neither a locked file nor an absent server may reach the loop as an error.
-asio::awaitable<void> claim_loops::run_loop(loop* self)
+asio::awaitable<void> claim_loops::run_loop(loop* self, std::stop_token stop)
 {
     const queue jobs = queue_of_loops(*self->host);
     const transport messages = transport_of_loops(*self->host);
@@ -133,8 +133,8 @@ asio::awaitable<void> claim_loops::run_loop(loop* self)
         try {
             auto rest = self->host->sleep(std::exchange(pause, 0s));
             co_await std::move(rest);
-            auto turn =
-                self->takes_messages ? handle_next(self, messages) : handle_next(self, jobs);
+            auto turn = self->takes_messages ? handle_next(self, messages, stop)
+                                             : handle_next(self, jobs, stop);
             co_await std::move(turn);
         } catch (const loop_failure&) { // NOLINT(bugprone-empty-catch): the loop goes on
         } catch (const error& failure) {
@@ -150,10 +150,17 @@ asio::awaitable<void> claim_loops::run_loop(loop* self)
 }
 
 template <class Source>
-asio::awaitable<void> claim_loops::handle_next(loop* self, Source source)
+asio::awaitable<void> claim_loops::handle_next(loop* self, Source source, std::stop_token stop)
 {
     world& chance = stage_.surroundings;
-    auto held = co_await source.claim();
+    auto claiming =
+        stop.stop_possible() ? until(stop, source.claim()) : source.claim_within(forever);
+    auto claimed = co_await std::move(claiming);
+    if (!claimed) {
+        self->has_ended = true;
+        co_return;
+    }
+    auto& held = *claimed;
     std::ignore = held.payload();
     auto is_begun = self->host->sleep(0s); // like any call, this throws in a cancelled coroutine
     co_await std::move(is_begun);
@@ -171,7 +178,11 @@ asio::awaitable<void> claim_loops::handle_next(loop* self, Source source)
     }
     chance.note(name, "is finished");
     record.is_finished = true;
-    co_await held.ack();
+    if (stop.stop_possible()) {
+        co_await until(stop, held.ack());
+    } else {
+        co_await held.ack();
+    }
 }
 
 claim_loops::item& claim_loops::begin(const std::string& name, const process& host)

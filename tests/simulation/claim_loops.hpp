@@ -3,6 +3,7 @@
 #include "simulation/scenario.hpp"
 
 #include <skein/task_group.hpp>
+#include <skein/until.hpp>
 
 #include <cstddef>
 #include <list>
@@ -54,9 +55,10 @@ private:
     [[nodiscard]] asio::awaitable<void> produce(process* host);
     [[nodiscard]] asio::awaitable<void> stop(loop* target);
     [[nodiscard]] asio::awaitable<void> run_until_stopped(loop* self);
-    [[nodiscard]] asio::awaitable<void> run_loop(loop* self);
+    [[nodiscard]] asio::awaitable<void> run_loop(loop* self, std::stop_token stop);
     template <class Source>
-    [[nodiscard]] asio::awaitable<void> handle_next(loop* self, Source source);
+    [[nodiscard]] asio::awaitable<void> handle_next(loop* self, Source source,
+                                                    std::stop_token stop);
     [[nodiscard]] item& begin(const std::string& name, const process& host);
     void on_event(const process& host, const std::string& name, const std::string& what);
 

@@ -10,6 +10,7 @@
 #include <skein/stream.hpp>
 #include <skein/sync_wait.hpp>
 #include <skein/task_group.hpp>
+#include <skein/until.hpp>
 #include <skein/worker.hpp>
 
 #include <SQLiteCpp/SQLiteCpp.h>

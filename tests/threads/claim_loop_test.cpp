@@ -12,6 +12,7 @@
 
 #include <atomic>
 #include <functional>
+#include <future>
 #include <list>
 #include <thread>
 #include <tuple>
@@ -37,8 +38,8 @@ public:
     std::size_t run()
     {
         for (int count = 0; count != 2; ++count) {
-            start([this] { return loop(db_.queue("q")); });
-            start([this] { return loop(db_.transport()); });
+            start([this](std::stop_token token) { return loop(db_.queue("q"), token); });
+            start([this](std::stop_token token) { return loop(db_.transport(), token); });
         }
         asio::co_spawn(io_, tasks_.join(), asio::detached);
         std::thread second([this] { io_.run(); });
@@ -57,18 +58,18 @@ private:
         asio_error_code woken;
     };
 
-    void start(const std::function<asio::awaitable<void>()>& make_loop)
+    void start(const std::function<asio::awaitable<void>(std::stop_token)>& make_loop)
     {
         using namespace asio::experimental::awaitable_operators;
         stoppable& added = loops_.emplace_back(io_);
         if (method_ == loop_stop::task_group) {
-            tasks_.start([make_loop](const std::stop_token&) { return make_loop(); });
+            tasks_.start(make_loop);
         } else if (method_ == loop_stop::race) {
             auto rival =
                 added.rival.async_wait(asio::redirect_error(asio::use_awaitable, added.woken));
-            asio::co_spawn(added.strand, make_loop() || std::move(rival), asio::detached);
+            asio::co_spawn(added.strand, make_loop({}) || std::move(rival), asio::detached);
         } else {
-            asio::co_spawn(added.strand, make_loop(),
+            asio::co_spawn(added.strand, make_loop({}),
                            asio::bind_cancellation_slot(added.signal.slot(), asio::detached));
         }
     }
@@ -90,10 +91,16 @@ private:
     }
 
     template <class Source>
-    asio::awaitable<void> loop(Source source)
+    asio::awaitable<void> loop(Source source, std::stop_token token)
     {
         while (true) {
-            auto held = co_await source.claim();
+            auto claiming =
+                token.stop_possible() ? until(token, source.claim()) : source.claim_within(forever);
+            auto claimed = co_await std::move(claiming);
+            if (!claimed) {
+                break;
+            }
+            auto& held = *claimed;
             std::ignore = held.payload();
             co_await asio::post(asio::use_awaitable);
             if (++finished_ == 10) {
@@ -152,6 +159,40 @@ TEST_F(StoppedLoops, LoseNothingToTheStopOfATaskGroup)
 TEST_F(StoppedLoops, LoseNothingToClosing)
 {
     expect_clean_stops(loop_stop::close);
+}
+
+/// Loops that are not tasks, and have no strand.
+TEST_F(StoppedLoops, EndOnAnyExecutorWhenAnotherThreadRequestsTheStop)
+{
+    const auto loop = [](queue source, std::stop_token stop) -> asio::awaitable<void> {
+        while (auto held = co_await until(stop, source.claim())) {
+            std::ignore = held->payload();
+            co_await source.enqueue("1");
+            co_await until(stop, held->ack());
+        }
+    };
+    sync_wait(jobs_.enqueue("1"));
+    asio::thread_pool pool(4);
+    for (int round = 0; round != 50; ++round) {
+        std::stop_source stopper;
+        std::vector<std::future<void>> ends;
+        while (ends.size() != 4) {
+            ends.push_back(
+                asio::co_spawn(pool, loop(jobs_, stopper.get_token()), asio::use_future));
+        }
+        for (int count = 0; count != round % 5; ++count) {
+            sync_wait(jobs_.counts());
+        }
+        stopper.request_stop();
+        for (std::future<void>& end : ends) {
+            end.get();
+        }
+    }
+    pool.join();
+    while (sync_wait(jobs_.counts()).processing != 0) {
+        std::this_thread::yield(); // the last acks need not have been awaited
+    }
+    EXPECT_EQ(sync_wait(jobs_.counts()).pending, 1U);
 }
 
 asio::awaitable<void> hold_job_and_stop(queue source, asio::io_context* io)

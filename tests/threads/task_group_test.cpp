@@ -4,6 +4,7 @@
 #include "support/test_storage.hpp"
 
 #include <atomic>
+#include <barrier>
 #include <memory>
 #include <stdexcept>
 #include <stop_token>
@@ -11,6 +12,7 @@
 #include <string_view>
 #include <system_error>
 #include <thread>
+#include <vector>
 
 namespace {
 
@@ -137,7 +139,7 @@ TEST_F(TaskGroup, ExceptionBeforeATaskBeginsIsAFailure)
     EXPECT_EQ(joining.error(), errc::invalid_argument);
 }
 
-TEST_F(TaskGroup, IsStoppedByACancellationAndStillWaitsForAll)
+TEST_F(TaskGroup, CancelledJoinStopsItsTasksWaitsForThemAndThrows)
 {
     for (const auto type : {asio::cancellation_type::terminal, asio::cancellation_type::partial,
                             asio::cancellation_type::total}) {
@@ -152,8 +154,30 @@ TEST_F(TaskGroup, IsStoppedByACancellationAndStillWaitsForAll)
         held.open();
         db_.settle();
         ASSERT_TRUE(joining.is_done());
-        EXPECT_EQ(failure_of(joining), "none");
+        EXPECT_EQ(joining.error(), support::operation_aborted);
     }
+}
+
+TEST_F(TaskGroup, ReportsNoSuccessAfterAStopThatItsOwnerHasNotRequested)
+{
+    task_group tasks;
+    tasks.start([](std::stop_token) { return fail("the first"); });
+    auto failing = join(tasks);
+    EXPECT_EQ(failure_of(failing), "the first");
+    start_worker(tasks);
+    EXPECT_EQ(join(tasks).error(), support::operation_aborted);
+}
+
+TEST_F(TaskGroup, StopEndsNoWaitThatIgnoresItsToken)
+{
+    task_group tasks;
+    tasks.start([this](std::stop_token) { return support::detail::drop_result(queue_.claim()); });
+    auto joining = join(tasks);
+    tasks.request_stop();
+    db_.settle();
+    EXPECT_FALSE(joining.is_done());
+    enqueue();
+    EXPECT_EQ(failure_of(joining), "none");
 }
 
 TEST_F(TaskGroup, InterruptionAfterAStopIsNotAFailure)
@@ -301,6 +325,66 @@ TEST(TaskGroupThreads, JoinAllTasksWhateverHappens)
         EXPECT_EQ(running, 0) << round;
     }
     pool.join();
+}
+
+/// Runs a task on four threads.
+template <class Task>
+void run_on_four_threads(Task task)
+{
+    asio::io_context io;
+    task_group tasks;
+    tasks.start(std::move(task));
+    auto joining = asio::co_spawn(io, tasks.join(), asio::use_future);
+    std::vector<std::jthread> threads;
+    while (threads.size() != 4) {
+        threads.emplace_back([&] { io.run(); });
+    }
+    joining.get();
+}
+
+TEST(TaskGroupThreads, TaskRunsOnAStrand)
+{
+    std::atomic<int> running = 0;
+    std::atomic<bool> has_overlapped = false;
+    run_on_four_threads([&](std::stop_token) -> asio::awaitable<void> {
+        const asio::any_io_executor executor = co_await asio::this_coro::executor;
+        for (int count = 0; count != 2000; ++count) {
+            asio::post(executor, [&] {
+                has_overlapped = ++running != 1 || has_overlapped;
+                std::this_thread::yield();
+                --running;
+            });
+        }
+    });
+    EXPECT_FALSE(has_overlapped);
+}
+
+/// Two handlers or tasks block their threads until both have begun.
+TEST(TaskGroupThreads, HandlersAndInnerTasksOfATaskRunInParallel)
+{
+    const support::test_storage storage;
+    const database db = storage.open({.durability = durability::off});
+    sync_wait(db.queue("q").enqueue("1"));
+    sync_wait(db.queue("q").enqueue("2"));
+    std::barrier both(2);
+    std::stop_source stopper;
+    const auto handler = [&](job&) -> asio::awaitable<void> {
+        both.arrive_and_wait();
+        stopper.request_stop();
+        co_return;
+    };
+    const auto inner_task = [&](std::stop_token) -> asio::awaitable<void> {
+        co_await asio::post(asio::use_awaitable); // until then, it runs inside `join`
+        both.arrive_and_wait();
+    };
+    run_on_four_threads([&](std::stop_token stop) -> asio::awaitable<void> {
+        co_await skein::run(db.queue("q"), handler, {.concurrency = 2}, stopper.get_token());
+        task_group inner;
+        inner.start(inner_task);
+        inner.start(inner_task);
+        co_await until(stop, inner.join());
+    });
+    EXPECT_EQ(sync_wait(db.queue("q").counts()).live(), 0U);
 }
 
 } // namespace

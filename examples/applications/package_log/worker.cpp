@@ -16,7 +16,7 @@
 
 #include <chrono>
 #include <csignal>
-#include <exception>
+#include <stop_token>
 
 namespace package_log {
 namespace {
@@ -56,42 +56,30 @@ asio::awaitable<void> process_one(skein::database db, skein::message message, st
     co_await db.transaction(finish);
 }
 
-asio::awaitable<void> work(skein::database db, std::string worker)
+asio::awaitable<void> work(skein::database db, std::string worker, std::stop_token stop)
 {
     const skein::transport events = db.transport(queue_options);
-    for (;;) {
+    while (auto message = co_await skein::until(stop, events.claim(worker))) {
         try {
-            skein::message message = co_await events.claim(worker);
-            co_await process_one(db, std::move(message), worker);
+            co_await process_one(db, std::move(*message), worker);
         } catch (const skein::error& failure) {
             if (!failure.is_retryable()) {
                 throw;
             }
-            // The file was locked for too long, or the server was away. A message comes back.
+            // The file was locked for too long, or the server was away. The message comes back.
         }
     }
 }
 
-/// The database is closed to stop a worker.
-void stop_when_closed(std::exception_ptr end)
-{
-    try {
-        rethrow(end);
-    } catch (const skein::error& failure) {
-        if (failure.code() != skein::errc::closed) {
-            throw;
-        }
-    }
-}
-
-asio::awaitable<void> start(skein::database db, std::string worker)
+asio::awaitable<void> sign_in_and_work(skein::database db, std::string worker,
+                                       skein::task_group& loops)
 {
     const auto sign_in = [&](skein::transaction& tx) { ledger::sign_in(tx, worker); };
     co_await db.transaction(sign_in);
-    const auto executor = co_await asio::this_coro::executor;
     for (int i = 0; i < coroutines; ++i) {
-        asio::co_spawn(executor, work(db, worker), stop_when_closed);
+        loops.start([&](std::stop_token stop) { return work(db, worker, stop); });
     }
+    co_await loops.join();
 }
 
 } // namespace
@@ -104,13 +92,10 @@ void run_worker(const std::string& database, const std::string& name)
 
     std::signal(SIGINT, SIG_IGN); // goes to all processes of the terminal; the parent decides
     std::signal(SIGHUP, SIG_IGN);
+    skein::task_group loops;
     asio::signal_set signals(context, SIGTERM);
-    signals.async_wait([&](asio::error_code failure, int) {
-        if (!failure) {
-            asio::co_spawn(context, db.close(), rethrow);
-        }
-    });
-    asio::co_spawn(context, start(db, name), stop_when_closed);
+    signals.async_wait([&](asio::error_code, int) { loops.request_stop(); });
+    asio::co_spawn(context, sign_in_and_work(db, name, loops), rethrow);
     context.run();
 }
 

@@ -190,8 +190,7 @@ void step_call::note_progress(bool has_ended, std::optional<std::string> value)
 
 bool step_call::is_stopping() const
 {
-    return lease->task_stop.stop_requested() ||
-           (lease->handler.has_worker && *lease->handler.is_worker_stopping);
+    return lease->handler.has_worker && *lease->handler.is_worker_stopping;
 }
 
 // ---- Failures from which the handler goes on ----------------------------------------------------

@@ -53,7 +53,7 @@ public:
     /// Like `note_stored`, but also resets the attempts if the step is new, as the engine has.
     void note_progress(bool has_ended, std::optional<std::string> value = {});
 
-    /// Whether the worker, or the task group of the claim, has been asked to stop.
+    /// Whether the job has a worker, and that worker has been asked to stop.
     [[nodiscard]] bool is_stopping() const;
 
     /// Ends the claim in this wait. `time_left` is in microseconds.

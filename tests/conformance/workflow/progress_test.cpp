@@ -12,6 +12,7 @@ using namespace skein;
 using ::testing::Contains;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
+using ::testing::IsEmpty;
 
 class WorkflowAttempts : public conformance::workflow_fixture {
 protected:
@@ -112,21 +113,18 @@ TEST_F(WorkflowAttempts, StoppingWorkerGivesTheJobBackBeforeItsNextStep)
     EXPECT_EQ(work(), one_finished);
 }
 
-TEST_F(WorkflowAttempts, StoppingClaimLoopGivesTheJobBackBeforeItsNextStep)
+TEST_F(WorkflowAttempts, StoppedClaimLoopCanReleaseAJobInTheMiddleOfAStep)
 {
     const std::int64_t id = enqueue("1", {.max_attempts = 1});
-    task_group tasks;
-    tasks.start([&](std::stop_token /*stop*/) -> asio::awaitable<void> {
-        job held = co_await queue_.claim();
-        co_await two_steps(&held);
-    });
-    auto joined = db_.launch(tasks.join());
-    tasks.request_stop();
-    gate_.open();
+    job held = claim();
+    std::stop_source stopper;
+    auto working = db_.launch(until(stopper.get_token(), two_steps(&held)));
+    stopper.request_stop();
     db_.settle();
-    joined.result();
+    EXPECT_FALSE(working.result());
+    EXPECT_TRUE(db_.run(held.release()));
     EXPECT_EQ(state_of(id), "pending");
-    EXPECT_THAT(steps_of(id), ElementsAre("function first"));
+    EXPECT_THAT(steps_of(id), IsEmpty());
 }
 
 } // namespace
