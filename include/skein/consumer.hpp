@@ -122,7 +122,7 @@ public:
     /// and the consumer commits the offset of the last returned event before each read. After a
     /// crash, the events that were returned since that commit are delivered again.
     /// Throws: `lagged` when events were removed before they were read. With automatic saving also
-    /// the error that prevents the save, such as `errc::disk_full`; the next call tries again.
+    /// an error that prevents the save and is not transient; the next call tries again.
     /// Cancellation: possible at any time, with `asio::error::operation_aborted`. Nothing is lost:
     /// an event that was not returned comes next, and is not saved.
     [[nodiscard]] asio::awaitable<stream_event> next();

@@ -81,13 +81,14 @@ enum class engine_kind {
 /// `errc::closed`, with one exception: the jobs, messages and locks that you still hold can be
 /// settled or released, and a consumer can save its offset. The connection stays open for them.
 ///
-/// **Waits and decisions outlast a locked or absent database.** Calls that wait for something
-/// (`claim`, `acquire`, `take`, `next`, `results::wait`) and final decisions (such as `job::ack`)
-/// do not throw `errc::busy`, `errc::unavailable` or `errc::outcome_unknown`. They log a warning
-/// and try again. A wait with a time limit does so until that limit, and then throws only if the
-/// server is out of reach. A decision that nobody awaits is given up after five minutes. Once the
-/// database is being closed, each decision has one last attempt. If a decision is repeated because
-/// a server's answer was lost, it may return false although it has taken effect.
+/// **Waits and decisions outlast transient errors:** a locked file, a disk that is full or fails,
+/// and a server that is out of reach, is read-only or cancels the call. Calls that wait for
+/// something (`claim`, `acquire`, `take`, `next`, `results::wait`) and final decisions (such as
+/// `job::ack`) then log a warning, and try again. A wait with a time limit does so until that
+/// limit, and throws the error of a last try that has failed, unless it is `errc::busy`. A decision
+/// that nobody awaits is given up after five minutes. Once the database is being closed, each
+/// decision has one last attempt. If a decision is repeated because a server's answer was lost, it
+/// may return false although it has taken effect.
 ///
 /// A database belongs to the process that opened it. After a fork, the child gets `errc::forked`
 /// from everything, including making a transport and closing. Dropping handles there does nothing:
@@ -117,7 +118,8 @@ enum class engine_kind {
 ///   refuses new jobs, messages and events early, so that the existing ones can still be finished
 ///   or removed; see `sqlite_options::log_size`;
 /// - `errc::damaged`: the stored data is corrupt; restore a backup, or set the file aside;
-/// - `errc::unavailable`: the server could not be reached; nothing was done;
+/// - `errc::unavailable`: the server could not be reached, or is read-only, as during a failover;
+///   nothing was done;
 /// - `errc::outcome_unknown`: the connection was lost before the server answered, or there was no
 ///   memory for the answer, so that the operation may or may not have taken effect;
 /// - `errc::schema_too_new`: a newer skein has made the tables incompatible with this version;

@@ -27,7 +27,7 @@ enum class errc {
     forked,            ///< the database was opened in the process that this one was forked from
     lagged,            ///< entries of a log were removed before they were read, see `lagged`
     lock_lost,         ///< a named lock was lost before the work under it ended
-    unavailable,       ///< the server cannot be reached, or a `ping` is late; nothing was done
+    unavailable,       ///< the server is absent or read-only, or a `ping` is late; nothing was done
     outcome_unknown,   ///< the server was lost, or fell silent, before it confirmed the commit
     lease_lost,        ///< a step or a wait was not stored, because the claim has lost its job
     queue_full,        ///< the capacity of a queue has no room for the jobs; nothing was written

@@ -39,8 +39,8 @@ class queue;
 /// outcome at once, and awaiting the call only reports it. The outcome is committed even if the
 /// call is never awaited, the coroutine is cancelled, the handle is dropped, or the database is
 /// closed. So a `catch` block can settle the job with `std::ignore = job.retry({}, error);`. A
-/// later decision does not replace it. `database` describes what happens while the database is
-/// locked or out of reach.
+/// later decision does not replace it. `database` describes what happens after a transient
+/// error.
 ///
 /// **Dropping an unsettled job** gives it back. If its payload or checkpoint was read, the attempt
 /// has failed: the job gets an error text, a warning is logged, and the job is due again after a

@@ -58,8 +58,7 @@ using message_destination = std::variant<to_dead_letters, to_group>;
 /// and awaiting the call only reports it. The outcome is committed even if the call is never
 /// awaited, the coroutine is cancelled, the handle is dropped, or the database is closed. So a
 /// `catch` block can settle the message with `std::ignore = message.nack(5s);`. A later decision
-/// does not replace it. `database` describes what happens while the database is locked or out of
-/// reach.
+/// does not replace it. `database` describes what happens after a transient error.
 ///
 /// **Dropping an unsettled message** gives it back, by the same rules as a `job`. So if its payload
 /// was read and the service is not stopping, a warning is logged, and the message is parked with

@@ -214,9 +214,9 @@ public:
     /// overtake an unexpired job that is queued between the expired ones.
     ///
     /// Returns: a job, leased to the caller from the second in which the write lock was held.
-    /// Throws: `errc::closed` when the database is closed before there is a job; `errc::disk_full`
-    /// and similar when it cannot write. That can happen even without a job: a claim creates the
-    /// tables, and turns expired jobs into dead letters.
+    /// Throws: `errc::closed` when the database is closed before there is a job, and the other
+    /// errors of `database` that are not transient. A claim may have to write even without a job:
+    /// it creates the tables, and turns expired jobs into dead letters.
     /// Cost: waiting costs no query. Waiters of one queue are served in order of arrival.
     [[nodiscard]] asio::awaitable<job> claim(claim_options options = {}) const;
     /// Short for `claim({.worker = worker})`.

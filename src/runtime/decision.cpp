@@ -59,7 +59,7 @@ void decision::on_complete(std::exception_ptr failure, caller_group& callers) no
 
 bool decision::outlasts(const std::exception_ptr& failure) const
 {
-    return is_obstacle(failure);
+    return is_transient(failure);
 }
 
 /// Starts the pause before the next attempt, unless the decision is given up.

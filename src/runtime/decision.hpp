@@ -17,8 +17,8 @@
 namespace skein::runtime {
 
 /// A write that is final once it is called, such as an ack. Unlike an operation, it begins before
-/// it is awaited, cannot be cancelled, and is repeated while the database is locked or out of
-/// reach. Repeating it must therefore be harmless.
+/// it is awaited, cannot be cancelled, and is repeated after a transient error. Repeating it must
+/// therefore be harmless.
 ///
 /// The operation that it has under way keeps it alive. A coroutine may watch it:
 ///
@@ -70,7 +70,7 @@ protected:
     /// up in a long outage.
     [[nodiscard]] virtual bool can_pile_up() const noexcept { return true; }
 
-    /// Whether to retry after this failure; by default, if the database is locked or out of reach.
+    /// Whether to retry after this failure; by default, if it is transient.
     [[nodiscard]] virtual bool outlasts(const std::exception_ptr& failure) const;
 
     /// Called once, while the last attempt still exists.

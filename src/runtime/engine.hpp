@@ -184,6 +184,7 @@ public:
     /// Throws `errc::storage_failure` if the database was opened as read-only. A loop that retries
     /// failed writes calls this first, because it would never end. `verb` names the writer.
     void require_writable(std::string_view verb) const;
+    [[nodiscard]] bool is_read_only() const noexcept { return is_read_only_; }
 
     /// The mode of this database's callback on the calling thread; `off` without one.
     [[nodiscard]] virtual callback_mode running_callback() const noexcept = 0;

@@ -184,6 +184,12 @@ bool has_result(const std::exception_ptr& failure, sqlite_result result)
     return own && (own->sqlite_code() & 0xff) == static_cast<int>(result);
 }
 
+bool has_sqlstate(const std::exception_ptr& failure, std::string_view prefix)
+{
+    const std::optional<error> own = own_error_of(failure);
+    return own && own->sqlstate().starts_with(prefix);
+}
+
 bool has_code(const std::exception_ptr& failure, errc code)
 {
     return detail::code_of(failure) == code;
@@ -250,6 +256,14 @@ bool is_disk_failure(const std::exception_ptr& failure)
                                                   has_result(failure, sqlite_result::io_error));
 }
 
+bool is_transient(const std::exception_ptr& failure)
+{
+    return is_obstacle(failure) || is_disk_failure(failure) ||
+           has_sqlstate(failure, "08") ||    // a pooler has no connection to its server
+           has_sqlstate(failure, "57014") || // an administrator or a timeout has cancelled the call
+           has_sqlstate(failure, "58030");   // the server's disk has failed
+}
+
 bool is_damage(const std::exception_ptr& failure)
 {
     return has_code(failure, errc::damaged);
@@ -257,9 +271,7 @@ bool is_damage(const std::exception_ptr& failure)
 
 bool violates_constraint(const std::exception_ptr& failure)
 {
-    const std::optional<error> own = own_error_of(failure);
-    return (own && own->sqlstate().starts_with("23")) ||
-           has_result(failure, sqlite_result::constraint);
+    return has_sqlstate(failure, "23") || has_result(failure, sqlite_result::constraint);
 }
 
 bool is_final(const std::exception_ptr& failure)

@@ -45,6 +45,9 @@ template <class Exception>
 [[nodiscard]] bool is_obstacle(const std::exception_ptr& failure);
 /// Whether the disk is full, or has failed to read or write.
 [[nodiscard]] bool is_disk_failure(const std::exception_ptr& failure);
+/// Whether the same call may succeed later, without a change of the program or its privileges.
+/// Waits and decisions outlast such a failure.
+[[nodiscard]] bool is_transient(const std::exception_ptr& failure);
 
 /// Whether it is `errc::disk_full`.
 [[nodiscard]] bool is_disk_full(const std::exception_ptr& failure);

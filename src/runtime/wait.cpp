@@ -15,7 +15,7 @@ wait_attempts::wait_attempts(std::shared_ptr<engine> database, timeout limit)
 
 asio::awaitable<bool> wait_attempts::pause_after(std::exception_ptr failure)
 {
-    if (limit_.is_immediate() || !is_obstacle(failure)) {
+    if (limit_.is_immediate() || !is_transient(failure)) {
         std::rethrow_exception(failure);
     }
     if (update_time_left()) {
@@ -26,8 +26,8 @@ asio::awaitable<bool> wait_attempts::pause_after(std::exception_ptr failure)
         co_await await_operation(engine_, pause);
     }
     const bool has_time = update_time_left();
-    if (!has_time && is_outage(failure)) {
-        std::rethrow_exception(failure); // an absent server must not look like an empty queue
+    if (!has_time && !is_busy(failure)) {
+        std::rethrow_exception(failure); // an outage must not look like an empty queue
     }
     co_return has_time;
 }

@@ -8,8 +8,7 @@
 #include <type_traits>
 #include <utility>
 
-// Calls that wait for something, such as a claim. They outlast a database that is locked or out of
-// reach.
+// Calls that wait for something, such as a claim. They outlast transient errors.
 
 namespace skein::runtime {
 
@@ -49,8 +48,8 @@ using wait_result =
     std::remove_pointer_t<decltype(std::invoke_result_t<MakeRequest&, timeout>::result)>;
 
 /// Runs `make_request(time_left)` until it succeeds, and returns `convert(result, is_cancelled)`.
-/// The result is empty if the limit has passed. `is_cancelled` tells of a cancellation that came too
-/// late to keep the operation from taking effect. `make_request` must own what it refers to.
+/// The result is empty if the limit has passed. `is_cancelled` tells of a cancellation that came
+/// too late to keep the operation from taking effect. `make_request` must own what it refers to.
 template <class MakeRequest, class Convert = whole_wait_result>
 asio::awaitable<std::invoke_result_t<Convert&, wait_result<MakeRequest>, bool>>
 await_wait(std::shared_ptr<engine> engine, timeout limit, MakeRequest make_request,

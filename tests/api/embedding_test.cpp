@@ -1,6 +1,7 @@
 // How a database shares a process with the rest of a server.
 
 #include "support/asio.hpp"
+#include "support/failing_disk.hpp"
 #include "support/manual_database.hpp"
 #include "support/plain_connection.hpp"
 #include "support/temporary_directory.hpp"
@@ -121,6 +122,30 @@ TEST(Embedding, CommitsADecisionWhenTheExecutorOfAFileIsDestroyed)
     }
     EXPECT_THAT(support::plain_connection(folder / "app.db").sql("SELECT id FROM _honker_live"),
                 IsEmpty());
+}
+
+TEST(Embedding, PlainLoopOutlastsADiskThatIsFullOrFails)
+{
+    for (const int code : {SQLITE_FULL, SQLITE_IOERR_WRITE}) {
+        support::failing_disk disk;
+        support::manual_database db;
+        const queue jobs = db.database().queue("q");
+        db.run(jobs.enqueue("1"));
+        db.run(jobs.enqueue("2"));
+        db.run(db.database().transport().publish("g", "3"));
+        job held = db.run(jobs.claim());
+
+        disk.refuse_writes(code);
+        auto acking = db.launch(held.ack());
+        auto next_job = db.launch(jobs.claim());
+        auto next_message = db.launch(db.database().transport().claim());
+        db.pass(10s, 100ms);
+        disk.recover();
+        db.pass(10s, 100ms);
+        EXPECT_TRUE(acking.result());
+        EXPECT_EQ(next_job.result().payload(), "2");
+        EXPECT_EQ(next_message.result().payload(), "3");
+    }
 }
 
 /// Another connection holds the write lock, while one job is claimed and another one is due.

@@ -190,11 +190,46 @@ TEST_F(PostgresSwitchover, ListensOnceItsStandbyIsPromoted)
                       line.find(" cannot listen") != std::string_view::npos;
     };
     const database db = postgres::open(standby_->connection(), {.log = log});
-    EXPECT_EQ(support::error_of(db.queue("q").claim()).sqlstate(), "25006");
+    const error refusal = support::error_of(db.queue("q").try_claim());
+    EXPECT_EQ(refusal.code(), errc::unavailable);
+    EXPECT_EQ(refusal.sqlstate(), "25006");
+    asio::thread_pool thread(1);
+    auto claiming = asio::co_spawn(thread, db.queue("q").claim_within(forever), asio::use_future);
     support::wait_until([&] { return was_refused.load(); });
     standby_->promote();
     support::wait_until([&] { return has_listener(*standby_); });
-    EXPECT_TRUE(sync_wait(db.queue("q").try_claim()));
+    EXPECT_TRUE(claiming.get());
+}
+
+TEST_F(PostgresSwitchover, PlainLoopOutlastsAServerThatIsReadOnlyForAWhile)
+{
+    std::atomic<int> retries = 0;
+    const auto log = [&](log_level, std::string_view line) {
+        retries += line.find("tried again") != line.npos || line.find("trying again") != line.npos;
+    };
+    const database db =
+        postgres::open(primary_.connection(), {.log = log, .postgres = {.timeout = 500ms}});
+    sync_wait(db.transport().publish("g", "1"));
+    job held = sync_wait(db.queue("q").claim());
+    const support::plain_server_connection admin(primary_.connection());
+    const auto set_read_only = [&](const std::string& value) {
+        admin.sql("ALTER SYSTEM SET default_transaction_read_only = " + value);
+        admin.sql("SELECT pg_reload_conf()");
+        support::wait_until(
+            [&] { return admin.sql("SHOW default_transaction_read_only") == value; });
+    };
+    set_read_only("on");
+    const auto enqueue = [&](transaction& tx) { db.queue("q").enqueue(tx, "1"); };
+    EXPECT_EQ(support::error_of(db.transaction(enqueue)).code(), errc::unavailable);
+
+    asio::thread_pool thread(1);
+    auto acking = asio::co_spawn(thread, held.ack(), asio::use_future);
+    auto claiming = asio::co_spawn(thread, db.transport().claim(), asio::use_future);
+    support::wait_until(
+        [&] { return retries >= 4 || claiming.wait_for(0s) == std::future_status::ready; });
+    set_read_only("off");
+    EXPECT_TRUE(acking.get());
+    EXPECT_EQ(claiming.get().payload(), "1");
 }
 
 } // namespace

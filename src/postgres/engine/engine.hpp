@@ -85,7 +85,6 @@ public:
     [[nodiscard]] settlement& outcomes() noexcept { return outcomes_; }
     [[nodiscard]] lease_protection& leases() noexcept { return leases_; }
     [[nodiscard]] const retry_queue& retries() const noexcept { return retries_; }
-    [[nodiscard]] bool is_read_only() const noexcept { return options_.read_only; }
     [[nodiscard]] bool is_closing() const noexcept { return is_closing_; }
 
     /// Whether any operations are being retried because of a lock.

@@ -81,11 +81,12 @@ void settlement::settle(user_transaction& tx)
 void settlement::fail(const call_group& group, const std::exception_ptr& failure, bool was_sent)
 {
     for (const std::shared_ptr<command>& member : group.commands) {
-        member->complete(
-            to_public_error(failure, engine_.name(), was_sent && !member->only_reads()));
+        member->complete(to_error_of(engine_, failure, was_sent && !member->only_reads()));
     }
     if (!group.waiters.empty()) {
-        waits_.fail(group.waiters, failure, was_sent, engine_.steady_now());
+        waits_.fail(group.waiters,
+                    is_read_only_refusal(failure) ? to_error_of(engine_, failure, false) : failure,
+                    was_sent, engine_.steady_now());
     }
 }
 
@@ -101,7 +102,7 @@ void settlement::fail(const batch& groups, const std::exception_ptr& failure, bo
     }
     engine_.events().emit([&](observer& target) {
         try {
-            std::rethrow_exception(to_public_error(failure, engine_.name(), was_sent));
+            std::rethrow_exception(to_error_of(engine_, failure, was_sent));
         } catch (const error& reason) {
             target.on_storage({storage_event::commit_failed{count, reason}});
         } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): no batch was sent
@@ -187,6 +188,17 @@ void settlement::log_throttled(const std::string& text)
         next_log_line_at_ = engine_.steady_now() + log_line_interval;
         engine_.log(log_level::info, text);
     }
+}
+
+std::exception_ptr to_error_of(const runtime::engine& database, const std::exception_ptr& failure,
+                               bool was_sent)
+{
+    std::exception_ptr translated = to_public_error(failure, database.name(), was_sent);
+    if (database.is_read_only() || !is_read_only_refusal(failure)) {
+        return translated;
+    }
+    return std::make_exception_ptr(
+        error(errc::unavailable, runtime::text_of(translated), read_only_state));
 }
 
 } // namespace skein::postgres

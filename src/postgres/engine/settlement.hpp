@@ -64,4 +64,9 @@ private:
     runtime::steady_time next_log_line_at_ = runtime::steady_time::min();
 };
 
+/// Like `to_public_error`. A server that refuses all writes, as it does in a failover, is
+/// `errc::unavailable`, unless the database was opened read-only.
+[[nodiscard]] std::exception_ptr to_error_of(const runtime::engine& database,
+                                             const std::exception_ptr& failure, bool was_sent);
+
 } // namespace skein::postgres

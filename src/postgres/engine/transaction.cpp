@@ -1,6 +1,7 @@
 #include "postgres/engine/transaction.hpp"
 
 #include "postgres/engine/engine.hpp"
+#include "postgres/engine/settlement.hpp"
 #include "postgres/sql/schema.hpp"
 #include "postgres/sql/transaction.hpp"
 #include "postgres/wire/errors.hpp"
@@ -78,7 +79,7 @@ void server_transaction::run_and_commit(user_transaction& request)
     if (failure || refusal_) {
         const std::exception_ptr refusal = refusal_;
         roll_back();
-        std::rethrow_exception(failure ? failure : to_public_error(refusal, owner_.name(), false));
+        std::rethrow_exception(failure ? failure : to_error_of(owner_, refusal, false));
     }
     commit();
 }
@@ -102,7 +103,7 @@ void server_transaction::begin()
     } catch (...) {
         const std::exception_ptr failure = std::current_exception();
         request_->connection_failure = is_transient(failure) ? failure : nullptr;
-        std::rethrow_exception(to_public_error(failure, owner_.name(), false));
+        std::rethrow_exception(to_error_of(owner_, failure, false));
     }
 }
 
@@ -130,8 +131,7 @@ void server_transaction::commit()
         connection_->close(); // or the next transaction would commit this one
         std::rethrow_exception(after_commit_failure(std::current_exception(), owner_.name()));
     } catch (...) {
-        std::rethrow_exception(
-            to_public_error(std::current_exception(), owner_.name(), can_commit));
+        std::rethrow_exception(to_error_of(owner_, std::current_exception(), can_commit));
     }
 }
 
@@ -163,7 +163,7 @@ void server_transaction::run(const std::shared_ptr<runtime::operation>& operatio
         }
         next->set_in_transaction(false);
         request_->ops.pop_back();
-        std::rethrow_exception(to_public_error(failure, owner_.name(), false));
+        std::rethrow_exception(to_error_of(owner_, failure, false));
     }
 }
 
@@ -178,7 +178,7 @@ runtime::statement_result server_transaction::execute(std::string_view text,
             refusal_ = std::make_exception_ptr(runtime::write_in_read_error());
             throw runtime::write_in_read_error();
         }
-        std::rethrow_exception(to_public_error(std::current_exception(), owner_.name(), false));
+        std::rethrow_exception(to_error_of(owner_, std::current_exception(), false));
     }
 }
 

@@ -118,10 +118,9 @@ std::string advice(std::string_view state)
     if (state == "55P03") { // lock_not_available
         return "; another transaction has locked what this call needs, and `skein check` names it";
     }
-    // read_only_sql_transaction
-    return state == "25006" ? "; connect to the primary, for example with "
-                              "target_session_attrs=read-write"
-                            : "";
+    return state == read_only_state
+               ? "; connect to the primary, for example with target_session_attrs=read-write"
+               : "";
 }
 
 } // namespace

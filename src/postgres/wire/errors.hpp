@@ -98,10 +98,12 @@ template <class Exception>
     return has_state(failure, "55P03");
 }
 
+inline constexpr std::string_view read_only_state = "25006";
+
 /// Whether a server has refused to write, as a standby does.
 [[nodiscard]] inline bool is_read_only_refusal(const std::exception_ptr& failure) noexcept
 {
-    return has_state(failure, "25006");
+    return has_state(failure, read_only_state);
 }
 
 /// Whether a server that runs has refused a connection, for example because it has too many.

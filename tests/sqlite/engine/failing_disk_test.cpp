@@ -95,6 +95,21 @@ protected:
         expect_told(started);
     }
 
+    /// Expects a wait to go on, and the log to say why.
+    template <class Result>
+    void expect_retried(const operation<Result>& waiting)
+    {
+        advance(2s);
+        EXPECT_FALSE(waiting.is_done());
+        EXPECT_THAT(db_.warnings(), ::testing::Contains(::testing::HasSubstr("is trying again")));
+    }
+
+    void recover()
+    {
+        disk_.recover();
+        advance(10s);
+    }
+
     static constexpr int most_in_a_moment = 10;
 
     disk disk_;
@@ -105,23 +120,45 @@ protected:
 INSTANTIATE_TEST_SUITE_P(, FailingDisk, ::testing::ValuesIn(refusals),
                          [](const auto& test_info) { return std::string(test_info.param.name); });
 
-TEST_P(FailingDisk, IsReportedToAClaimThatMustMakeTheTables)
+/// All refusals except a lack of memory, which fails a wait like any other call.
+class TransientDiskFailure : public FailingDisk {};
+
+INSTANTIATE_TEST_SUITE_P(, TransientDiskFailure,
+                         ::testing::Values(refusals[0], refusals[1], refusals[3]),
+                         [](const auto& test_info) { return std::string(test_info.param.name); });
+
+TEST_P(TransientDiskFailure, IsOutlastedByAClaimThatMustMakeTheTables)
 {
     fail();
-    expect_told(start(queue_.claim_within(1s)));
-    expect_told(queue_.claim());
+    auto next_job = start(queue_.claim());
+    auto next_message = start(db_.database().transport().claim());
+    expect_retried(next_job);
+    expect_retried(next_message);
     expect_told(queue_.try_claim());
-    expect_told(db_.database().transport().claim());
-    disk_.recover();
+    recover();
     db_.run(queue_.enqueue("1"));
-    EXPECT_EQ(db_.run(queue_.claim()).payload(), "1");
+    db_.run(db_.database().transport().publish("g", "2"));
+    EXPECT_EQ(next_job.result().payload(), "1");
+    EXPECT_EQ(next_message.result().payload(), "2");
 }
 
-TEST_P(FailingDisk, IsReportedToLocksLimitsListenersAndConsumers)
+TEST_P(TransientDiskFailure, IsOutlastedByWaitsForLocksAndPermits)
 {
     fail();
-    expect_told(db_.database().lock("l").acquire());
-    expect_told(db_.database().rate_limit("r", skein::fixed_window(1, 1s)).take());
+    auto locking = start(db_.database().lock("l").acquire());
+    auto taking = start(db_.database().rate_limit("r", skein::fixed_window(1, 1s)).take());
+    expect_retried(locking);
+    expect_retried(taking);
+    recover();
+    EXPECT_TRUE(locking.result().is_held());
+    EXPECT_NO_THROW(taking.result());
+}
+
+TEST_P(FailingDisk, IsReportedToCallsThatDoNotWait)
+{
+    fail();
+    expect_told(db_.database().lock("l").try_acquire());
+    expect_told(db_.database().rate_limit("r", skein::fixed_window(1, 1s)).try_take());
     expect_told(db_.database().channel("c").listen());
     expect_told(db_.database().stream("s").consumer("c"));
 }
@@ -132,7 +169,7 @@ TEST_P(FailingDisk, IsReportedToAClaimThatOnlyDeadLettersAnExpiredJob)
     const auto other = start(db_.database().queue("other").claim());
     advance(6s);
     fail();
-    expect_told(start(queue_.claim_within(1s)));
+    expect_told(start(queue_.try_claim()));
     EXPECT_FALSE(other.is_done()) << "it has nothing to write";
 }
 
@@ -142,10 +179,10 @@ TEST_P(FailingDisk, IsReportedToAClaimThatOnlyDeadLettersAJobWhoseLastLeaseHasLa
     static_cast<void>(db_.run(queue_.claim({.visibility = 5s})).detach());
     advance(6s);
     fail();
-    expect_told(start(queue_.claim_within(1s)));
+    expect_told(start(queue_.try_claim()));
 }
 
-TEST_P(FailingDisk, IsReportedToAllWhoWaitForOneJobAtOnce)
+TEST_P(TransientDiskFailure, IsOutlastedByAllWhoWaitForOneJob)
 {
     std::vector<operation<skein::job>> claims;
     for (int iteration = 0; iteration < 100; ++iteration) {
@@ -154,9 +191,9 @@ TEST_P(FailingDisk, IsReportedToAllWhoWaitForOneJobAtOnce)
     db_.run(queue_.enqueue("1", {.due = 5s}));
     fail();
     advance(6s);
-    for (const auto& claim : claims) {
-        expect_told(claim);
-    }
+    expect_retried(claims.front());
+    recover();
+    EXPECT_EQ(std::ranges::count_if(claims, [](const auto& claim) { return claim.is_done(); }), 1);
 }
 
 TEST_P(FailingDisk, DoesNotFailAWaitingClaimThatHasNothingToWrite)
@@ -173,36 +210,21 @@ TEST_P(FailingDisk, DoesNotFailAWaitingClaimThatHasNothingToWrite)
     EXPECT_EQ(waiting.result().payload(), "3");
 }
 
-asio::awaitable<void> claim_again_and_again(skein::queue queue, int& failures)
-{
-    while (failures != -1) {
-        try {
-            static_cast<void>(co_await queue.claim());
-        } catch (const skein::error&) {
-            ++failures;
-        }
-    }
-}
-
-TEST_P(FailingDisk, RepeatedClaimsBackOffAndWarnOnce)
+TEST_P(TransientDiskFailure, WaitingClaimBacksOffWithFewWarnings)
 {
     fail();
-    int failures = 0;
-    const auto claims = start(claim_again_and_again(queue_, failures));
+    auto waiting = start(queue_.claim());
     advance(10s);
-    EXPECT_GT(failures, 5);
-    EXPECT_LT(failures, 20);
-    EXPECT_EQ(db_.warnings().size(), 1u);
+    EXPECT_GT(disk_.refusals(), 5);
+    EXPECT_LT(disk_.refusals(), 60);
+    EXPECT_LT(db_.warnings().size(), 10u);
     auto brief = start(queue_.claim_within(100ms));
-    EXPECT_FALSE(brief.is_done());
     db_.clock().advance(100ms);
     settle();
-    EXPECT_TRUE(brief.is_done()) << "a limit holds while nothing is tried";
-    disk_.recover();
-    failures = -1;
+    EXPECT_TRUE(brief.is_done()) << "a limit holds meanwhile";
+    recover();
     db_.run(queue_.enqueue("1"));
-    advance(1s);
-    EXPECT_TRUE(claims.is_done());
+    EXPECT_EQ(waiting.result().payload(), "1");
 }
 
 TEST_P(FailingDisk, WorkerBacksOffWithFewWarningsAndRecovers)
