@@ -4,9 +4,14 @@
 #include <skein/json.hpp>
 #include <skein/skein.hpp>
 
+#include <asio/steady_timer.hpp>
+#include <asio/use_awaitable.hpp>
+
 #include <chrono>
+#include <cstdint>
+#include <exception>
 #include <iostream>
-#include <string>
+#include <stop_token>
 
 using namespace std::chrono_literals;
 
@@ -23,14 +28,10 @@ asio::awaitable<void> publish(skein::stream payments)
     }
 }
 
-/// Books the available events one at a time: the sum and the offset are one commit.
-asio::awaitable<void> book_all(skein::database db, skein::consumer booking)
+asio::awaitable<void> book_events(skein::database db, std::stop_token stop)
 {
-    while (true) {
-        const auto event = co_await booking.try_next();
-        if (!event) {
-            break;
-        }
+    skein::consumer booking = co_await db.stream("payments").consumer("booking");
+    while (const auto event = co_await skein::until(stop, booking.next())) {
         const auto book = [&](skein::transaction& tx) {
             if (!booking.save(tx, event->offset)) {
                 return; // another process has booked it
@@ -38,25 +39,56 @@ asio::awaitable<void> book_all(skein::database db, skein::consumer booking)
             tx.execute("UPDATE account SET cents = cents + $1", event->value<payment>().cents);
         };
         co_await db.transaction(book);
-        std::cout << event->key.value_or("?") << " paid: " << event->payload << '\n';
+    }
+}
+
+asio::awaitable<void> keep_booking(skein::database db, std::stop_token stop)
+{
+    asio::steady_timer pause(co_await asio::this_coro::executor);
+    while (!stop.stop_requested()) {
+        try {
+            co_await book_events(db, stop); // makes a new consumer
+        } catch (const std::exception& failure) {
+            std::cerr << "booking has failed, and starts again: " << failure.what() << '\n';
+        }
+        pause.expires_after(1s);
+        co_await skein::until(stop, pause.async_wait(asio::use_awaitable));
+    }
+}
+
+/// Stands in for the rest of a service: it waits until all payments are booked.
+asio::awaitable<void> await_bookings(skein::database db)
+{
+    for (std::int64_t seen = 0;;) {
+        seen = co_await db.changed(seen);
+        const skein::stream_backlog backlog = co_await db.stream("payments").backlog("booking");
+        if (backlog.events == 0) {
+            break;
+        }
     }
 }
 
 asio::awaitable<void> run(skein::database db)
 {
+    const skein::stream payments = db.stream("payments");
+    co_await publish(payments);
+
+    const asio::any_io_executor executor = co_await asio::this_coro::executor;
+    skein::task_group tasks(executor);
+    tasks.start([db](std::stop_token stop) { return keep_booking(db, stop); });
+
+    // The first booking fails, because the table does not exist yet. No payment is lost.
+    asio::steady_timer late(executor, 200ms);
+    co_await late.async_wait(asio::use_awaitable);
     const auto make_account = [](skein::transaction& tx) {
         tx.execute("CREATE TABLE IF NOT EXISTS account (id INTEGER PRIMARY KEY, cents INTEGER)");
         tx.execute("INSERT INTO account VALUES (1, 0) ON CONFLICT DO NOTHING");
     };
     co_await db.transaction(make_account);
-    const skein::stream payments = db.stream("payments");
     co_await publish(payments);
-    skein::consumer booking = co_await payments.consumer("booking");
-    co_await book_all(db, std::move(booking));
-
-    co_await publish(payments);
-    skein::consumer again = co_await payments.consumer("booking"); // for example after a restart
-    co_await book_all(db, std::move(again));
+    co_await await_bookings(db);
+    tasks.request_stop();
+    co_await tasks.join();
 
     const auto read_account = [](skein::read_transaction& tx) {
         return tx.execute("SELECT cents FROM account").one().get<int>("cents");

@@ -65,16 +65,19 @@ struct consumer_options {
 /// outlives the program: the database stores its offset under the name and the topic.
 ///
 ///     skein::consumer billing = co_await orders.consumer("billing");
-///     while (true) {
-///         const skein::stream_event event = co_await billing.next();
+///     while (const auto event = co_await skein::until(stop, billing.next())) {
 ///         auto book = [&](skein::transaction& tx) {
-///             if (!billing.save(tx, event.offset)) {
+///             if (!billing.save(tx, event->offset)) {
 ///                 return; // another process has booked it
 ///             }
-///             tx.execute("INSERT INTO bills VALUES ($1)", event.payload);
+///             tx.execute("INSERT INTO bills VALUES ($1)", event->payload);
 ///         };
 ///         co_await db.transaction(book);
 ///     }
+///
+/// **After any failure, make a new consumer.** A consumer never goes back, so its next `save` would
+/// pass the event that has failed. A new one starts after the saved offset.
+/// examples/guide/08_streams.md has a loop that recovers in this way.
 ///
 /// Delivery is at least once: after the consumer is dropped, or its process dies, events after the
 /// saved offset are returned again. The saved offset never goes down; `stream::forget_consumer`
