@@ -54,7 +54,9 @@ struct consumer_options {
     std::variant<consumer_start, after_offset> start = consumer_start::saved_or_first;
 
     /// Automatic saving: the consumer saves its offset in its own commit, each time before it reads
-    /// more events from the database. All events that it has returned then count as processed.
+    /// more events from the database. All events that it has returned then count as processed. A
+    /// call of `next` that a stop or a cancellation ends saves them, too. So if the work on an
+    /// event fails or is interrupted, do not call `next` again.
     ///
     /// Otherwise the caller saves, with `save`. If it saves in the transaction that also writes the
     /// event's effect to the same database, each event takes effect exactly once.
@@ -75,8 +77,8 @@ struct consumer_options {
 ///         co_await db.transaction(book);
 ///     }
 ///
-/// **After any failure, make a new consumer.** A consumer never goes back, so its next `save` would
-/// pass the event that has failed. A new one starts after the saved offset.
+/// **After any failure but `lagged`, make a new consumer.** A consumer never goes back, so its next
+/// `save` would pass the event that has failed. A new one starts after the saved offset.
 /// examples/guide/08_streams.md has a loop that recovers in this way.
 ///
 /// Delivery is at least once: after the consumer is dropped, or its process dies, events after the

@@ -9,6 +9,7 @@
 #include <skein/consumer.hpp>
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace skein::api {
@@ -41,6 +42,36 @@ asio::awaitable<bool> consumer_state::decide_to_save(std::optional<std::int64_t>
         *topic_->engine(), "the offset of the consumer '" + name_ + "'", std::move(make_save)));
 }
 
+/// With automatic saving, saves the events that were handed out before a call of `next`, if that
+/// call is cancelled or never awaited. Otherwise a stop in the middle of a page would repeat them.
+class consumer_state::parting_save {
+public:
+    explicit parting_save(const std::shared_ptr<consumer_state>& reader)
+        : offset_(reader->offset()),
+          reader_(reader->auto_save_ && reader->handed_out() ? reader : nullptr)
+    {
+    }
+    parting_save(parting_save&&) noexcept = default;
+    parting_save& operator=(parting_save&&) = delete;
+
+    ~parting_save()
+    {
+        try {
+            if (reader_ && offset_ > reader_->saved_ &&
+                !reader_->topic_->engine()->is_forked_child()) {
+                std::ignore = reader_->decide_to_save(offset_);
+            }
+        } catch (...) { // NOLINT(bugprone-empty-catch): the events are delivered again
+        }
+    }
+
+    void dismiss() noexcept { reader_.reset(); }
+
+private:
+    std::int64_t offset_;
+    std::shared_ptr<consumer_state> reader_;
+};
+
 /// If the save fails or its caller is cancelled, the next call tries again.
 asio::awaitable<void> consumer_state::save_automatically(std::shared_ptr<consumer_state> self,
                                                          runtime::timeout timeout)
@@ -60,9 +91,18 @@ asio::awaitable<std::vector<stream_event>>
 consumer_state::next(std::shared_ptr<consumer_state> self, std::size_t max_count,
                      runtime::timeout timeout)
 {
+    parting_save if_interrupted(self);
+    return take_next(std::move(self), max_count, timeout, std::move(if_interrupted));
+}
+
+asio::awaitable<std::vector<stream_event>>
+consumer_state::take_next(std::shared_ptr<consumer_state> self, std::size_t max_count,
+                          runtime::timeout timeout, parting_save if_interrupted)
+{
     log_follower<stream_event>& follower = self->follower_;
     const log_follower<stream_event>::call_guard guard(follower);
     if (follower.is_empty()) {
+        if_interrupted.dismiss();
         co_await save_automatically(self, timeout);
         self->hold_.end();
         const std::size_t ahead = self->read_ahead_ / max_count * max_count; // whole calls only
@@ -73,6 +113,7 @@ consumer_state::next(std::shared_ptr<consumer_state> self, std::size_t max_count
         self->read_ahead_ = reads_ahead ? std::min(2 * follower.remaining(), max_page_size) : 0;
     } else {
         co_await follower.suspend_once();
+        if_interrupted.dismiss();
     }
     std::vector<stream_event> events = follower.take(max_count);
     if (!events.empty()) {

@@ -50,8 +50,9 @@ public:
     /// Starts `save` as a `runtime::decision`, which survives cancellation and outages.
     [[nodiscard]] asio::awaitable<bool> decide_to_save(std::optional<std::int64_t> offset) const;
 
-    /// Returns up to `max_count` events, or none on timeout.
-    static asio::awaitable<std::vector<stream_event>>
+    /// Returns up to `max_count` events, or none on timeout. The call, and not its `co_await`,
+    /// declares the earlier events processed.
+    [[nodiscard]] static asio::awaitable<std::vector<stream_event>>
     next(std::shared_ptr<consumer_state> self, std::size_t max_count, runtime::timeout timeout);
 
     /// Creates a consumer at its starting position, and registers its name if it is new.
@@ -59,6 +60,11 @@ public:
                                           std::string name, consumer_options options);
 
 private:
+    class parting_save;
+
+    static asio::awaitable<std::vector<stream_event>>
+    take_next(std::shared_ptr<consumer_state> self, std::size_t max_count, runtime::timeout timeout,
+              parting_save if_interrupted);
     static asio::awaitable<void> save_automatically(std::shared_ptr<consumer_state> self,
                                                     runtime::timeout timeout);
 
@@ -67,11 +73,11 @@ private:
     const bool auto_save_;
     log_follower<stream_event> follower_;
     const std::int64_t started_;
-    // The follower's `call_guard` protects these three.
-    runtime::engine_hold hold_;  ///< lets the caller save the events that it is working on
-    std::int64_t saved_;         ///< the last offset known to be saved
-    std::size_t read_ahead_ = 0; ///< the size of the next read while it is behind
+    std::atomic<std::int64_t> saved_; ///< the last offset known to be saved
     std::atomic<std::int64_t> handed_out_;
+    // The follower's `call_guard` protects these two.
+    runtime::engine_hold hold_;  ///< lets the caller save the events that it is working on
+    std::size_t read_ahead_ = 0; ///< the size of the next read while it is behind
 };
 
 } // namespace skein::api

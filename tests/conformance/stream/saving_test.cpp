@@ -36,6 +36,35 @@ TEST_F(StreamSaving, SavesTheLastDeliveredOffset)
     EXPECT_EQ(saved(), 3);
 }
 
+TEST_F(StreamSaving, StopInTheMiddleOfAPageSavesAutomaticallyAndEnds)
+{
+    publish_many(50);
+    std::stop_source stopper;
+    const auto read_three = [&]() -> asio::awaitable<int> {
+        consumer who = co_await stream_.consumer("c", {.auto_save = true});
+        int count = 0;
+        while (const auto event = co_await until(stopper.get_token(), who.next())) {
+            if (++count == 3) {
+                stopper.request_stop();
+            }
+        }
+        co_return count;
+    };
+    EXPECT_EQ(db_.run(read_three()), 3);
+    EXPECT_EQ(saved(), 3);
+}
+
+TEST_F(StreamSaving, DroppedConsumerDoesNotSaveTheEventInProgress)
+{
+    publish_many(50);
+    {
+        consumer who = consume_automatically();
+        db_.run(who.next());
+        db_.run(who.next());
+    }
+    EXPECT_LT(saved(), 2);
+}
+
 TEST_F(StreamSaving, CoversOnlyEventsDeliveredBeforeTheCall)
 {
     publish_many(3);
@@ -215,7 +244,7 @@ TEST_F(StreamSaving, EventsAfterTheLastAutomaticSaveAreRepeated)
     EXPECT_EQ(db_.run(who.next()).offset, 101);
 }
 
-TEST_F(StreamSaving, EarlyCancellationPreventsTheAutomaticSave)
+TEST_F(StreamSaving, CancelledCallStillSavesTheEarlierEvents)
 {
     publish();
     consumer who = consume_automatically();
@@ -224,8 +253,6 @@ TEST_F(StreamSaving, EarlyCancellationPreventsTheAutomaticSave)
     call.cancel();
     db_.settle();
     EXPECT_EQ(call.error(), support::operation_aborted);
-    EXPECT_EQ(saved(), 0);
-    EXPECT_FALSE(db_.run(who.try_next()));
     EXPECT_EQ(saved(), 1);
 }
 
@@ -246,7 +273,7 @@ TEST_F(StreamSaving, AutomaticSaveSkipsNoEventAtAnyCancellationPoint)
         }
         ASSERT_EQ(call.has_failed(), who.offset() == 3) << "in step " << steps;
     }
-    EXPECT_THAT(when_cancelled, ElementsAre(0, 3)) << "before and after it was saved";
+    EXPECT_THAT(when_cancelled, ElementsAre(3));
     EXPECT_EQ(saved(), 3);
     EXPECT_EQ(who.offset(), 4);
     EXPECT_THAT(drain(who), ElementsAre(5));
