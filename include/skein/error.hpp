@@ -102,7 +102,9 @@ public:
     /// Makes the error.
     ///
     /// `name`: the name of the channel or topic.
-    lagged(const std::string& name, std::int64_t first, std::int64_t last);
+    /// `advice`: ends the message, unless it is empty.
+    lagged(const std::string& name, std::int64_t first, std::int64_t last,
+           const std::string& advice = {});
 
     /// Returns the first and last id or offset of the range in which entries may be missing. Some
     /// numbers in that range may belong to other channels or topics. The reader continues with the

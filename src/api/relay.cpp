@@ -285,11 +285,24 @@ private:
         co_await save(self);
         while (self->holds_lock()) {
             self->reader_ = co_await consumer_state::make(state.topic, state.name, {});
-            bool is_delivered = true;
-            while (is_delivered && self->holds_lock()) {
-                is_delivered = co_await deliver_page(self);
+            try {
+                for (bool is_delivered = true; is_delivered && self->holds_lock();) {
+                    is_delivered = co_await deliver_page(self);
+                }
+            } catch (const lagged& gap) {
+                if (self->holds_lock()) { // otherwise another relay may have delivered the events
+                    throw self->with_advice(gap);
+                }
             }
         }
+    }
+
+    [[nodiscard]] lagged with_advice(const lagged& gap) const
+    {
+        return {state_->topic->name(), gap.first(), gap.last(),
+                "to let the relay go on without them, save the offset " +
+                    std::to_string(gap.last()) + " for the consumer '" + state_->name +
+                    "', or forget that consumer"};
     }
 
     /// Waits for at least one event. For a sink that takes batches, a page is one batch, or several

@@ -87,10 +87,11 @@ error::error(errc code, const std::string& message, std::string_view sqlstate)
     sqlstate.copy(sqlstate_.data(), sqlstate_.size() - 1);
 }
 
-lagged::lagged(const std::string& name, std::int64_t first, std::int64_t last)
+lagged::lagged(const std::string& name, std::int64_t first, std::int64_t last,
+               const std::string& advice)
     : error(errc::lagged, "'" + name + "': entries were removed before they were read; " +
                               std::to_string(first) + " to " + std::to_string(last) +
-                              " may be missing"),
+                              " may be missing" + (advice.empty() ? "" : "; " + advice)),
       first_(first), last_(last)
 {
 }

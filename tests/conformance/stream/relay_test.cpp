@@ -277,6 +277,29 @@ TEST_F(Relay, EndsWhenTheDatabaseIsClosed)
     EXPECT_EQ(standing_by.error(), errc::closed);
 }
 
+TEST_F(Relay, GoesOnAfterAPauseInWhichAStandbyHasDeliveredAndPruned)
+{
+    auto relay = start_relay("r", {.lock_ttl = 10s});
+    support::manual_database other = db_.beside();
+    const stream same = other.database().stream("orders");
+    other.advance(1min); // the first process does not run
+    {
+        const auto discard = [](std::string_view, const stream_event&) -> asio::awaitable<void> {
+            co_return;
+        };
+        other.run(same.publish("1"));
+        other.run(same.publish("2"));
+        auto standby = other.launch(same.relay("r", discard));
+        standby.cancel();
+        other.settle();
+    }
+    EXPECT_EQ(other.run(same.prune({.passed_by_all = true})), 2U);
+    other.run(same.publish("3"));
+    pass(6s);
+    EXPECT_FALSE(relay.is_done());
+    EXPECT_THAT(taken_, ElementsAre(3));
+}
+
 TEST_F(Relay, EndsWhenEventsWereRemovedBeforeTheyWereHandedOut)
 {
     publish_many(3);
@@ -284,7 +307,8 @@ TEST_F(Relay, EndsWhenEventsWereRemovedBeforeTheyWereHandedOut)
     db_.run(stream_.prune({.keep = 1}));
     auto relay = start_relay();
     ASSERT_TRUE(relay.is_done());
-    EXPECT_THROW(relay.result(), lagged);
+    EXPECT_THAT([&] { relay.result(); },
+                ::testing::ThrowsMessage<lagged>(HasSubstr("offset 2 for the consumer 'r'")));
     EXPECT_THAT(calls_, IsEmpty());
     EXPECT_TRUE(db_.run(stream_.forget_consumer("r")));
     const auto again = start_relay();
