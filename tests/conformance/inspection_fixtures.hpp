@@ -8,9 +8,27 @@
 #include <gtest/gtest.h>
 
 #include <cstdint>
+#include <string_view>
+#include <type_traits>
 #include <vector>
 
 namespace skein::conformance {
+
+/// Lets a registered worker finish one job of an empty queue, or one message, and stop.
+template <class Source>
+void let_worker_come_and_go(support::manual_database& db, const Source& source)
+{
+    const auto handler = [](std::string_view) -> asio::awaitable<void> { co_return; };
+    if constexpr (std::is_same_v<Source, transport>) {
+        db.run(source.publish("first", "0"));
+    } else {
+        db.run(source.enqueue("0"));
+    }
+    auto worker = db.launch(skein::run(source, handler));
+    worker.cancel();
+    db.settle();
+    worker.result();
+}
 
 class check_fixture : public ::testing::Test {
 protected:

@@ -146,8 +146,30 @@ TEST_F(Check, FindsNothingInADatabaseThatIsFine)
     EXPECT_THAT(check(), IsEmpty());
 }
 
+TEST_F(Check, DoesNotMistakeAClaimLoopBetweenTwoJobsForAMissingWorker)
+{
+    const transport groups = db_.database().transport();
+    for (const char* const payload : {"1", "2"}) {
+        db_.run(mails_.enqueue(payload));
+        db_.run(groups.publish("g", payload));
+    }
+    db_.advance(5min);
+    db_.run(db_.run(mails_.claim()).ack());
+    db_.run(db_.run(groups.claim()).ack());
+    EXPECT_THAT(check(), ElementsAre(found(log_level::info, "no registered worker"),
+                                     found(log_level::info, "no registered worker")));
+
+    db_.run(db_.run(groups.claim()).ack());
+    db_.run(mails_.replace_settings({.rate = paced(1, 1h)}));
+    db_.advance(24h);
+    const std::vector<finding> findings = check();
+    ASSERT_THAT(findings, ElementsAre(found(log_level::warning, "has a backlog")));
+    EXPECT_EQ(findings[0].kind, finding_kind::limited_backlog);
+}
+
 TEST_F(Check, FindsAQueueThatNobodyWorksOn)
 {
+    conformance::let_worker_come_and_go(db_, mails_);
     db_.run(mails_.enqueue("1"));
     db_.advance(61s);
     EXPECT_THAT(check(), ElementsAre(found(log_level::warning, "nobody works on the queue \"mails\""
@@ -187,7 +209,7 @@ TEST_F(Check, FindsDelayedJobsThatHaveFallenDueAndThatNobodyWorksOn)
 {
     db_.run(mails_.enqueue("1", {.due = 1s}));
     db_.advance(72h);
-    EXPECT_THAT(check(), ElementsAre(found(log_level::error, "nobody works on the queue")));
+    EXPECT_THAT(check(), ElementsAre(found(log_level::error, "no registered worker")));
 }
 
 class Changes : public conformance::changes_fixture {};

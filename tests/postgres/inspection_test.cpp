@@ -88,7 +88,7 @@ TEST_F(PostgresInspection, CheckFindsAQueueWithoutWorkers)
     sync_wait(db_.queue("mails").enqueue("1"));
     other_.sql("UPDATE skein_jobs SET run_at = run_at - 100");
     EXPECT_THAT(sync_wait(db_.check()),
-                Contains(Field(&skein::finding::what, HasSubstr("nobody works on the queue"))));
+                Contains(Field(&skein::finding::what, HasSubstr("no registered worker"))));
 }
 
 TEST_F(PostgresInspection, NoticesEachCommit)

@@ -33,12 +33,12 @@ class Reports(Dashboard):
         self.execute("UPDATE harel_transport_messages SET published_at = published_at - 900")
         worst = json.loads(self.skein("check", "--json", code=1).splitlines()[0])
         labels = ",".join(f'{name}="{worst[name]}"' for name in ("kind", "severity", "subject", "name"))
-        self.assertEqual(labels, 'kind="no_worker",severity="warning",subject="transport",name="harel"')
+        self.assertEqual(labels, 'kind="backlog",severity="warning",subject="transport",name="harel"')
         line = f"skein_findings{{{labels}}} 1\n"
         self.assertIn(line, self.skein("metrics"))
-        self.assertNotIn("no_worker", self.skein("metrics", "--max-age", "24h"))
+        self.assertNotIn('kind="backlog"', self.skein("metrics", "--max-age", "24h"))
         self.wait_for("metrics", line)
-        self.wait_for("", "Nobody works on the transport")
+        self.wait_for("", "has no registered worker")
 
     def test_the_largest_queue_can_be_found(self):
         self.enqueue("many", "1", "2", "3")

@@ -101,10 +101,10 @@ class BehindNginx(Dashboard):
     def test_findings_are_as_fresh_as_the_numbers(self):
         self.enqueue("mail", "1", at="2020-01-01")
         self.visit(f"/kept/?token={TOKEN}")
-        self.browser.wait_for_text("Nobody works on the queue")
+        self.browser.wait_for_text("no registered worker")
         self.skein("claim", "mail")
         self.browser.wait_for_text("1 processing", ".tile")
-        self.assertNotIn("Nobody works", self.browser.run("document.body.innerText"))
+        self.assertNotIn("no registered worker", self.browser.run("document.body.innerText"))
 
 
 if __name__ == "__main__":

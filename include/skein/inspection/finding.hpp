@@ -32,7 +32,7 @@ enum class finding_subject {
 /// What is wrong. The names are also labels of metrics, where they are stable, so alert rules can
 /// rely on them. Later versions may add kinds.
 enum class finding_kind {
-    no_worker,        ///< jobs or messages wait, and nobody works on them
+    no_worker,        ///< jobs or messages wait, and their registered workers are gone
     backlog,          ///< jobs or messages wait for too long
     limited_backlog,  ///< jobs wait for too long behind a limit or a rate
     long_running,     ///< a job or a message has been in its handler for unusually long
@@ -91,9 +91,11 @@ struct finding {
 /// times the threshold is an error. Durations are zero or more; `skein::forever` switches a check
 /// off.
 struct check_options {
-    /// How long a job may wait once it is due, and a message once it is published. If nobody works
-    /// on its queue or transport, a tenth of this is already a warning. Behind a limit or a rate,
-    /// the finding never becomes an error. Behind a pause, it is a warning after ten times as long.
+    /// How long a job may wait once it is due, and a message once it is published. If the
+    /// registered workers of its queue or transport are gone, a tenth of this is already a warning.
+    /// A claim loop does not register, so its absence is noticed only as a backlog. Behind a limit
+    /// or a rate, the finding never becomes an error. Behind a pause, it is a warning after ten
+    /// times as long.
     ///
     /// A dead letter, and a wait that may never end, get a warning after a day, or after this
     /// threshold if that is longer.

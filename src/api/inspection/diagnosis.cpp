@@ -117,14 +117,19 @@ private:
         const std::string backlog =
             text::about(counts.is_estimated) + counted(counts.waiting, "message") +
             (since ? ": the oldest has waited for " + format_duration(age) : " of unknown age");
-        const bool is_unattended = capacity.workers == 0 && counts.in_flight == 0 &&
-                                   counts.groups > counts.parked + counts.orphans;
-        if (is_unattended && (!since || age > options_.max_job_age / error_factor)) {
+        const bool is_idle = capacity.workers == 0 && counts.in_flight == 0 &&
+                             counts.groups > counts.parked + counts.orphans &&
+                             (!since || age > options_.max_job_age / error_factor);
+        if (is_idle && has_had_worker(inventory_, finding_subject::transport, prefix)) {
             findings_.push_back({finding_kind::no_worker,
                                  since ? std::max(level, log_level::warning) : log_level::info,
                                  "nobody works on " + transport + ", which has " + backlog,
                                  "start a worker for the transport", finding_subject::transport,
                                  prefix});
+        } else if (is_idle) { // a claim loop may be between two messages
+            findings_.push_back({finding_kind::backlog, level,
+                                 transport + " has no registered worker, and " + backlog,
+                                 unregistered_advice, finding_subject::transport, prefix});
         } else if (const auto outage =
                        find_outage(inventory_.workers, finding_subject::transport, prefix);
                    outage && counts.waiting != 0) {
@@ -283,6 +288,16 @@ void require_thresholds(const check_options& options)
     arguments::checked_length("max_job_age", options.max_job_age, accepted);
     arguments::checked_length("max_consumer_lag", options.max_consumer_lag, accepted);
     arguments::checked_length("max_schedule_delay", options.max_schedule_delay, accepted);
+}
+
+bool has_had_worker(const inventory& contents, finding_subject subject, const std::string& name)
+{
+    const auto& totals =
+        subject == finding_subject::transport ? contents.transport_totals : contents.queue_totals;
+    return totals.contains(name) ||
+           std::ranges::any_of(contents.workers, [&](const worker_info& worker) {
+               return serves(worker, subject, name);
+           });
 }
 
 void diagnose_storage(const inventory& contents, std::vector<finding>& findings)

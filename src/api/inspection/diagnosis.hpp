@@ -40,6 +40,13 @@ template <class Value>
     return age > std::max(max_unattended_time, options.max_job_age);
 }
 
+inline constexpr const char* unregistered_advice =
+    "start a worker, unless a claim loop is at work: such a loop does not register";
+
+/// Whether registered workers serve a queue or a transport, or have done so.
+[[nodiscard]] bool has_had_worker(const inventory& contents, finding_subject subject,
+                                  const std::string& name);
+
 /// Throws `errc::invalid_argument`.
 void require_thresholds(const check_options& options);
 

@@ -26,7 +26,7 @@ std::optional<std::string> find_binding_setting(const queue_settings& settings,
     if (settings.concurrency && std::cmp_greater_equal(counts.processing, *settings.concurrency)) {
         return "its limit of " + std::to_string(*settings.concurrency);
     }
-    if (settings.rate && capacity.busy_slots < capacity.slots) {
+    if (settings.rate && (capacity.workers == 0 || capacity.busy_slots < capacity.slots)) {
         return "its rate of " + text::rate_in_words(*settings.rate);
     }
     return std::nullopt;
@@ -106,9 +106,9 @@ private:
         }
     }
 
-    /// Workers need not register, so a valid lease also proves that the queue has a worker. A
-    /// worker that waits for a permit has no lease, so held jobs count only after all of
-    /// `max_job_age`.
+    /// A claim loop does not register, and has no lease between two jobs. So only a queue that
+    /// registered workers have served can be known to have none now. A worker that waits for a
+    /// permit has no lease, so held jobs count only after all of `max_job_age`.
     void check_due_jobs()
     {
         const duration age = age_of(counts_.oldest_ready);
@@ -117,12 +117,15 @@ private:
              is_too_old(vitals_.held_since) ? age_of(vitals_.held_since) : duration::zero()});
         const log_level level = severity_of(age, options_.max_job_age);
         const auto outage = find_outage(inventory_.workers, finding_subject::queue, name_);
-        if (capacity_.workers == 0 && counts_.processing == counts_.lapsed &&
-            unclaimed_age > options_.max_job_age / error_factor) {
+        const bool is_idle = capacity_.workers == 0 && counts_.processing == counts_.lapsed &&
+                             unclaimed_age > options_.max_job_age / error_factor;
+        if (is_idle && has_had_worker(inventory_, finding_subject::queue, name_)) {
             add(finding_kind::no_worker,
                 std::max(severity_of(unclaimed_age, options_.max_job_age), log_level::warning),
                 "nobody works on " + queue_ + oldest_wait(unclaimed_age),
                 "start a worker for the queue");
+        } else if (is_idle) {
+            check_unregistered(unclaimed_age);
         } else if (outage && counts_.pending != 0) {
             add(finding_kind::backlog, level,
                 queue_ + " has a backlog" + oldest_wait(age) + "; " + *outage, outage_advice);
@@ -131,12 +134,26 @@ private:
         }
     }
 
+    void check_unregistered(duration age)
+    {
+        const log_level level = severity_of(age, options_.max_job_age);
+        const bool is_paced = stored_settings().rate.has_value();
+        add(is_paced ? finding_kind::limited_backlog : finding_kind::backlog,
+            is_paced ? std::min(level, log_level::warning) : level,
+            queue_ + " has a backlog, and no registered worker" + oldest_wait(age),
+            unregistered_advice);
+    }
+
+    [[nodiscard]] queue_settings stored_settings() const
+    {
+        return text::find_named(inventory_.configured_queues, name_).value_or(queue_settings());
+    }
+
     /// A backlog behind a setting may be intended, so it is never an error.
     void check_backlog(log_level level, duration age)
     {
-        const std::optional<std::string> setting = find_binding_setting(
-            text::find_named(inventory_.configured_queues, name_).value_or(queue_settings()),
-            counts_, capacity_);
+        const std::optional<std::string> setting =
+            find_binding_setting(stored_settings(), counts_, capacity_);
         const std::string backlog = queue_ + " has a backlog of " +
                                     text::about(counts_.estimated.pending) +
                                     counted(counts_.pending, "job");

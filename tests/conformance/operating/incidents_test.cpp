@@ -53,6 +53,7 @@ protected:
 
 TEST_F(Incidents, MissingMessageWorkerIsDistinguishedFromABacklog)
 {
+    conformance::let_worker_come_and_go(db_, bus_);
     db_.run(bus_.publish("a", "1"));
     db_.advance(1min);
     db_.run(bus_.publish("a", "2"));
@@ -80,8 +81,8 @@ TEST_F(Incidents, MissingAndWrongPublishTimesGiveNoAge)
     EXPECT_THAT(warnings(), IsEmpty());
     EXPECT_THAT(diagnose(inspect()).at(0).what, HasSubstr("3 messages of unknown age"));
     db_.run(bus_.publish("b", "1"));
-    db_.advance(5min);
-    EXPECT_THAT(warnings(), ElementsAre(HasSubstr("the oldest has waited for 5 min")));
+    db_.advance(15min);
+    EXPECT_THAT(warnings(), ElementsAre(HasSubstr("the oldest has waited for 15 min")));
 }
 
 TEST_F(Incidents, PublishingMovingAndRedrivingRecordTheirTime)

@@ -1,5 +1,6 @@
 // Each reason of `explain_job` becomes a warning once it has lasted too long, or is intended.
 
+#include "conformance/inspection_fixtures.hpp"
 #include "conformance/worker/handler_fixtures.hpp"
 #include "conformance/workflow/workflow_fixture.hpp"
 
@@ -122,6 +123,7 @@ protected:
             start_busy_worker(2);
             return incident{enqueue_two(), 10min, "limited_backlog.*limit of 1"};
         case reason_kind::no_worker:
+            conformance::let_worker_come_and_go(db_, queue_);
             return incident{enqueue(), 1min, "no_worker"};
         case reason_kind::unknown_kind:
             worker_.emplace(start(handlers(on("email", conformance::act))));
@@ -140,6 +142,7 @@ protected:
             lose_lease();
             return incident{1, 10min, "lapsed_leases"};
         case reason_kind::expired:
+            conformance::let_worker_come_and_go(db_, queue_);
             return incident{enqueue("0", {.expires_in = 1s}), 1min, "no_worker"};
         case reason_kind::dead:
             enqueue_other();
@@ -198,6 +201,7 @@ INSTANTIATE_TEST_SUITE_P(Each, StuckReason, ::testing::ValuesIn(reasons_except_d
 
 TEST_F(StuckJob, IsFoundWithoutAWorkerAmongOtherKeysAndSuspendedJobs)
 {
+    conformance::let_worker_come_and_go(db_, queue_);
     const job_ids later{enqueue_other({.due = 1000h})};
     for (int count = 0; count != 20; ++count) {
         enqueue("0", {.after = later});
@@ -223,6 +227,7 @@ TEST_F(StuckJob, ExcludesTimedWaitsAndTheirDependents)
 
 TEST_F(StuckJob, NeedsAWorkerOnceItsSignalHasCome)
 {
+    conformance::let_worker_come_and_go(db_, queue_);
     await_signal(1000h);
     signal("paid", "1");
     EXPECT_THAT(warnings_after(2min), HasSubstr("no_worker"));
@@ -230,6 +235,7 @@ TEST_F(StuckJob, NeedsAWorkerOnceItsSignalHasCome)
 
 TEST_F(StuckJob, NeedsAWorkerOnceItsDependencyHasEnded)
 {
+    conformance::let_worker_come_and_go(db_, queue_);
     for (const bool has_failed : {false, true}) {
         const job_ids awaited{enqueue_other()};
         enqueue("0", {.after = awaited});
