@@ -47,7 +47,7 @@ struct outbox_options {
 /// Writes jobs, signals, messages, notifications and events on your own SQLite connection, in its
 /// open transaction: they are committed with your rows or not at all.
 ///
-///     SQLite::Database shop("app.db", SQLite::OPEN_READWRITE);
+///     SQLite::Database shop("app.db", SQLite::OPEN_READWRITE, 5000); // busy timeout in ms
 ///     skein::outbox outbox(shop);
 ///     …
 ///     SQLite::Transaction both(shop, SQLite::TransactionBehavior::IMMEDIATE);
@@ -69,10 +69,12 @@ struct outbox_options {
 ///   transaction is rolled back, the next use does it again.
 /// - Begin transactions with `BEGIN IMMEDIATE`. Otherwise the first write takes the write lock, and
 ///   SQLite refuses it at once if another connection has committed since your first read.
-/// - The connection's busy timeout says how long a call blocks while it waits for the lock.
+/// - The connection's busy timeout says how long a call blocks while it waits for the lock. Set
+///   one: without it, a call fails whenever another connection is committing.
 /// - The connection's `last_insert_rowid()` is preserved.
-/// - The connection runs its own checkpoints, which can lose commits on SQLite before 3.51.3.
-///   `PRAGMA wal_autocheckpoint = 0` leaves them to a `database`, whose checkpoints are safe.
+/// - The connection runs its own checkpoints, which can lose commits, unless SQLite is 3.51.3 or
+///   newer. With an older one, if a worker is always running, `PRAGMA wal_autocheckpoint = 0`
+///   leaves them to that worker's `database`, whose checkpoints are safe.
 ///
 /// An outbox keeps prepared statements, so declare it after its connection, and destroy it before
 /// the connection is closed. Use it from one thread at a time, like the connection. This class is

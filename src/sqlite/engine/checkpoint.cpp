@@ -85,6 +85,25 @@ void checkpointer::run_if_due()
     }
 }
 
+/// SQLite tells the length of the log only to a connection that commits. So this goes by the log's
+/// file, which it must therefore truncate. Writers that run checkpoints stay below the limit.
+void checkpointer::run_for_other_writers()
+{
+    const std::uint64_t size = space_.read_log_file_size();
+    if (size <= space_.log_file_limit()) {
+        uncut_file_size_ = 0;
+        return;
+    }
+    if (size < uncut_file_size_ + space_.log_size() / 8 || owner_.options().read_only) {
+        return; // an immediate retry would do no better
+    }
+    // A writer that never pauses outruns any other checkpoint. Its next commit brings another try.
+    if (run(checkpoint_guard::mode::only_with_write_lock).code != SQLITE_BUSY) {
+        truncate_log();
+        uncut_file_size_ = space_.read_log_file_size();
+    }
+}
+
 void checkpointer::copy_growth()
 {
     if (!owner_.options().read_only && space_.has_growth_at_risk()) {
@@ -150,7 +169,14 @@ void checkpointer::shorten_files()
         return;
     }
     space_.measure();
-    if (!space_.is_nearly_full() && run(mode::truncating).code == SQLITE_OK) {
+    if (!space_.is_nearly_full()) {
+        truncate_log();
+    }
+}
+
+void checkpointer::truncate_log()
+{
+    if (run(checkpoint_guard::mode::truncating).code == SQLITE_OK) {
         pages_ = 0;
         on_log_restart();
     }

@@ -30,6 +30,10 @@ public:
     /// Runs a checkpoint if the log has grown enough. Call it after each batch.
     void run_if_due();
 
+    /// Checkpoints a log that other connections have grown, because they may have switched their
+    /// own checkpoints off. Call it outside a batch, after their commits.
+    void run_for_other_writers();
+
     /// On a small disk, copies new pages into the file while it has room for them. Otherwise the
     /// log could not start again once the disk is full. Also call it before a batch, for the pages
     /// of other connections.
@@ -55,6 +59,7 @@ private:
     void on_log_restart() noexcept;
     void copy_log();
     void shorten_files();
+    void truncate_log();
     [[nodiscard]] checkpoint_guard::outcome run(checkpoint_guard::mode how);
     void limit_log_file();
     void emit_finished(int in_log, int copied, runtime::steady_time begin);
@@ -71,6 +76,7 @@ private:
     bool should_shorten_ = false;      ///< in the next call of `run_if_due`
     bool has_guard_failed_ = false;    ///< in the last checkpoint
     int logs_with_lock_ = 0;           ///< how many more logs are checkpointed under the write lock
+    std::uint64_t uncut_file_size_ = 0; ///< of the log, after the last checkpoint for other writers
 
     // The log since it last restarted, in pages.
     int pages_ = 0;             ///< after our last commit

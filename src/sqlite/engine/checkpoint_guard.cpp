@@ -70,8 +70,10 @@ checkpoint_guard::outcome checkpoint_guard::checkpoint(mode how)
         }
         second_ = std::make_unique<second_connection>(std::move(opened));
     }
-    const bool has_write_lock = how == mode::with_write_lock && second_->begin_write();
-    if (!has_write_lock && !second_->begin_read()) {
+    const bool needs_lock = how == mode::only_with_write_lock;
+    const bool has_write_lock =
+        (needs_lock || how == mode::with_write_lock) && second_->begin_write();
+    if (!has_write_lock && (needs_lock || !second_->begin_read())) {
         return {.code = SQLITE_BUSY};
     }
     outcome result = run(how);

@@ -23,9 +23,10 @@ namespace skein::sqlite::engine {
 class checkpoint_guard {
 public:
     enum class mode {
-        beside_writers,  ///< other connections go on writing
-        with_write_lock, ///< keeps them from writing, unless one of them has the lock already
-        truncating,      ///< also empties the log's file, if all of it had been copied before
+        beside_writers,       ///< other connections go on writing
+        with_write_lock,      ///< keeps them from writing, unless one of them has the lock already
+        only_with_write_lock, ///< does not begin if another connection has the lock
+        truncating,           ///< also empties the log's file, if all of it had been copied before
     };
 
     struct outcome {

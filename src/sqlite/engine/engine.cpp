@@ -36,6 +36,7 @@ file_engine::open_file::open_file(file_engine& owner, std::unique_ptr<SQLite::Da
           std::chrono::ceil<std::chrono::microseconds>(owner.options_.sqlite.watch_interval),
           [this, &owner] { return owner.make_hint(connection); },
           [this, &owner] {
+              has_other_commits = true;
               waiters.set_all_dirty();
               owner.work();
           }),
@@ -241,6 +242,10 @@ void file_engine::run_once()
     const bool is_done = file_->reads.run_some() && (!wants_to_write() || write_batch());
     file_->polls.serve_readers();
     watch_for_waiters();
+    // A checkpoint may call the user's `on_open`.
+    if (std::exchange(file_->has_other_commits, false) && !is_disowned()) {
+        file_->checkpoints.run_for_other_writers();
+    }
     if (is_done && has_waited) {
         grace().end_obstacle(tried);
         emit_lock_wait(tried);

@@ -114,7 +114,8 @@ private:
         poller polls;
         wait_alarm deadline;
         std::optional<runtime::steady_time> statistics_checked_at;
-        bool is_lost = false; ///< the file was replaced or deleted
+        bool has_other_commits = false; ///< the watcher has seen some since the last turn
+        bool is_lost = false;           ///< the file was replaced or deleted
     };
 
     file_engine(asio::any_io_executor strand, std::filesystem::path path, database_options options);

@@ -215,9 +215,9 @@ void check_sqlite_version(sqlite::connection connection, std::vector<finding>& f
                  "connection "
                  "to this file can lose commits, also if that connection has loaded skein's "
                  "extension",
-             "no action is needed if only skein writes to the file. Otherwise run PRAGMA "
-             "wal_autocheckpoint = 0 on each other connection, or give those programs SQLite "
-             "3.51.3, 3.50.7 or 3.44.6"});
+             "no action is needed if only skein writes to the file. Otherwise give the other "
+             "programs SQLite 3.51.3 or newer or, if a worker is always running, run PRAGMA "
+             "wal_autocheckpoint = 0 on each of their connections"});
     }
 }
 

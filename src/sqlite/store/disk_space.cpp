@@ -335,6 +335,11 @@ std::uint64_t disk_space::log_size() const noexcept
     return std::min(std::max(share, smallest_log), usual_log_size());
 }
 
+std::uint64_t disk_space::read_log_file_size() const noexcept
+{
+    return size_on_disk(log_file_);
+}
+
 std::uint64_t disk_space::log_file_limit() const noexcept
 {
     return std::max(is_ample_ ? 2 * log_size() : log_size() * 5 / 4, kept_log_size());

@@ -95,6 +95,9 @@ public:
     /// The size in bytes at which the log should be checkpointed, as of the last measurement.
     [[nodiscard]] std::uint64_t log_size() const noexcept;
 
+    /// Asks the system for the size of the log's file, in bytes.
+    [[nodiscard]] std::uint64_t read_log_file_size() const noexcept;
+
     /// The size in bytes to which the log's file is cut when the log restarts.
     [[nodiscard]] std::uint64_t log_file_limit() const noexcept;
 

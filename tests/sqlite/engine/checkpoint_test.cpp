@@ -60,6 +60,22 @@ TEST_F(Checkpoint, KeepsTheLogFromGrowingWithoutBound)
     }
 }
 
+TEST(LogSize, LimitsTheLogOfAnotherWriterWhileAClaimWaits)
+{
+    using namespace std::chrono_literals;
+    skein::support::manual_database db(
+        {.durability = skein::durability::off, .sqlite = {.log_size = megabyte / 4}});
+    const auto waiting = db.launch(db.database().queue("idle").claim());
+    const skein::support::plain_connection application(db.path());
+    application.sql("PRAGMA synchronous = OFF; PRAGMA wal_autocheckpoint = 0; CREATE TABLE t (v)");
+    for (int iteration = 0; iteration < 1000; ++iteration) {
+        application.sql("INSERT INTO t VALUES (1)");
+        db.advance(1ms);
+    }
+    EXPECT_LT(std::filesystem::file_size(db.path().string() + "-wal"), megabyte);
+    EXPECT_FALSE(waiting.is_done());
+}
+
 TEST(LogSize, LimitsTheLog)
 {
     skein::support::manual_database db(
