@@ -148,6 +148,38 @@ TEST(Embedding, PlainLoopOutlastsADiskThatIsFullOrFails)
     }
 }
 
+TEST(Embedding, CreatesItsTablesAgainAfterAMigrationToolHasDroppedThem)
+{
+    support::manual_database db;
+    const queue jobs = db.database().queue("q");
+    const transport groups = db.database().transport();
+    const support::plain_connection tool(db.path());
+    const auto drop_tables = [&] {
+        for (const std::string& table :
+             tool.sql("SELECT name FROM sqlite_schema WHERE type = 'table' "
+                      "AND name NOT LIKE 'sqlite%'")) {
+            tool.sql("DROP TABLE " + table);
+        }
+    };
+    auto next_job = db.launch(jobs.claim());
+    auto next_message = db.launch(groups.claim());
+    drop_tables();
+    db.pass(1s, 100ms);
+    db.run(jobs.enqueue("1"));
+    db.run(groups.publish("g", "2"));
+    EXPECT_TRUE(db.run(next_job.result().ack()));
+    EXPECT_TRUE(db.run(next_message.result().ack()));
+
+    drop_tables();
+    EXPECT_EQ(db.run(jobs.counts()).pending, 0U);
+    db.run(jobs.enqueue("3"));
+    drop_tables();
+    EXPECT_FALSE(db.run(jobs.try_claim()));
+    drop_tables();
+    db.run(jobs.enqueue("4"));
+    EXPECT_EQ(db.run(jobs.claim()).payload(), "4");
+}
+
 /// Another connection holds the write lock, while one job is claimed and another one is due.
 class LoopBesideALock : public ::testing::Test {
 protected:

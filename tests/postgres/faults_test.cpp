@@ -45,6 +45,24 @@ TEST(PostgresFaults, NameAnUnreachableServerWithoutShowingThePassword)
     EXPECT_THAT(refusal.what(), Not(HasSubstr("secret")));
 }
 
+class PostgresMigrationTool : public support::postgres_fixture {};
+
+TEST_F(PostgresMigrationTool, MayDropTheSchemaBesideALiveProcess)
+{
+    const queue jobs = db_.queue("q");
+    sync_wait(jobs.enqueue("1"));
+    sync_wait(db_.transport().publish("g", "1"));
+    other_.sql("DROP SCHEMA \"" + schema_ + "\" CASCADE");
+    EXPECT_EQ(sync_wait(jobs.counts()).pending, 0U);
+    EXPECT_FALSE(sync_wait(db_.transport().try_claim()));
+    sync_wait(jobs.enqueue("2"));
+
+    other_.sql("DROP SCHEMA \"" + schema_ + "\" CASCADE");
+    EXPECT_FALSE(sync_wait(jobs.claim_within(10ms)));
+    sync_wait(jobs.enqueue("3"));
+    EXPECT_EQ(sync_wait(jobs.claim()).payload(), "3");
+}
+
 /// The worker warns that it cannot keep the result, perhaps once the database's thread is gone.
 TEST(PostgresFaults, WorkerWarningIsSafeWheneverTheDatabaseHandleIsDropped)
 {

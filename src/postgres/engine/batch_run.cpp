@@ -53,6 +53,7 @@ asio::awaitable<void> batch_run::prepare()
         co_await engine_.connections().open(link_, session::internal, first_deadline(groups()));
     }
     const std::vector<shared_module> modules = unchecked_modules(engine_.schema(), groups());
+    has_checked_schema_ = !modules.empty();
     for (const shared_module& needed : modules) {
         try {
             co_await engine_.schema().ensure(link_, needed);
@@ -91,6 +92,7 @@ asio::awaitable<void> batch_run::complete_reads_without_tables()
         bool has_tables = true;
         if (group->only_reads() && group->commands.front()->required_schema()) {
             const shared_module needed = group->commands.front()->required_schema();
+            has_checked_schema_ |= !engine_.schema().unchecked(needed).empty();
             has_tables = co_await engine_.schema().has_tables(link_, needed);
         }
         if (has_tables) {
@@ -108,7 +110,7 @@ asio::awaitable<void> batch_run::send()
     batch& groups = pending_.groups;
     engine_.outcomes().drop_cancelled(groups);
     bool has_notified = false;
-    while (!groups.empty() && !read_only_refusal_) {
+    while (!groups.empty() && !refusal_) {
         if (attempt_ == 1) {
             engine_.leases().put_first(groups);
         }
@@ -140,7 +142,7 @@ batch_leftovers batch_run::end() noexcept
 {
     set_sent(groups(), false);
     return {.unsettled = std::exchange(pending_, {}),
-            .read_only_refusal = read_only_refusal_,
+            .refusal = refusal_,
             .blocked = std::move(blocked_),
             .lock_failure = lock_failure_};
 }
@@ -224,11 +226,17 @@ bool batch_run::plan_repetition(const call_group& group, const std::exception_pt
         return false; // it has taken effect
     }
     if (is_read_only_refusal(failure) && !engine_.is_read_only()) {
-        read_only_refusal_ = failure;
+        refusal_ = failure;
         if (!has_new_connection_) { // otherwise no better server can be found
             pending_.groups.push_back(group);
         }
         return !has_new_connection_;
+    }
+    if (is_missing_object(failure) && !has_checked_schema_) {
+        engine_.schema().forget_current();
+        refusal_ = failure;
+        pending_.groups.push_back(group);
+        return true;
     }
     if (is_lock_timeout(failure)) {
         // Waiters of one queue need the same rows, and so do the commands of a lane.

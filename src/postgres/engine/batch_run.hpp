@@ -16,9 +16,9 @@ namespace skein::postgres {
 
 /// What a `batch_run` has not settled. The engine tries it again later, or fails it.
 struct batch_leftovers {
-    /// The operations that have lost their connection, or that need another server.
+    /// The operations that have lost their connection, or that need a new one.
     pending_batch unsettled;
-    std::exception_ptr read_only_refusal = {}; ///< set if they need another server
+    std::exception_ptr refusal = {}; ///< why they need a new connection, if they do
 
     batch blocked = {}; ///< the operations that have waited for a lock in vain
     std::exception_ptr lock_failure = {};
@@ -33,6 +33,7 @@ struct batch_leftovers {
 ///     a deadlock or a serialization failure  it is repeated, up to ten times in all
 ///     a lock timeout                         it is left over, as blocked
 ///     the server has become a standby        it is left over, for another server
+///     a table or a function has disappeared  it is left over, until the schema is checked again
 ///     any other error                        its operation fails
 class batch_run {
 public:
@@ -73,10 +74,11 @@ private:
     const real_time started_at_;
     int attempt_ = 1;
     bool has_new_connection_ = false;
+    bool has_checked_schema_ = false;
     bool is_probing_ = false; ///< the next calls only find out which of them are blocked
     batch blocked_;
     std::exception_ptr lock_failure_;
-    std::exception_ptr read_only_refusal_;
+    std::exception_ptr refusal_;
 };
 
 } // namespace skein::postgres

@@ -428,17 +428,17 @@ asio::awaitable<void> server_engine::run_batch(shared_batch current)
     }
     batch_leftovers rest = current->end();
     pending_batch& pending = rest.unsettled;
-    check_connection(*current->link(), failure, rest.read_only_refusal != nullptr);
+    check_connection(*current->link(), failure, rest.refusal != nullptr);
     if (has_only_abandoned_reads(pending.groups)) {
         failure = nullptr; // `withdraw` has closed the connection, which says nothing of the server
     }
-    if ((failure && (was_sent || is_transient(failure))) || rest.read_only_refusal) {
+    if ((failure && (was_sent || is_transient(failure))) || rest.refusal) {
         grace().note_obstacle(started_at);
     }
     if (failure && (was_sent || !is_transient(failure))) {
         outcomes_.fail(pending.groups, failure, was_sent);
     } else {
-        retry_later(pending, failure ? failure : rest.read_only_refusal, false);
+        retry_later(pending, failure ? failure : rest.refusal, false);
     }
     pending.groups = std::move(rest.blocked);
     pending.role = batch_role::blocked;
@@ -454,9 +454,9 @@ asio::awaitable<void> server_engine::run_batch(shared_batch current)
 /// Closes a connection that cannot be used again. If its server is to blame, the other connections
 /// look for the primary again. `failure` may be null.
 void server_engine::check_connection(connection& link, const std::exception_ptr& failure,
-                                     bool has_refused_write)
+                                     bool was_refused)
 {
-    if (has_refused_write || link.is_demoted()) {
+    if (was_refused || link.is_demoted()) {
         link.close();
         leave_server();
     }

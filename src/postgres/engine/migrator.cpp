@@ -89,6 +89,12 @@ std::vector<shared_module> migrator::current_modules() const
     return modules;
 }
 
+void migrator::forget_current()
+{
+    const std::lock_guard lock(mutex_);
+    current_.clear();
+}
+
 asio::awaitable<void> migrator::ensure(shared_connection link, shared_module needed)
 {
     if (is_read_only_) {

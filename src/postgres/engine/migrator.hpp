@@ -29,6 +29,10 @@ public:
     /// The modules that are known to be current.
     [[nodiscard]] std::vector<shared_module> current_modules() const;
 
+    /// Makes each module be checked again at its next use, because its tables may have been
+    /// dropped.
+    void forget_current();
+
     /// Creates or upgrades a module, unless it is current. If it does, it first upgrades all
     /// outdated modules of the database, in one transaction.
     ///

@@ -160,6 +160,8 @@ void server_transaction::run(const std::shared_ptr<runtime::operation>& operatio
         const std::exception_ptr failure = std::current_exception();
         if (holds<std::bad_alloc>(failure)) {
             connection_->close(); // the operation may be half done
+        } else if (is_missing_object(failure)) {
+            owner_.schema().forget_current(); // so that the next transaction creates the tables
         }
         next->set_in_transaction(false);
         request_->ops.pop_back();

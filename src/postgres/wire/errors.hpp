@@ -98,6 +98,12 @@ template <class Exception>
     return has_state(failure, "55P03");
 }
 
+/// Whether a table or a function does not exist.
+[[nodiscard]] inline bool is_missing_object(const std::exception_ptr& failure) noexcept
+{
+    return has_state(failure, "42P01") || has_state(failure, "42883");
+}
+
 inline constexpr std::string_view read_only_state = "25006";
 
 /// Whether a server has refused to write, as a standby does.

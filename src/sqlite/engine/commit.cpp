@@ -72,6 +72,7 @@ bool committer::run(std::deque<std::shared_ptr<write_op>>& writes, wait_list& wa
 bool committer::run_transaction(std::deque<std::shared_ptr<write_op>>& writes, wait_list& waiters)
 {
     started_ = time_.steady_now();
+    owner_.tables().notice_changes();
     space_.begin_transaction();
     batch current(owner_, database_, time_, waiters, events_, op_savepoint_);
     renew_lapsed_leases(current);

@@ -45,6 +45,7 @@ bool reader::run(read_op& op)
         if (!begin()) {
             return false;
         }
+        tables_.notice_changes();
         const callback_guard::scope guarded(guard_, callback_guard::mode::reading);
         op.run({database_, tables_});
     } catch (...) {

@@ -404,13 +404,16 @@ void poller::fail_writers(const error& reason)
 }
 
 /// Returns whether the queue has work for a batch.
-bool poller::poll_or_fail(wait_queue& queue)
+bool poller::poll_or_fail(wait_queue& queue) // NOLINT(misc-no-recursion): once for each change
 {
     try {
         return poll(queue);
     } catch (const sqlite::api_error& failure) {
         if (failure.is_busy()) {
             throw;
+        }
+        if (failure.primary_code() == SQLITE_ERROR && tables_.notice_changes()) {
+            return poll_or_fail(queue); // its tables were dropped
         }
         waiters_.fail(queue, to_error(failure, file_));
     } catch (const store::schema_too_new& too_new) {

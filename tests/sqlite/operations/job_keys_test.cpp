@@ -226,9 +226,8 @@ TEST_F(DroppedTables, GiveBackTheKeySlotsOfJobsThatEndedMeanwhile)
 {
     enqueue("1", limited_);
     enqueue("2", limited_);
-    other_.sql("DROP TRIGGER _skein_forget_job");
-    EXPECT_TRUE(db_.run(claim().ack()));
-    EXPECT_FALSE(db_.run(queue_.try_claim())) << "nobody has noticed";
+    static_cast<void>(claim().detach());
+    other_.sql("DROP TRIGGER _skein_forget_job; DELETE FROM _honker_live WHERE id = 1");
     drop("TRIGGER _skein_block_job");
     EXPECT_EQ(claim().payload(), "2");
 }

@@ -92,10 +92,12 @@ TYPED_TEST(EveryWait, ThousandWaitersCostNoMoreThanOneAfterAForeignCommit)
         env.db.pass(10ms, 1ms);
         return statements.count() - statements.count("PRAGMA data_version");
     };
+    other.sql("CREATE TABLE unrelated (v)");
     const auto one = env.start();
-    const std::size_t for_one = statements_after("CREATE TABLE unrelated (v)");
+    statements_after("INSERT INTO unrelated VALUES (0)"); // it compares the changed schema once
+    const std::size_t for_one = statements_after("INSERT INTO unrelated VALUES (1)");
     const auto waits = env.start_many(999);
-    EXPECT_EQ(statements_after("DROP TABLE unrelated"), for_one);
+    EXPECT_EQ(statements_after("INSERT INTO unrelated VALUES (2)"), for_one);
 }
 
 template <class Kind>

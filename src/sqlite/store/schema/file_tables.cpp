@@ -1,5 +1,6 @@
 #include "sqlite/store/schema/file_tables.hpp"
 
+#include "sqlite/c_api/data_version.hpp"
 #include "sqlite/sql/catalog.hpp"
 #include "sqlite/store/schema/catalog.hpp"
 #include "sqlite/store/schema/stand_ins.hpp"
@@ -109,6 +110,7 @@ session* file_tables::if_settled(const schema& target) noexcept
 
 void file_tables::settle() noexcept
 {
+    seen_commits_ = known_version(connection());
     for (auto& [name, status] : schemas_) {
         try {
             if (!status.is_settled && status.plan.empty()) {
@@ -124,6 +126,24 @@ void file_tables::unsettle() noexcept
     for (auto& [name, status] : schemas_) {
         status.is_settled = false;
     }
+}
+
+bool file_tables::notice_changes()
+{
+    const unsigned int commits = known_version(connection());
+    if (commits == seen_commits_ || schemas_.empty()) {
+        return false;
+    }
+    const std::optional<std::int64_t> version = sql::catalog::schema_version(plain_);
+    seen_commits_ = commits;
+    bool has_changed = false;
+    for (auto& [name, status] : schemas_) {
+        if (status.is_settled && status.planned_at != version) {
+            status.is_settled = false;
+            has_changed = true;
+        }
+    }
+    return has_changed;
 }
 
 void file_tables::upgrade(const schema& target, std::int64_t now)

@@ -27,7 +27,8 @@ public:
 
     /// What would make the schema current. Only reads. Valid until the next call for this schema.
     ///
-    /// Once the schema has been current outside a write transaction, the file is not read again.
+    /// Once the schema has been current outside a write transaction, the file is not read again
+    /// until `notice_changes` finds a reason.
     [[nodiscard]] const upgrade_plan& plan(const schema& target = main_schema());
 
     [[nodiscard]] bool is_current(const schema& target = main_schema())
@@ -57,6 +58,11 @@ public:
     /// Makes later calls ask the file again, because its tables may have been dropped.
     void unsettle() noexcept;
 
+    /// Makes later calls ask the file again if its schema has changed, as when a migration tool has
+    /// dropped the tables. Returns whether it has. Call it at the start of a transaction, or after
+    /// a statement has failed. It runs a statement only after a commit of another connection.
+    bool notice_changes();
+
 private:
     struct schema_status {
         schema_status(sqlite::connection connection, schema definition);
@@ -75,6 +81,8 @@ private:
     schema_status& checked_status(const schema& target);
 
     session plain_;
+    std::optional<unsigned int>
+        seen_commits_; ///< the `known_version` that `notice_changes` has seen
     std::map<std::string, schema_status> schemas_; ///< by the name of their record
 };
 
