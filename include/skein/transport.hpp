@@ -123,9 +123,9 @@ struct transport_options {
     duration visibility = std::chrono::seconds{30};
 
     /// Whether a newly created group waits behind the existing ones. Otherwise a new group goes
-    /// first, and so does a group that has become empty and gets another message. A group whose
-    /// handler always publishes a follow-up message can then starve the others. Set this option on
-    /// the handle that publishes.
+    /// first, and so does a group that has become empty and gets another message. A steady flow of
+    /// new groups, or a group whose handler always publishes a follow-up message, can then starve
+    /// the others. Set this option on the handle that publishes.
     bool fair_turns = false;
 };
 
