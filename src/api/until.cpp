@@ -1,7 +1,5 @@
 #include "runtime/asio.hpp"
 #include "runtime/await.hpp"
-#include "runtime/caller.hpp"
-#include "runtime/errors.hpp"
 #include "runtime/task_strand.hpp"
 
 #include <skein/error.hpp>
@@ -26,42 +24,75 @@ public:
     {
     }
 
-    // Thread-safe, for `runtime::await_stoppable`.
-
-    void start(std::unique_ptr<runtime::caller> caller)
+    /// Runs the operation, and passes on the caller's cancellation. Call it once.
+    [[nodiscard]] asio::awaitable<void> run()
     {
-        caller_ = std::move(caller);
-        asio::post(strand_, [self = shared_from_this()] { self->begin(); });
+        const auto initiate = [](auto handler, const std::shared_ptr<cancellable_operation>& self) {
+            auto slot = asio::get_associated_cancellation_slot(handler);
+            if (slot.is_connected()) {
+                slot.assign([weak = std::weak_ptr(self)](asio::cancellation_type /*any*/) {
+                    // At once if possible, or the loser of a `||` could still take an event.
+                    if (const auto running = weak.lock()) {
+                        asio::dispatch(running->strand_, [running] { running->emit(); });
+                    }
+                });
+            }
+            asio::dispatch(self->strand_, [self, handler = std::move(handler)]() mutable {
+                self->begin(std::move(handler));
+            });
+        };
+        return asio::async_initiate<const asio::use_awaitable_t<>, void(std::exception_ptr)>(
+            initiate, asio::use_awaitable, shared_from_this());
     }
 
+    /// Safe from any thread, also before `run`.
     void cancel()
     {
-        asio::post(strand_, [self = shared_from_this()] {
-            self->is_cancelled_ = true;
-            self->signal_.emit(asio::cancellation_type::terminal);
-        });
+        asio::post(strand_, [self = shared_from_this()] { self->emit(); });
     }
 
 private:
-    void begin()
+    void emit()
     {
-        if (is_cancelled_) {
-            caller_->resume(runtime::cancelled_failure());
-            return;
-        }
-        // Posted, so that the coroutine has released its exception before another thread uses it.
-        const auto end = [self = shared_from_this()](std::exception_ptr failure) {
-            asio::post(self->strand_, [self, failure = std::move(failure)]() mutable {
-                self->caller_->resume(std::move(failure));
-            });
+        is_cancelled_ = true;
+        signal_.emit(asio::cancellation_type::terminal);
+    }
+
+    template <class Handler>
+    void begin(Handler handler)
+    {
+        auto end = [self = shared_from_this(),
+                    handler = std::move(handler)](std::exception_ptr failure) mutable {
+            self->resume(std::move(handler), std::move(failure));
         };
         asio::co_spawn(strand_, std::move(operation_),
-                       asio::bind_cancellation_slot(signal_.slot(), end));
+                       asio::bind_cancellation_slot(signal_.slot(), std::move(end)));
+        if (is_cancelled_) {
+            emit();
+        }
+    }
+
+    /// A result reaches the caller in the same turn. Otherwise the other side of a `||` could win in
+    /// between, and the result would be lost. A failure waits for its turn, so that the operation's
+    /// coroutine has released the exception before another thread uses it.
+    template <class Handler>
+    void resume(Handler handler, std::exception_ptr failure)
+    {
+        const bool has_failed = failure != nullptr;
+        const auto executor = asio::get_associated_executor(handler);
+        auto resumption = asio::bind_executor(
+            executor, [handler = std::move(handler), failure = std::move(failure)]() mutable {
+                handler(std::move(failure));
+            });
+        if (has_failed) {
+            asio::post(strand_, std::move(resumption));
+        } else {
+            asio::dispatch(std::move(resumption));
+        }
     }
 
     const asio::any_io_executor strand_;
     asio::awaitable<void> operation_;
-    std::unique_ptr<runtime::caller> caller_;
     asio::cancellation_signal signal_;
     bool is_cancelled_ = false;
 };
@@ -79,9 +110,11 @@ asio::awaitable<bool> until(std::stop_token stop, asio::awaitable<void> operatio
     }
     const asio::any_io_executor executor = co_await asio::this_coro::executor;
     const asio::cancellation_state outside = co_await asio::this_coro::cancellation_state;
-    auto running = std::make_shared<api::cancellable_operation>(executor, std::move(operation));
+    const auto running =
+        std::make_shared<api::cancellable_operation>(executor, std::move(operation));
+    const std::stop_callback on_stop(stop, runtime::make_canceller(executor, running));
     try {
-        co_await runtime::await_stoppable(std::move(running), stop);
+        co_await running->run();
     } catch (const std::exception& failure) {
         if (is_cancellation(failure) && stop.stop_requested() &&
             outside.cancelled() == asio::cancellation_type::none) {

@@ -12,6 +12,7 @@
 #include SKEIN_ASIO_HEADER(cancellation_state.hpp)
 #include SKEIN_ASIO_HEADER(cancellation_type.hpp)
 #include SKEIN_ASIO_HEADER(co_spawn.hpp)
+#include SKEIN_ASIO_HEADER(dispatch.hpp)
 #include SKEIN_ASIO_HEADER(error.hpp)
 #include SKEIN_ASIO_HEADER(execution/outstanding_work.hpp)
 #include SKEIN_ASIO_HEADER(executor_work_guard.hpp)

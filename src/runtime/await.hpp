@@ -283,30 +283,29 @@ asio::awaitable<void> await_run(std::shared_ptr<Run> run)
         start_run{}, asio::use_awaitable, std::move(run));
 }
 
-/// Like `await_run`, but a stop also calls `run->cancel()`: on any thread, possibly before `start`
-/// or after the task has ended.
+/// Returns the function of a `std::stop_callback` that calls `run->cancel()`, unless the context of
+/// `executor` is ending, which ends the task anyway.
 template <class Run>
-asio::awaitable<void> await_stoppable(std::shared_ptr<Run> run, std::stop_token stop)
+auto make_canceller(const asio::any_io_executor& executor, std::shared_ptr<Run> run)
 {
-    const asio::any_io_executor executor = co_await asio::this_coro::executor;
-    const auto lifetime = context_lifetime::of(executor.context());
-    const std::stop_callback on_stop(std::move(stop), [&] {
-        // Pinning fails if the context is ending, which ends the task anyway.
+    return [lifetime = context_lifetime::of(executor.context()), run = std::move(run)] {
         if (lifetime->pin()) {
             run->cancel();
             lifetime->unpin();
         }
-    });
-    co_await await_run(run);
+    };
 }
 
-/// Runs a worker, a relay or the like, which `stop` or any type of cancellation stops.
+/// Runs a long-running task that `stop` can stop. That calls `run->cancel()`: on any thread,
+/// possibly before `start` or after the task has ended.
 template <class Run>
 asio::awaitable<void> await_run(std::shared_ptr<Run> run, std::stop_token stop)
 {
     // Otherwise, a coroutine started by co_spawn ignores every type but `terminal`.
     co_await asio::this_coro::reset_cancellation_state(asio::enable_total_cancellation());
-    co_await await_stoppable(std::move(run), std::move(stop));
+    const asio::any_io_executor executor = co_await asio::this_coro::executor;
+    const std::stop_callback on_stop(std::move(stop), make_canceller(executor, run));
+    co_await await_run(run);
 }
 
 /// Runs an operation for a caller that is not a coroutine; calls `on_done(failure)` on `executor`,

@@ -203,6 +203,32 @@ TEST_F(ClaimLoop, SeesAnErrorThroughARaceWithATimer)
     EXPECT_THROW(claimed.value(), error);
 }
 
+TEST_F(ClaimLoop, TaskLosesNoEventIfUntilLosesARaceAtAnyStage)
+{
+    using namespace asio::experimental::awaitable_operators;
+    const stream topic = db_.database().stream("t");
+    consumer reader = db_.run(topic.consumer("c"));
+    bool has_event = false;
+    for (int handlers = 1; !has_event; ++handlers) {
+        db_.run(topic.publish("1"));
+        asio::steady_timer rival(db_.context(), asio::steady_timer::time_point::max());
+        task_group tasks;
+        tasks.start([&](std::stop_token stop) -> asio::awaitable<void> {
+            asio_error_code woken;
+            auto race = until(stop, reader.next()) ||
+                        rival.async_wait(asio::redirect_error(asio::use_awaitable, woken));
+            const auto winner = co_await std::move(race);
+            has_event = winner.index() == 0;
+        });
+        auto joined = db_.start(tasks.join());
+        db_.poll(handlers);
+        rival.expires_at({});
+        db_.settle();
+        joined.result();
+        ASSERT_NE(db_.run(reader.try_next()).has_value(), has_event) << handlers;
+    }
+}
+
 TEST_F(ClaimLoop, EndsAnyWaitAtAStop)
 {
     const database& db = db_.database();
