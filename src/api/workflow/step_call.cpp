@@ -73,15 +73,14 @@ private:
 
     [[nodiscard]] bool can_pile_up() const noexcept override { return !has_worker_; }
 
-    /// Under a worker, a write that the disk has refused is retried, as an ack is. But if the disk
-    /// stays full, the job must give up its slot to jobs that can finish and make room.
+    /// If the disk stays full, the job must give way to jobs that can finish and make room.
     [[nodiscard]] bool outlasts(const std::exception_ptr& failure) const override
     {
         constexpr std::int64_t tries_on_full_disk = 5;
-        if (has_worker_ && runtime::is_disk_full(failure)) {
+        if (runtime::is_disk_full(failure)) {
             return lease_->engine().count_failure_of(subject()) < tries_on_full_disk;
         }
-        return runtime::is_obstacle(failure) || (has_worker_ && runtime::is_disk_failure(failure));
+        return runtime::is_transient(failure);
     }
 
     const leased_job lease_;
