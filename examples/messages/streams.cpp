@@ -48,6 +48,8 @@ asio::awaitable<void> keep_booking(skein::database db, std::stop_token stop)
     while (!stop.stop_requested()) {
         try {
             co_await book_events(db, stop); // makes a new consumer
+        } catch (const skein::lagged&) {
+            throw; // events were pruned before they were booked, and no retry brings them back
         } catch (const std::exception& failure) {
             std::cerr << "booking has failed, and starts again: " << failure.what() << '\n';
         }

@@ -72,9 +72,9 @@ private:
         }
     }
 
-    /// A result reaches the caller in the same turn. Otherwise the other side of a `||` could win in
-    /// between, and the result would be lost. A failure waits for its turn, so that the operation's
-    /// coroutine has released the exception before another thread uses it.
+    /// A result reaches the caller in the same turn. Otherwise the other side of a `||` could win
+    /// in between, and the result would be lost. A failure waits for its turn, so that the
+    /// operation's coroutine has released the exception before another thread uses it.
     template <class Handler>
     void resume(Handler handler, std::exception_ptr failure)
     {

@@ -273,8 +273,8 @@ asio::awaitable<exit_code> explain(session ctx, why_arguments args)
 void add_thresholds(CLI::App& command, check_options& thresholds)
 {
     add_duration(command, "--max-age", thresholds.max_job_age,
-                 "How long a job or message may wait (default: 10min), or a tenth of that if there "
-                 "is no worker");
+                 "How long a job or message may wait (default: 10min), or a tenth of that if its "
+                 "registered workers are gone");
     add_duration(command, "--max-lag", thresholds.max_consumer_lag,
                  "How far a consumer may be behind (default: 10min)");
     add_duration(command, "--max-overdue", thresholds.max_schedule_delay,
