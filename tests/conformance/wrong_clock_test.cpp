@@ -171,8 +171,8 @@ TEST_P(UnsetClock, LetsNoJobExpire)
     job first = claim();
     EXPECT_EQ(first.id(), claimed);
     EXPECT_TRUE(db_.run(first.ack()));
-    EXPECT_EQ(info_of(left).expires_at, true_time_ + 1h);
-    db_.advance(1h);
+    EXPECT_EQ(info_of(left).expires_at, true_time_ + 1s + 1h);
+    db_.advance(1s + 1h);
     EXPECT_TRUE(is_empty());
     EXPECT_EQ(state_of(left), "dead: expired");
 }

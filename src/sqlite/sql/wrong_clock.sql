@@ -77,7 +77,8 @@ WHERE locked_by IS NOT NULL AND seq = (
 iif(:now >= :EARLIEST_TRUE_TIME, :EARLIEST_TRUE_TIME, :MIN_INTEGER)
 
 -- name: restart_lifetime(id: int, now: int)
-UPDATE _honker_live SET expires_at = CAST(:now + (expires_at - created_at) AS INTEGER)
+-- The current second may be nearly over, so the lifetime begins with the next one.
+UPDATE _honker_live SET expires_at = CAST(:now + 1 + (expires_at - created_at) AS INTEGER)
 WHERE id = :id AND created_at < expires_at AND created_at < {{first_true_time}}
     AND expires_at < :EARLIEST_TRUE_TIME;
 

@@ -28,7 +28,8 @@ END $$;
 CREATE OR REPLACE FUNCTION _skein_restart_lifetimes(queue_name TEXT, now BIGINT) RETURNS BOOLEAN
 LANGUAGE plpgsql AS $$
 BEGIN
-    UPDATE skein_jobs j SET expires_at = now + (j.expires_at - j.created_at)
+    -- The current second may be nearly over, so the lifetime begins with the next one.
+    UPDATE skein_jobs j SET expires_at = now + 1 + (j.expires_at - j.created_at)
     WHERE j.id = ANY (ARRAY(
         SELECT e.id FROM skein_jobs e
         WHERE e.queue = queue_name AND e.state < _skein_finished()
