@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <barrier>
+#include <latch>
 #include <memory>
 #include <stdexcept>
 #include <stop_token>
@@ -12,7 +13,6 @@
 #include <string_view>
 #include <system_error>
 #include <thread>
-#include <vector>
 
 namespace {
 
@@ -327,36 +327,32 @@ TEST(TaskGroupThreads, JoinAllTasksWhateverHappens)
     pool.join();
 }
 
-/// Runs a task on four threads.
 template <class Task>
-void run_on_four_threads(Task task)
+void run_on_two_threads(Task task)
 {
     asio::io_context io;
     task_group tasks;
     tasks.start(std::move(task));
     auto joining = asio::co_spawn(io, tasks.join(), asio::use_future);
-    std::vector<std::jthread> threads;
-    while (threads.size() != 4) {
-        threads.emplace_back([&] { io.run(); });
-    }
+    const std::jthread other([&] { io.run(); });
+    io.run();
     joining.get();
 }
 
+/// The other thread runs its handlers in order, unless a strand holds the first one back.
 TEST(TaskGroupThreads, TaskRunsOnAStrand)
 {
-    std::atomic<int> running = 0;
-    std::atomic<bool> has_overlapped = false;
-    run_on_four_threads([&](std::stop_token) -> asio::awaitable<void> {
+    std::atomic<bool> has_first_run = false;
+    std::latch second_has_run(1);
+    run_on_two_threads([&](std::stop_token) -> asio::awaitable<void> {
         const asio::any_io_executor executor = co_await asio::this_coro::executor;
-        for (int count = 0; count != 2000; ++count) {
-            asio::post(executor, [&] {
-                has_overlapped = ++running != 1 || has_overlapped;
-                std::this_thread::yield();
-                --running;
-            });
-        }
+        asio::post(executor, [&] { has_first_run = true; });
+        asio::post(static_cast<asio::io_context&>(executor.context()),
+                   [&] { second_has_run.count_down(); });
+        second_has_run.wait();
+        EXPECT_FALSE(has_first_run);
     });
-    EXPECT_FALSE(has_overlapped);
+    EXPECT_TRUE(has_first_run);
 }
 
 /// Two handlers or tasks block their threads until both have begun.
@@ -377,7 +373,7 @@ TEST(TaskGroupThreads, HandlersAndInnerTasksOfATaskRunInParallel)
         co_await asio::post(asio::use_awaitable); // until then, it runs inside `join`
         both.arrive_and_wait();
     };
-    run_on_four_threads([&](std::stop_token stop) -> asio::awaitable<void> {
+    run_on_two_threads([&](std::stop_token stop) -> asio::awaitable<void> {
         co_await skein::run(db.queue("q"), handler, {.concurrency = 2}, stopper.get_token());
         task_group inner;
         inner.start(inner_task);
