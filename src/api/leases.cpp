@@ -127,6 +127,7 @@ lease_decision<Source, Update, if_stale>::lease_decision(std::shared_ptr<const S
       updates_(std::move(updates)), warning_(std::move(warning))
 {
     for (Update& update : updates_) {
+        has_worker_ = has_worker_ || update.lease->handler.has_worker;
         if (!update.lease->begin_decision(update.action.final_stage())) {
             update.lease.reset();
         }
@@ -156,6 +157,14 @@ std::shared_ptr<runtime::operation> lease_decision<Source, Update, if_stale>::ma
         }
     }
     return nullptr;
+}
+
+/// A worker has its own rules for an outcome that the database refuses. Once it has given up, the
+/// lease must lapse, instead of ending later as that of a dropped handle.
+template <class Source, class Update, auto if_stale>
+bool lease_decision<Source, Update, if_stale>::outlasts(const std::exception_ptr& failure) const
+{
+    return has_worker_ ? runtime::is_obstacle(failure) : runtime::is_transient(failure);
 }
 
 template <class Source, class Update, auto if_stale>

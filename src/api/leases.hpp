@@ -52,6 +52,7 @@ public:
 private:
     std::shared_ptr<runtime::operation> make_attempt() override;
     std::shared_ptr<runtime::operation> make_prerequisite() override;
+    [[nodiscard]] bool outlasts(const std::exception_ptr& failure) const override;
     void on_end(bool is_committed) noexcept override;
     [[nodiscard]] std::string subject() const override;
     void forget_leases() noexcept;
@@ -59,6 +60,7 @@ private:
     const std::shared_ptr<const Source> source_;
     runtime::small_vector<Update> updates_; ///< one that is left out has no lease
     std::string warning_;
+    bool has_worker_ = false;
     const std::vector<decltype(if_stale)>* attempt_result_ = nullptr;
 };
 

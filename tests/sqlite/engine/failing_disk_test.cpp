@@ -277,6 +277,24 @@ TEST_P(FailingDisk, IsLoggedOnceForAllJobsOfAWorkerThatEndTogether)
     EXPECT_TRUE(run.is_done());
 }
 
+TEST_P(TransientDiskFailure, OutcomeThatAWorkerHasGivenUpIsNotRetriedAsADrop)
+{
+    skein::support::gate gate(db_.context());
+    const auto handler = [&gate](std::string_view) { return gate.pass(); };
+    db_.run(queue_.enqueue("1"));
+    auto run = start(skein::run(queue_, handler, {.visibility = 5s}));
+    fail();
+    advance(30s); // the lease runs out, so the handler is cancelled
+    gate.open();
+    recover();
+    advance(31s);
+    EXPECT_EQ(db_.run(queue_.counts()).live(), 0u);
+    EXPECT_THAT(db_.warnings(),
+                ::testing::Each(::testing::Not(::testing::HasSubstr("is not recorded yet"))));
+    run.cancel();
+    settle();
+}
+
 TEST_P(FailingDisk, SchedulerBacksOffWithFewWarnings)
 {
     fail();
