@@ -14,7 +14,6 @@
 #include <exception>
 #include <memory>
 #include <optional>
-#include <stop_token>
 #include <utility>
 
 namespace skein::backend {
