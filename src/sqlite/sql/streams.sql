@@ -58,10 +58,6 @@ SELECT min(offset) FROM _honker_stream_consumers WHERE topic = :topic;
 -- The last event that is not among the `kept` newest. The cost grows with `kept`.
 SELECT offset FROM _honker_stream WHERE topic = :topic ORDER BY offset DESC LIMIT 1 OFFSET :kept;
 
--- Timestamps below this bound were written before the clock was set.
--- fragment: first_true_time
-iif(:now >= :EARLIEST_TRUE_TIME, :EARLIEST_TRUE_TIME, :MIN_INTEGER)
-
 -- name: scan_ages(topic: text, created_before: int, now: int, limit: int)
 --     -> many (offset: int, has_true_time: bool, is_older: bool)
 SELECT offset, created_at BETWEEN {{first_true_time}} AND :now + :MAX_CLOCK_SKEW AS has_true_time,

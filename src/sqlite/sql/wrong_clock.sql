@@ -73,9 +73,6 @@ WHERE locked_by IS NOT NULL AND seq = (
 -- The age of a row from before that is unknown, so it counts from now. A sum that overflows
 -- becomes a REAL, which CAST turns into the largest integer.
 
--- fragment: first_true_time
-iif(:now >= :EARLIEST_TRUE_TIME, :EARLIEST_TRUE_TIME, :MIN_INTEGER)
-
 -- name: restart_lifetime(id: int, now: int)
 -- The current second may be nearly over, so the lifetime begins with the next one.
 UPDATE _honker_live SET expires_at = CAST(:now + 1 + (expires_at - created_at) AS INTEGER)

@@ -11,10 +11,6 @@
 --
 -- Times are epoch seconds. A negative :limit means no limit.
 
--- The job has attempts left and has not expired.
--- fragment: is_runnable
-(attempts < max_attempts AND (expires_at IS NULL OR expires_at > :now))
-
 -- The job is runnable, and the claim does not skip it as a crash suspect; see core/attempts.hpp.
 -- fragment: may_be_taken
 ({{is_runnable}} AND NOT (:skips_suspects AND attempts + 1 >= max_attempts AND attempts > 0

@@ -26,7 +26,7 @@ SET payload = coalesce(:payload, payload), priority = coalesce(:priority, priori
     worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL
 WHERE id = :id AND queue = :queue
     AND state IN ('pending', 'scheduled', 'processing') AND NOT {{is_leased}}
-    AND attempts < max_attempts AND (expires_at IS NULL OR expires_at > :now);
+    AND {{is_runnable}};
 
 -- name: reschedule(id: int, run_at: int, state: text)
 -- Separate from change: run_at also marks a held job, and writing it makes the triggers of held

@@ -8,10 +8,6 @@
 -- :HELD_UNTIL. Hence there is one statement for each side of that time: with two bounds on the same
 -- side, SQLite might end the index scan at the wrong one.
 
--- The job has attempts left and has not expired.
--- fragment: is_runnable
-(attempts < max_attempts AND (expires_at IS NULL OR expires_at > :now))
-
 -- name: has_held_job(queue: text) -> exists
 SELECT 1 FROM _honker_live INDEXED BY _honker_live_scheduled
 WHERE state = 'scheduled' AND queue = :queue AND run_at = :HELD_UNTIL LIMIT 1;

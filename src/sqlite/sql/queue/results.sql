@@ -1,11 +1,6 @@
 -- What remains of a job after it has ended: its result, a copy if its queue keeps finished jobs, or
 -- a record that it was removed. Times are epoch seconds. A negative :limit means no limit.
 
--- Timestamps below this bound were written before the clock was set, so they expire nothing; see
--- wrong_clock.sql.
--- fragment: first_true_time
-iif(:now >= :EARLIEST_TRUE_TIME, :EARLIEST_TRUE_TIME, :MIN_INTEGER)
-
 -- ---- Results -----------------------------------------------------------------------------------
 
 -- name: save_result(id: int, value: text, now: int, expires_at: int?)

@@ -1,10 +1,6 @@
 -- Unique keys: which job holds a key. See tables/unique_jobs.sql for the tables. Times are epoch
 -- seconds.
 
--- The job has attempts left and has not expired.
--- fragment: is_runnable
-(attempts < max_attempts AND (expires_at IS NULL OR expires_at > :now))
-
 -- A job whose lease has lapsed does not count as unclaimed. Its worker may still finish it, without
 -- knowing of the request that found the key taken. Nor does one that has begun, for its steps may
 -- have read what that request has changed.

@@ -27,7 +27,7 @@ ON CONFLICT (name) DO UPDATE SET last_job = excluded.last_job, enqueued_at = exc
 -- A job is alive while it is leased or can still be claimed; it may die before anything moves it to
 -- the dead letters.
 SELECT created_at, {{is_leased}} AS is_leased,
-    {{is_leased}} OR (attempts < max_attempts AND (expires_at IS NULL OR expires_at > :now))
+    {{is_leased}} OR {{is_runnable}}
         AS is_alive,
     attempts >= max_attempts AS is_exhausted
 FROM _honker_live WHERE id = :job;

@@ -1,10 +1,5 @@
 -- Signals; see tables/steps.sql. :now is in epoch seconds, and :time in epoch microseconds.
 
--- Timestamps below this bound were written before the clock was set, so they expire nothing; see
--- wrong_clock.sql.
--- fragment: first_true_time
-iif(:now >= :EARLIEST_TRUE_TIME, :EARLIEST_TRUE_TIME, :MIN_INTEGER)
-
 -- fragment: is_kept
 (expires_at IS NULL OR expires_at > :now OR expires_at < {{first_true_time}})
 
