@@ -268,8 +268,7 @@ public:
     /// Suspends the job until `length` has passed since the first call with this name.
     ///
     /// `length`: zero or negative does not wait. Later claims use the length of the first call, and
-    /// only `database::end_wait` ends the sleep early. If the clock is set back to
-    /// before the start of the sleep, the sleep begins again.
+    /// only `database::end_wait` ends the sleep early.
     /// Cancellation: the same as for `extend`.
     [[nodiscard]] asio::awaitable<void> sleep(std::string_view name, duration length);
 

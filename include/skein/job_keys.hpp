@@ -21,9 +21,8 @@ namespace skein::inline v1_0 {
 /// milliseconds. Jobs of one priority that have fallen due in the same second are claimed in the
 /// order of their ids.
 ///
-/// A job without a delay is due whatever the clock says. A delay begins again when a claim finds
-/// that the clock was set back to before its start, or that the delay began on a clock that was not
-/// set. Any other forward jump of the clock counts as time that has passed.
+/// A job without a delay is due whatever the clock says. Any other job is due once the clock
+/// shows its time, so setting the clock shortens or lengthens a delay.
 using due_time = std::variant<duration, clock::wall_time>;
 
 /// Allows at most one job per key in a queue, to deduplicate or debounce jobs.

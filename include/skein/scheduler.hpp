@@ -175,10 +175,8 @@ public:
     /// It sleeps until the next occurrence, or until any process changes the schedules. Occurrences
     /// missed while nothing ran come first; see `missed_occurrences`. An occurrence fires as soon
     /// as the wall clock reaches it, or within a minute if the clock is set forward. It does not
-    /// fire again if the clock is set back, with one exception. If the clock goes back by more than
-    /// five minutes, and to before the last two occurrences, the schedule starts again from the new
-    /// time. The schedule also starts again when a clock that showed a time before 2026 is
-    /// corrected; no occurrence then counts as missed.
+    /// fire again if the clock is set back. When a clock that showed a time before 2026 is set, no
+    /// occurrence counts as missed.
     ///
     /// A database failure (locked for too long, disk full, I/O errors, missing tables) does not end
     /// the scheduler: the failure is logged as a warning (see `database_options::log`) and retried

@@ -1,11 +1,14 @@
 #pragma once
 
+#include "core/job.hpp"
+#include "core/true_time.hpp"
 #include "runtime/operation.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <limits>
+#include <utility>
 #include <vector>
 
 namespace skein::backend {
@@ -52,5 +55,27 @@ struct bulk_step {
 
 /// The scans of one bulk operation, which run one after the other.
 using bulk_operation = std::vector<bulk_step>;
+
+/// The scans that remove the rows which `limits` do not keep. `make_step(limit)` makes the scan for
+/// at most one limit, in the order of time. The scan by age skips the rows from before the clock
+/// was set, so its `find_last` must find no row if the age reaches back that far.
+template <class MakeStep>
+[[nodiscard]] bulk_operation removal_within(core::retention_limits limits, MakeStep make_step)
+{
+    bulk_operation steps;
+    if (limits.keep || !limits.older_than) {
+        steps.push_back(make_step({.keep = limits.keep}));
+    }
+    if (limits.older_than) {
+        bulk_step& by_age = steps.emplace_back(make_step({.older_than = limits.older_than}));
+        by_age.run_slice = [run_slice = std::move(by_age.run_slice)](slice_range range) {
+            if (core::is_untrue_time(range.after.time, range.last.time)) {
+                range.after = {.time = core::earliest_true_time};
+            }
+            return run_slice(range);
+        };
+    }
+    return steps;
+}
 
 } // namespace skein::backend

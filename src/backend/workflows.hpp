@@ -113,8 +113,7 @@ public:
                                                            core::finished_step step) const = 0;
 
     /// Begins a wait unless its step exists, and ends it if it is over. A signal ends it if that is
-    /// kept, and was not sent after the deadline; otherwise the deadline does. A wait that has not
-    /// ended begins again if it began more than `core::max_clock_skew` in the future.
+    /// kept, and was not sent after the deadline; otherwise the deadline does.
     [[nodiscard]] virtual runtime::request<std::optional<core::wait_status>>
     poll_wait(std::shared_ptr<job_lease> lease, core::timed_wait wait) const = 0;
 

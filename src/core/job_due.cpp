@@ -1,7 +1,6 @@
 #include "core/job_due.hpp"
 
 #include "core/saturating.hpp"
-#include "core/true_time.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -50,26 +49,12 @@ job_due due_after_delay(exact_length delay, exact_time now) noexcept
         return {.run_at = saturating_add(now.second, delay.rounded_up())};
     }
     const exact_time end = time_after(now, delay);
-    job_due due{.run_at = end.rounded_up(), .scheduled_for = end};
-    // If the end is too far away for microseconds, it is stored as a fixed time, not as a delay.
-    if (exact_time::from_microseconds(end.microseconds()) == end) {
-        due.delayed_at = now;
-    }
-    return due;
+    return {.run_at = end.rounded_up(), .scheduled_for = end};
 }
 
 job_due no_later_than(const job_due& due, exact_time latest, exact_time now) noexcept
 {
-    if (due.scheduled_for.value_or(due.run_at) <= latest) {
-        return due;
-    }
-    return latest > now ? due_after_delay(length_between(now, latest), now)
-                        : due_at_moment(latest, now);
-}
-
-bool is_misdated(exact_time start, exact_time now) noexcept
-{
-    return start > time_after(now, 1) || is_untrue_time(start.second, now.second);
+    return due.scheduled_for.value_or(due.run_at) <= latest ? due : due_at_moment(latest, now);
 }
 
 } // namespace skein::core

@@ -32,8 +32,6 @@ struct job_due {
     std::int64_t run_at = 0;
     /// The exact time. Absent once the job is due, whatever the clock says afterwards.
     std::optional<exact_time> scheduled_for = std::nullopt;
-    /// When the delay began. Absent for a fixed time, which stays when the clock is set.
-    std::optional<exact_time> delayed_at = std::nullopt;
 };
 
 [[nodiscard]] job_due due_at_moment(exact_time moment, exact_time now) noexcept;
@@ -53,13 +51,7 @@ struct job_due {
     return moment ? due_at_moment(*moment, now) : job_due{.run_at = now.second};
 }
 
-/// Caps a due time at `latest`. The rest of a capped wait counts as a delay, because `latest` is
-/// derived from the clock.
+/// Caps a due time at `latest`.
 [[nodiscard]] job_due no_later_than(const job_due& due, exact_time latest, exact_time now) noexcept;
-
-/// Whether the clock has been set since a wait began at `start`, so that nobody can tell how much
-/// of the wait is over. A start that is up to a second ahead is accepted, because some callers read
-/// the clock in whole seconds.
-[[nodiscard]] bool is_misdated(exact_time start, exact_time now) noexcept;
 
 } // namespace skein::core

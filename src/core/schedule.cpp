@@ -180,20 +180,14 @@ private:
 std::optional<std::int64_t> first_unskipped(const occurrence_sequence& sequence,
                                             const schedule& stored, std::int64_t due)
 {
+    if (is_untrue_time(*stored.next_fire_at, due)) {
+        return sequence.successor(due);
+    }
     const std::int64_t since = saturating_subtract(due, stored.grace);
     if (stored.missed == missed_occurrences::skip && *stored.next_fire_at < since) {
         return sequence.after(since - 1);
     }
     return sequence.first();
-}
-
-/// Whether `stored` is implausibly late, given the next two occurrences, `first` and `second`.
-bool is_out_of_reach(std::int64_t stored, std::int64_t first, std::int64_t second, std::int64_t now)
-{
-    constexpr std::int64_t hour = 3600;
-    const bool waits_for_true_time =
-        is_untrue_time(now, stored) && saturating_subtract(second, first) > hour;
-    return !waits_for_true_time && stored > saturating_add(second, max_clock_skew);
 }
 
 } // namespace
@@ -396,36 +390,6 @@ std::vector<std::int64_t> resume_times(const schedule& stored, cron_grammar gram
     // The first time is kept, so that a schedule which enqueues nothing stays unchanged.
     std::copy(latest.end() - std::ssize(occurrences) + 1, latest.end(), occurrences.begin() + 1);
     return occurrences;
-}
-
-bool correct_next_occurrence(schedule& stored, cron_grammar grammar, std::int64_t now,
-                             std::optional<std::int64_t> true_next)
-{
-    const std::int64_t next = stored.next_fire_at.value_or(now);
-    const bool is_untrue = is_untrue_time(next, now);
-    const bool may_restore =
-        true_next && now >= earliest_true_time && next < saturating_subtract(now, max_clock_skew);
-    if (!is_untrue && !may_restore && next <= saturating_add(now, max_clock_skew)) {
-        return false;
-    }
-    try {
-        const cron_expression expression = parse_cron(stored.expression, grammar);
-        const time_zone zone = find_time_zone(expression.zone);
-        const auto first = next_occurrence(expression, zone, now);
-        const auto second = first ? next_occurrence(expression, zone, *first) : std::nullopt;
-        if (second && may_restore && !is_out_of_reach(*true_next, *first, *second, now)) {
-            const bool has_ended = stored.ends_at && *true_next > *stored.ends_at;
-            stored.next_fire_at = has_ended ? std::nullopt : true_next;
-            return true;
-        }
-        if (!second || !(is_untrue || is_out_of_reach(next, *first, *second, now))) {
-            return false;
-        }
-        stored.next_fire_at = stored.ends_at && *first > *stored.ends_at ? std::nullopt : first;
-        return true;
-    } catch (const invalid_argument&) {
-        return false; // the tick reports it once the schedule is due
-    }
 }
 
 } // namespace skein::core

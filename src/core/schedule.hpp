@@ -200,7 +200,8 @@ struct due_occurrences {
 };
 
 /// Finds the occurrences that are due at `due`, in epoch seconds. `stored.next_fire_at` must be
-/// set. The number of runs, and whether the schedule is enabled, are ignored.
+/// set. The number of runs, and whether the schedule is enabled, are ignored. A schedule whose
+/// next occurrence is from before the clock was set has missed nothing, and goes on after `due`.
 ///
 /// If occurrences are dropped, an `@every` stays aligned with its earlier ones. With the shared
 /// grammar it restarts from `due` instead, as it does in other programs.
@@ -216,19 +217,5 @@ struct due_occurrences {
 [[nodiscard]] std::vector<std::int64_t> resume_times(const schedule& stored, cron_grammar grammar,
                                                      std::vector<std::int64_t> occurrences,
                                                      std::int64_t due);
-
-/// Sets `next_fire_at` to the first occurrence after `now` if a wrong clock has computed it, and
-/// returns whether it has done so. That is the case if the clock has been set since, or if more
-/// than one occurrence lies before the stored one. A single one may have fired already.
-///
-/// While the clock is not set, a schedule whose occurrences are more than an hour apart keeps a
-/// true time: a device that soon gets the time must not lose the occurrence that it has missed.
-///
-/// Whoever stores an earlier time keeps the true one that it replaces, until the schedule fires or
-/// gets another time, and passes it as `true_next`. It counts again once the clock has been set.
-///
-/// A schedule whose expression is invalid stays unchanged.
-bool correct_next_occurrence(schedule& stored, cron_grammar grammar, std::int64_t now,
-                             std::optional<std::int64_t> true_next);
 
 } // namespace skein::core

@@ -215,11 +215,8 @@ void heartbeat::tick()
     if (!is_ticking_ || (last != nullptr && !last->running.empty())) {
         return;
     }
-    // After the clock is set back, other processes restart a lease from the new time. A later jump
-    // forward could then end the lease unnoticed, so it is extended now.
-    const bool was_set_back = engine_->read_clocks().wall < tried_at_.wall;
     const operations started =
-        begin_round(has_failed_ || was_set_back || engine_->time_since(tried_at_) >= interval_);
+        begin_round(has_failed_ || engine_->time_since(tried_at_) >= interval_);
     for (const std::shared_ptr<runtime::operation>& operation : started) {
         engine_->submit(operation);
     }

@@ -9,8 +9,7 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <string_view>
-#include <tuple>
+#include <vector>
 
 namespace {
 
@@ -84,11 +83,12 @@ protected:
         db_.run(db().stream("t").publish("1"));
     }
 
-    maintenance_report remove_older_than_an_hour()
+    maintenance_report remove_older_than(std::chrono::seconds age)
     {
-        return db_.run(db().maintain_once({.dead_letters = {.older_than = 1h},
-                                           .notifications = {.older_than = 1h},
-                                           .events = {.older_than = 1h}}));
+        return db_.run(db().maintain_once({.dead_letters = {.older_than = age},
+                                           .results = {.older_than = age},
+                                           .notifications = {.older_than = age},
+                                           .events = {.older_than = age}}));
     }
 
     /// Adds a schedule, lets it fire once, and corrects the clock. Returns how many jobs it
@@ -122,59 +122,33 @@ protected:
         std::make_shared<skein::testing::manual_clock>(true_time_ + std::chrono::days{365})};
 };
 
-/// A holder claims at the given time, and goes on after its clock has jumped far ahead. It then
-/// dies, and the device boots at a minute after the earlier time.
-class ClockJumpDuringALease : public conformance::queue_fixture,
-                              public ::testing::WithParamInterface<std::tuple<int, bool>> {
-protected:
-    ClockJumpDuringALease()
-    {
-        db_.clock().set_wall(start_);
-        enqueue();
-        db_.run(db_.database().transport().publish("g", "1"));
-        db_.advance(1min);
-    }
-
-    /// If only a server's clock jumps, the holder cannot tell that from time that has passed.
-    void jump()
-    {
-        const clock::wall_time later = at(1'900'000'000);
-        if (is_noticed_) {
-            holder_.clock().set_wall(later);
-        } else {
-            holder_.clock().advance(later - start_);
-        }
-    }
-
-    template <class Source>
-    void expect_claim_after_30_seconds(const Source& source)
-    {
-        const auto next = db_.launch(source.claim());
-        db_.pass(25s, 5s);
-        EXPECT_FALSE(next.is_done());
-        db_.pass(20s, 5s);
-        EXPECT_TRUE(next.is_done());
-    }
-
-    const clock::wall_time start_ = at(std::get<0>(GetParam()));
-    const bool is_noticed_ = std::get<1>(GetParam());
-    /// Its clock stands still, so that it renews nothing by itself.
-    support::manual_database holder_{db_.storage(), support::manual_database::quick(),
-                                     std::make_shared<skein::testing::manual_clock>(start_)};
-};
-
 TEST_P(UnsetClock, LetsNoJobExpire)
 {
-    const std::int64_t claimed = enqueue("1", {.expires_in = 1h});
-    const std::int64_t left = enqueue("2", {.expires_in = 1h});
+    enqueue("1", {.expires_in = 1h});
+    const enqueue_options options{.expires_in = 1h, .unique = {.key = "k"}};
+    const std::int64_t unique = enqueue("2", options);
+    const std::int64_t changed = enqueue("3", {.expires_in = 1h, .concurrency = {.key = "c"}});
+    const auto stored_expiry = info_of(unique).expires_at;
     correct_clock();
-    job first = claim();
-    EXPECT_EQ(first.id(), claimed);
-    EXPECT_TRUE(db_.run(first.ack()));
-    EXPECT_EQ(info_of(left).expires_at, true_time_ + 1s + 1h);
-    db_.advance(1s + 1h);
+    const std::int64_t mortal = enqueue("4", {.expires_in = 1h});
+    db_.advance(2h);
+    EXPECT_EQ(db_.run(queue_.sweep_expired()), 1U);
+    EXPECT_EQ(state_of(mortal), "dead: expired");
+    EXPECT_EQ(info_of(unique).expires_at, stored_expiry);
+    EXPECT_EQ(enqueue("2", options), unique);
+    EXPECT_TRUE(db_.run(queue_.change(changed, {.priority = 1})));
+    EXPECT_THAT(serve(), ::testing::ElementsAre("3", "1", "2"));
+}
+
+TEST_P(UnsetClock, DoesNotSaveAJobWhoseDependencyFails)
+{
+    const std::vector first{enqueue()};
+    const std::int64_t second = enqueue("2", {.after = first});
+    enqueue("3", {.due = true_time_ + 1h, .expires_in = 1h});
+    correct_clock();
+    EXPECT_TRUE(db_.run(claim().fail("no")));
     EXPECT_TRUE(is_empty());
-    EXPECT_EQ(state_of(left), "dead: expired");
+    EXPECT_THAT(state_of(second), ::testing::StartsWith("dead: dependency failed"));
 }
 
 TEST_P(UnsetClock, DebouncedJobDoesNotExpireAfterTheCorrection)
@@ -188,19 +162,28 @@ TEST_P(UnsetClock, DebouncedJobDoesNotExpireAfterTheCorrection)
     EXPECT_EQ(claim().id(), id);
 }
 
-TEST_P(UnsetClock, MakesMaintenanceRemoveNothingEarly)
+TEST_P(UnsetClock, MakesMaintenanceRemoveNothingByAge)
 {
     store_history();
     correct_clock();
     store_history(); // which also removes results and finished jobs whose time is over
-    EXPECT_TRUE(db_.run(db().results().get(last_result_ - 1)));
     EXPECT_EQ(db_.run(db().stream("t").count_prunable({.older_than = 1h})), 0U);
-    EXPECT_EQ(remove_older_than_an_hour(), maintenance_report());
+    EXPECT_EQ(remove_older_than(1h), maintenance_report());
     db_.advance(61min);
+    EXPECT_EQ(remove_older_than(std::chrono::years{30}),
+              maintenance_report({.results = 1, .finished_jobs = 1}));
+
+    // An event goes together with a later one, since a stream has no gaps.
     EXPECT_EQ(db_.run(db().stream("t").count_prunable({.older_than = 1h})), 2U);
-    const maintenance_report all{
-        .dead_letters = 2, .results = 2, .finished_jobs = 2, .notifications = 2, .events = 2};
-    EXPECT_EQ(remove_older_than_an_hour(), all);
+    EXPECT_EQ(remove_older_than(1h),
+              maintenance_report({.dead_letters = 1, .notifications = 1, .events = 2}));
+    EXPECT_EQ(remove_older_than(1h), maintenance_report());
+    EXPECT_TRUE(db_.run(db().results().get(last_result_ - 1)));
+
+    const retention none{.older_than = 1h, .keep = 0};
+    EXPECT_EQ(
+        db_.run(db().maintain_once({.dead_letters = none, .results = none, .notifications = none})),
+        maintenance_report({.dead_letters = 1, .results = 1, .notifications = 1}));
 }
 
 TEST_P(UnsetClock, LargeBacklogOfEventsIsPrunedByAgeAfterTheCorrection)
@@ -213,9 +196,9 @@ TEST_P(UnsetClock, LargeBacklogOfEventsIsPrunedByAgeAfterTheCorrection)
     db_.run(db().transaction(publish_many));
     correct_clock();
     db_.run(db().stream("t").publish("2"));
-    EXPECT_EQ(remove_older_than_an_hour().events, 0U);
+    EXPECT_EQ(remove_older_than(1h).events, 0U);
     db_.advance(61min);
-    EXPECT_EQ(remove_older_than_an_hour().events, 601U);
+    EXPECT_EQ(remove_older_than(1h).events, 601U);
 }
 
 TEST_P(UnsetClock, MakesNoScheduleCatchUp)
@@ -237,12 +220,10 @@ TEST_P(UnsetClock, LosesNoDailyOccurrenceThatTheDeviceHasMissed)
     EXPECT_EQ(live_jobs(), 1U);
 }
 
-TEST_P(UnsetClock, CorrectionRestartsTheDelayOfAParkedMessage)
+TEST_P(UnsetClock, EndsDelaysAndParksWhenItIsSet)
 {
     delay_job_and_message(1h);
     correct_clock();
-    EXPECT_EQ(finish_due_items(), 0);
-    db_.advance(61min);
     EXPECT_EQ(finish_due_items(), 2);
 }
 
@@ -257,14 +238,13 @@ TEST_P(DailyBoot, NeitherShortensNorRestartsADelay)
     }
 }
 
-TEST_P(DailyBoot, EndsADelayThoughTheClockIsNeverSet)
+TEST_P(DailyBoot, EndsNoDelayWhileTheClockIsBehind)
 {
     delay_job_and_message(1h);
     boot();
+    db_.advance(2h);
     EXPECT_EQ(finish_due_items(), 0);
-    db_.advance(59min);
-    EXPECT_EQ(finish_due_items(), 0);
-    db_.advance(2min);
+    db_.clock().set_wall(true_time_ + 61min);
     EXPECT_EQ(finish_due_items(), 2);
 }
 
@@ -293,81 +273,6 @@ TEST_P(DailyBoot, KeepsTheOrderOfJobsInAFile)
     }
 }
 
-TEST_P(DailyBoot, StrandsNoParkedMessageIfTheClockIsFirstSetTooFarAhead)
-{
-    db_.run(db().transport().publish("g", "1"));
-    EXPECT_TRUE(db_.run(db_.run(db().transport().claim()).nack()));
-    boot();
-    EXPECT_TRUE(db_.run(db_.run(db().transport().claim()).nack(30s)));
-    for (const auto offset : {24h * 365, 1h}) {
-        db_.clock().set_wall(true_time_ + offset);
-        finish_due_items();
-    }
-    db_.advance(31s);
-    finish_due_items();
-    EXPECT_TRUE(db_.run(db().transport().groups()).empty());
-}
-
-TEST_P(ClockAhead, LeaseOfADeadHolderLapsesOnTimeAfterTheCorrection)
-{
-    enqueue();
-    db_.run(db().transport().publish("g", "1"));
-    database& holder = dead_.database();
-    const job lost_job = dead_.run(holder.queue("q").claim({.visibility = 30s}));
-    const message lost_message = dead_.run(holder.transport().claim({.visibility = 30s}));
-    std::optional next_job = db_.launch(queue_.claim());
-    std::optional next_message = db_.launch(db().transport().claim());
-    correct_clock(next_job, next_message);
-    if (restarts()) {
-        next_job.emplace(db_.launch(queue_.claim()));
-        next_message.emplace(db_.launch(db().transport().claim()));
-    }
-    db_.pass(25s, 5s);
-    EXPECT_FALSE(next_job->is_done());
-    EXPECT_FALSE(next_message->is_done());
-    db_.pass(20s, 5s);
-    EXPECT_TRUE(next_job->is_done());
-    EXPECT_TRUE(next_message->is_done());
-}
-
-TEST_P(ClockAhead, LeaseOfADeadHolderIsLateByAtMostItsRunningTime)
-{
-    enqueue();
-    job lost_job = dead_.run(dead_.database().queue("q").claim({.visibility = 30s}));
-    dead_.advance(20s);
-    EXPECT_TRUE(dead_.run(lost_job.extend(30s)));
-    correct_clock();
-    const auto next_job = db_.launch(queue_.claim());
-    db_.pass(25s, 5s);
-    EXPECT_FALSE(next_job.is_done());
-    db_.pass(20s + 20s, 5s);
-    EXPECT_TRUE(next_job.is_done());
-}
-
-TEST_P(ClockJumpDuringALease, StrandsNoExtendedJob)
-{
-    job held = holder_.run(holder_.database().queue("q").claim({.visibility = 30s}));
-    jump();
-    EXPECT_TRUE(holder_.run(held.extend(30s)));
-    expect_claim_after_30_seconds(queue_);
-}
-
-TEST_P(ClockJumpDuringALease, StrandsNoExtendedMessage)
-{
-    message held = holder_.run(holder_.database().transport().claim({.visibility = 30s}));
-    jump();
-    EXPECT_TRUE(holder_.run(held.extend(30s)));
-    expect_claim_after_30_seconds(db_.database().transport());
-}
-
-TEST_P(ClockJumpDuringALease, StrandsNoParkedMessage)
-{
-    message held = holder_.run(holder_.database().transport().claim({.visibility = 30s}));
-    jump();
-    EXPECT_TRUE(holder_.run(held.nack(30s)));
-    expect_claim_after_30_seconds(db_.database().transport());
-}
-
 TEST_P(ClockAhead, LiveHolderKeepsItsLeasesAndLockAfterTheCorrection)
 {
     enqueue();
@@ -386,42 +291,6 @@ TEST_P(ClockAhead, LiveHolderKeepsItsLeasesAndLockAfterTheCorrection)
         EXPECT_TRUE(other.run(held_message.extend(30s)));
     }
     EXPECT_TRUE(guard.is_held());
-}
-
-TEST_P(ClockAhead, ParksAMessageOnlyForItsDelay)
-{
-    db_.run(db().transport().publish("g", "1"));
-    EXPECT_TRUE(db_.run(db_.run(db().transport().claim()).nack(1h)));
-    correct_clock();
-    EXPECT_FALSE(db_.run(db().transport().try_claim()));
-    db_.advance(59min);
-    EXPECT_FALSE(db_.run(db().transport().try_claim()));
-    db_.advance(2min);
-    EXPECT_TRUE(db_.run(db().transport().try_claim()));
-}
-
-TEST_P(ClockAhead, StopsNoRelay)
-{
-    const auto relayed = std::make_shared<int>(0);
-    const auto sink = [relayed](std::string_view, const stream_event&) -> asio::awaitable<void> {
-        ++*relayed;
-        co_return;
-    };
-    const auto lost = dead_.launch(dead_.database().stream("t").relay("r", sink));
-    db_.run(db().stream("t").publish("1"));
-    std::optional standby = db_.launch(db().stream("t").relay("r", sink));
-    correct_clock(standby);
-    if (!standby) {
-        standby.emplace(db_.launch(db().stream("t").relay("r", sink)));
-    }
-    EXPECT_EQ(*relayed, 0);
-    db_.pass(1min, 5s);
-    EXPECT_EQ(*relayed, 1);
-}
-
-TEST_P(ClockAhead, StopsNoSchedule)
-{
-    EXPECT_EQ(jobs_scheduled_after_correction(), 2U);
 }
 
 TEST_P(ClockAhead, UniquePeriodDoesNotSkipNewJobsAfterTheCorrection)
@@ -446,7 +315,7 @@ TEST_P(ClockAhead, LeavesNoRowsThatBlockRetentionOrDisplaceFreshOnes)
     db_.advance(61min);
     const maintenance_report old{
         .dead_letters = 1, .results = 1, .finished_jobs = 1, .notifications = 1, .events = 2};
-    EXPECT_EQ(remove_older_than_an_hour(), old);
+    EXPECT_EQ(remove_older_than(1h), old);
 }
 
 std::string name_of_process(const ::testing::TestParamInfo<process_kind>& test)
@@ -455,9 +324,6 @@ std::string name_of_process(const ::testing::TestParamInfo<process_kind>& test)
 }
 
 INSTANTIATE_TEST_SUITE_P(, DailyBoot, ::testing::Values(10, 1'799'930'000));
-INSTANTIATE_TEST_SUITE_P(, ClockJumpDuringALease,
-                         ::testing::Combine(::testing::Values(10, 1'800'000'000),
-                                            ::testing::Bool()));
 INSTANTIATE_TEST_SUITE_P(, UnsetClock,
                          ::testing::Values(process_kind::runs_on, process_kind::restarts),
                          name_of_process);

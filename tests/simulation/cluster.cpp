@@ -68,6 +68,10 @@ void cluster::cause_faults()
     if (world_.now() >= next_step_ || (!world_.is_clock_set() && world_.one_in(600))) {
         step_clock();
     }
+    if (world_.is_clock_set() && world_.lag() > 1min &&
+        (plan_.is_winding_down || world_.one_in(200))) {
+        step_clock(world_.lag());
+    }
     if (!plan_.is_winding_down && plan_.surrounds_workflows) {
         aim_fault();
     }

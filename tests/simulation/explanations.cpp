@@ -37,8 +37,7 @@ bool may_have_lapsed(const item_record& job, const world& clocks)
 }
 
 /// The lease of a dead holder gets one grace period, however often the file is locked. The longest
-/// lock may precede that period. After the clock was set back, the lease is longer by the time for
-/// which the job has run.
+/// lock may precede that period. While the clock is behind, the lease may last.
 bool must_have_lapsed(const item_record& job, const world& clocks)
 {
     const item_record::claim& latest = job.claims.back();
@@ -46,21 +45,15 @@ bool must_have_lapsed(const item_record& job, const world& clocks)
     if (!death) {
         return false;
     }
-    const instant steps_ahead = clocks.steps_ahead() - latest.earlier_steps_ahead;
-    const instant running_time =
-        clocks.set_back_at() >= latest.at ? *death - latest.at + steps_ahead : 0s;
     return clocks.now() >
-           std::max(*death, clocks.stepped_at()) + running_time + latest.longest_lease + 20s;
+           std::max({*death, clocks.stepped_at(), clocks.behind_at()}) + latest.longest_lease + 20s;
 }
 
 bool may_be_claimable(const stage& parts, const item_record& job)
 {
     const world& clocks = parts.surroundings;
     const limits& rules = parts.book.rules;
-    // Only a claim notices that a delay has to begin again.
-    const bool may_be_due = job.delay.may_be_over(clocks) ||
-                            job.delay.began_at <= clocks.stepped_at() ||
-                            workflow_ledger::may_be_woken(job);
+    const bool may_be_due = job.delay.may_be_over(clocks) || workflow_ledger::may_be_woken(job);
     return may_be_due && !parts.book.flows.must_await_jobs(job) && !rules.is_paused(job.order) &&
            (job.is_held || !rules.is_key_full(job.order));
 }

@@ -46,6 +46,10 @@ void set_times(item_record& job, const job_order& order, const world& clocks)
         const instant rounding = job.order.longest_wait && job.claims.empty() ? 0s : 1s;
         delay.earliest_end =
             std::min(delay.earliest_end, first.earliest_end + *order.longest_wait - rounding);
+        if (!first.was_clock_set &&
+            clocks.set_at() >= first.began_at) { // the longest wait ended in 1970
+            delay.earliest_end = clocks.apparent_now();
+        }
         if (clocks.stepped_at() < first.began_at) {
             delay.length =
                 std::min(delay.length, first.began_at + *order.longest_wait - clocks.now());

@@ -153,7 +153,7 @@ void ledger::on_job_claimed(item_record& job, const job_event::claimed& claim)
     if (!job.delay.may_be_over(world_) && !workflow_ledger::may_be_woken(job) && !awaits_children) {
         world_.fail(name + " is claimed early", {name});
     }
-    if (job.has_begun && job.lifetime && job.lifetime->may_be_over(world_)) {
+    if (job.has_begun && job.lifetime && job.lifetime->may_have_passed(world_)) {
         world_.reach("a workflow outlasts its lifetime");
     }
     if (job.delay.length == long_delay && job.delay.was_clock_set &&
@@ -248,7 +248,7 @@ void ledger::on_event(process& host, const std::string& name, const std::string&
     }
     if (what == "claimed") {
         subject.lost_claims += subject.is_held ? 1 : 0;
-        subject.claims.push_back({&host, world_.now(), world_.steps_ahead()});
+        subject.claims.push_back({&host, world_.now()});
         subject.is_held = true;
     } else if (what == "lease_lapsed") {
         subject.has_lapsed = true;

@@ -92,21 +92,6 @@ bool liveness::is_claimable(const item_record& job) const
             (job.is_held || job.delay.began_at <= clocks.stepped_at()));
 }
 
-/// A due time that is further ahead than the whole delay is no reason to wait, unless the clock
-/// is known to be wrong.
-bool liveness::is_claimable_by(const job_explanation& explanation) const
-{
-    return std::ranges::any_of(explanation.reasons, [&](const job_reason& reason) {
-        const bool is_delay = reason.kind == reason_kind::not_due ||
-                              reason.kind == reason_kind::sleeping ||
-                              reason.kind == reason_kind::awaits_signal;
-        return reason.kind == reason_kind::queued ||
-               (is_delay && stage_.surroundings.is_clock_set() &&
-                explanation.job->run_at > stage_.surroundings.clock()->wall_now() + tick +
-                                              stage_.book.job(explanation.job->id).delay.length);
-    });
-}
-
 instant liveness::patience_with(const item_record& job) const
 {
     const world& clocks = stage_.surroundings;
@@ -182,7 +167,7 @@ asio::awaitable<void> liveness::inspect(database db)
             co_return; // beside a locked file, the answer may be out of date when it comes
         }
         check_explanation(stage_, workers_, id, explanation);
-        if (is_claimable_by(explanation)) {
+        if (std::ranges::count(explanation.reasons, reason_kind::queued, &job_reason::kind) != 0) {
             explained_as_claimable_[id] = stage_.book.job(id).claims.size();
         }
     }

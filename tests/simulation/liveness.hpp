@@ -54,7 +54,6 @@ private:
     [[nodiscard]] std::vector<const item_record*> sample_waiting_jobs() const;
     [[nodiscard]] std::optional<instant> slot_free_since(const item_record& job) const;
     [[nodiscard]] bool is_claimable(const item_record& job) const;
-    [[nodiscard]] bool is_claimable_by(const job_explanation& explanation) const;
     [[nodiscard]] instant patience_with(const item_record& job) const;
     [[nodiscard]] bool may_await_suspect_pass(const item_record& job) const;
 

@@ -114,31 +114,36 @@ struct job_order {
     bool even_if_failed = false;
 };
 
-/// A delay or a lifetime that has begun. A step of the wall clock makes its end uncertain: a step
-/// ahead may shorten it by as much, and after any other step it may begin again.
+/// A delay or a lifetime that has begun. It ends by the wall clock: a step ahead shortens it, and a
+/// step back lengthens it.
 struct countdown {
     instant began_at = long_ago;
     instant length{};
-    instant earliest_end{};     ///< see `world::apparent_now`
-    instant latest_end{};       ///< likewise; see `is_overdue`
-    bool was_clock_set = false; ///< when it began
+    instant earliest_end{};    ///< see `world::apparent_now`
+    instant wall_end{};        ///< see `world::wall_now`
+    bool was_clock_set = true; ///< when it began
 
     [[nodiscard]] static countdown from_now(const world& clocks, instant length)
     {
-        return {clocks.now(), length, clocks.apparent_now() + length,
-                clocks.apparent_now() + length, clocks.is_clock_set()};
+        return {clocks.now(), length, clocks.apparent_now() + length, clocks.wall_now() + length,
+                clocks.is_clock_set()};
     }
 
-    [[nodiscard]] bool may_be_over(const world& clocks) const
+    /// Whether its length may have passed, which alone ends a lifetime.
+    [[nodiscard]] bool may_have_passed(const world& clocks) const
     {
         return clocks.apparent_now() >= earliest_end;
     }
 
-    /// What has begun under a true clock ends on time, however often the device boots in 1970.
+    /// A delay from 1970 also ends when the clock is set.
+    [[nodiscard]] bool may_be_over(const world& clocks) const
+    {
+        return may_have_passed(clocks) || (!was_clock_set && clocks.set_at() >= began_at);
+    }
+
     [[nodiscard]] bool is_overdue(const world& clocks) const
     {
-        return was_clock_set && clocks.is_clock_set() && clocks.set_back_at() < began_at &&
-               clocks.apparent_now() > latest_end;
+        return clocks.wall_now() > wall_end;
     }
 
     [[nodiscard]] bool is_over(const world& clocks) const
@@ -163,7 +168,6 @@ struct item_record {
     struct claim {
         process* holder = nullptr;
         instant at{};
-        instant earlier_steps_ahead{}; ///< of the wall clock, in all
         bool has_outcome = false;
         std::int64_t attempt = 0;             ///< of a job
         bool is_of_suspect = false;           ///< see `is_suspect`
@@ -239,7 +243,7 @@ struct item_record {
 
     [[nodiscard]] bool may_have_expired(const world& clocks) const
     {
-        return !has_begun && lifetime && lifetime->may_be_over(clocks);
+        return !has_begun && lifetime && lifetime->may_have_passed(clocks);
     }
 };
 

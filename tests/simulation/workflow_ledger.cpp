@@ -82,7 +82,7 @@ bool workflow_ledger::may_be_over(const scripted_step& wait) const
     return wait.is_ended_by_operator || (wait.since_call && wait.since_call->may_be_over(world_));
 }
 
-/// If the clock is set back before the job resumes, or is set after a boot, the wait begins again.
+/// If the clock goes back before the job resumes, the end of the wait lies ahead again.
 bool workflow_ledger::is_surely_ended(const scripted_step& wait) const
 {
     return wait.is_ended_by_operator && !world_.was_set_back() && world_.is_clock_set() &&

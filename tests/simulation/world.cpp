@@ -148,7 +148,14 @@ instant world::now() const
 
 void world::advance()
 {
+    behind_at_ = lag() > instant::zero() ? now() + tick : behind_at_;
     clock_->advance(tick - now() % tick, false);
+    latest_wall_ = std::max(latest_wall_, wall_now());
+}
+
+instant world::wall_now() const
+{
+    return now() + clock_->wall_offset;
 }
 
 void world::ring_short_alarms()
@@ -179,7 +186,7 @@ void world::step_wall_clock(instant step)
     note("", "the wall clock steps by " + in_seconds(step));
     true_offset_ += step;
     clock_->wall_offset = true_offset_;
-    set_back_at_ = step < instant::zero() ? now() : set_back_at_;
+    was_set_back_ = was_set_back_ || step < instant::zero();
     steps_ahead_ += std::max(step, instant::zero());
     stepped_at_ = now();
 }

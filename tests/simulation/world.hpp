@@ -2,6 +2,7 @@
 
 #include <skein/clock.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <initializer_list>
@@ -49,10 +50,16 @@ public:
     void step_wall_clock(instant step);
     /// When it was last stepped or set.
     [[nodiscard]] instant stepped_at() const { return stepped_at_; }
-    [[nodiscard]] bool was_set_back() const { return set_back_at_ != long_ago; }
-    [[nodiscard]] instant set_back_at() const { return set_back_at_; }
-    [[nodiscard]] instant steps_ahead() const { return steps_ahead_; }
-    /// `now` plus all steps ahead, which nobody can tell from time that has passed.
+    [[nodiscard]] bool was_set_back() const { return was_set_back_; }
+    [[nodiscard]] instant wall_now() const;
+    /// How far the wall clock is behind the latest time that it has shown.
+    [[nodiscard]] instant lag() const
+    {
+        return std::max(latest_wall_ - wall_now(), instant::zero());
+    }
+    /// The last time at which it had a lag.
+    [[nodiscard]] instant behind_at() const { return behind_at_; }
+    /// `now` plus all steps ahead, except those from 1970.
     [[nodiscard]] instant apparent_now() const { return now() + steps_ahead_; }
 
     // The disk. It counts as full from the start of a flood until that has drained.
@@ -106,7 +113,9 @@ private:
     bool is_clock_set_ = false;
     instant true_offset_; ///< of the wall clock from `now`, once it is set
     instant set_at_ = long_ago;
-    instant set_back_at_ = long_ago;
+    bool was_set_back_ = false;
+    instant latest_wall_{};
+    instant behind_at_ = long_ago;
     instant disk_full_at_ = long_ago;
     instant stepped_at_ = long_ago;
     instant steps_ahead_{};

@@ -144,7 +144,7 @@ std::optional<job_reason> reason_for_state(const job_info& job, const workflow_i
     if (job.state == job_state::processing && job.leased_until.value_or(now) >= now) {
         return reason_for_lease(job, workers, now);
     }
-    // An expiry time from a clock that was not set yet does not count; the lifetime restarts.
+    // An expiry time from a clock that was not set yet does not count.
     const bool has_expired =
         !has_begun(workflow) && job.expires_at && *job.expires_at <= now &&
         !core::is_untrue_time(runtime::to_seconds(*job.expires_at), runtime::to_seconds(now));
@@ -183,8 +183,7 @@ void mention_unset_clock(job_reason& reason, const job_info& job, clock::wall_ti
     const clock::wall_time stored_at = std::min(job.created_at, job.run_at);
     if (core::is_untrue_time(runtime::to_seconds(now), runtime::to_seconds(stored_at))) {
         reason.what += ", by a clock that has not been set";
-        reason.advice =
-            "set the clock; until then, a delay counts from the next claim on its queue";
+        reason.advice = "set the clock";
     }
 }
 

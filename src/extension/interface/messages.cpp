@@ -131,8 +131,7 @@ void extend_message(function_call& call)
 {
     const double seconds = lease_seconds_of({call, 1, std::array{"visibility_s"}});
     with_token(call, [&](sqlite::session& db, const core::message_fence& fence) {
-        const double now = call.host().read_exact_clock();
-        return store::extend_message(db, fence, now + seconds, now);
+        return store::extend_message(db, fence, call.host().read_exact_clock() + seconds);
     });
 }
 

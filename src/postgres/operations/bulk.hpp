@@ -40,17 +40,6 @@ template <class Row>
     });
 }
 
-/// One slice of the step that precedes a removal by age, with a query of wrong_clock.sql. The rows
-/// whose timestamps it corrects do not count as removed.
-template <class Count>
-[[nodiscard]] runtime::request<backend::slice_result>
-make_redating(shared_module schema, typed_call<core::one<Count>> request)
-{
-    return make_query(std::move(schema), std::move(request), [](const std::optional<Count>& count) {
-        return backend::slice_result{.has_more = count.value_or(0) >= backend::slice_size};
-    });
-}
-
 /// Finds the last row of a bulk operation. The query returns its `time` and its `id`; if there is
 /// none, NULLs or no row.
 template <class Row>

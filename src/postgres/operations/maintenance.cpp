@@ -4,7 +4,6 @@
 #include "postgres/operations/schema.hpp"
 #include "postgres/sql/maintenance.hpp"
 #include "postgres/sql/schema.hpp"
-#include "postgres/sql/wrong_clock.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -56,16 +55,12 @@ runtime::request<std::vector<std::string>> topics()
 
 backend::bulk_operation prune_finished_jobs(const std::shared_ptr<server_engine>& server)
 {
-    const auto redate = [server](const backend::slice_range& /*range*/) {
-        return make_redating(queue_schema(), sql::wrong_clock::redate_finished_jobs.unprepared(
-                                                 {.clock = server->clock_argument()}));
-    };
     const auto remove = [server](const backend::slice_range& /*range*/) {
         return make_slice(queue_schema(), sql::maintenance::prune_finished_jobs.unprepared(
                                               {.clock = server->clock_argument(),
                                                .max_count = backend::slice_size}));
     };
-    return {{.run_slice = redate}, {.run_slice = remove}};
+    return {{.run_slice = remove}};
 }
 
 /// Claims prune the keys of their queue once a second, but some queues have no claims. This goes

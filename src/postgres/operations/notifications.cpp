@@ -3,7 +3,6 @@
 #include "postgres/operations/bulk.hpp"
 #include "postgres/operations/log.hpp"
 #include "postgres/sql/notifications.hpp"
-#include "postgres/sql/wrong_clock.hpp"
 #include "runtime/await.hpp"
 
 namespace skein::postgres {
@@ -39,16 +38,6 @@ asio::awaitable<backend::log_cursor> server_channel::end() const
 backend::bulk_operation prune_notifications(const std::shared_ptr<server_engine>& server,
                                             core::retention_limits limits)
 {
-    const auto redate = [server](const backend::slice_range& /*range*/) {
-        return make_redating(log_schema(), sql::wrong_clock::redate_notifications(
-                                               {.clock = server->clock_argument()}));
-    };
-    const auto find_last = [server, limits] {
-        return make_bound(log_schema(),
-                          sql::notifications::prune_bound({.clock = server->clock_argument(),
-                                                           .older_than = limits.older_than,
-                                                           .keep = limits.keep}));
-    };
     const auto run_slice = [](const backend::slice_range& range) {
         return make_slice(log_schema(),
                           sql::notifications::prune_slice({.after_time = range.after.time,
@@ -57,7 +46,15 @@ backend::bulk_operation prune_notifications(const std::shared_ptr<server_engine>
                                                            .last_id = range.last.id,
                                                            .max_count = backend::slice_size}));
     };
-    return {{.run_slice = redate}, {find_last, run_slice}};
+    return backend::removal_within(limits, [&](core::retention_limits limit) {
+        const auto find_last = [server, limit] {
+            return make_bound(log_schema(),
+                              sql::notifications::prune_bound({.clock = server->clock_argument(),
+                                                               .older_than = limit.older_than,
+                                                               .keep = limit.keep}));
+        };
+        return backend::bulk_step{find_last, run_slice};
+    });
 }
 
 } // namespace skein::postgres

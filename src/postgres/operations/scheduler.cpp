@@ -7,7 +7,6 @@
 #include "backend/events.hpp"
 #include "core/error.hpp"
 #include "core/schedule.hpp"
-#include "core/true_time.hpp"
 #include "postgres/engine/op.hpp"
 #include "postgres/engine/query.hpp"
 #include "postgres/operations/queue/enqueue.hpp"
@@ -350,30 +349,17 @@ private:
             {.clock = scheduler_->clock_argument(),
              .last_tick = has_refusals ? failures_.last()->tried : std::nullopt,
              .refused_count =
-                 has_refusals ? std::optional(failures_.last()->refused) : std::nullopt,
-             .checked_at = scheduler_->checked_at});
+                 has_refusals ? std::optional(failures_.last()->refused) : std::nullopt});
     }
 
     /// Fills `due_` from the result of `find_due`, which is not empty.
     void plan(std::vector<polled_row> found)
     {
         const std::int64_t now = found.front().now;
-        std::optional<std::int64_t>& checked_at = scheduler_->checked_at;
-        if (!checked_at || now < *checked_at || now - *checked_at > core::max_clock_skew) {
-            checked_at = now; // the condition is that of `find_due`
-        }
         planned_at_ = now;
         refusals_.clear();
         for (polled_row& row : found) {
-            core::schedule stored = take_schedule(row);
-            if (core::correct_next_occurrence(stored, core::cron_grammar::extended, now,
-                                              row.true_next)) {
-                due_.push_back({stored.name, row.version, "", stored.next_fire_at});
-                continue;
-            }
-            if (stored.next_fire_at > now) {
-                continue;
-            }
+            const core::schedule stored = take_schedule(row);
             try {
                 const core::due_occurrences due =
                     core::find_due_occurrences(stored, core::cron_grammar::extended, now);

@@ -22,10 +22,6 @@ public:
         return static_cast<const server_engine&>(*engine()).clock_argument();
     }
 
-    /// When a tick last checked the schedules for times of a wrong clock, in epoch seconds. Used on
-    /// the strand only.
-    mutable std::optional<std::int64_t> checked_at;
-
     runtime::request<void> add(backend::new_schedule definition) const override;
     runtime::request<bool> update(std::string name, backend::schedule_change change) const override;
     runtime::request<bool> remove(std::string name) const override;

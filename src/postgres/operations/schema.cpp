@@ -46,7 +46,6 @@
 #include "postgres/sql/functions/queues/turns.hpp"
 #include "postgres/sql/functions/queues/usage.hpp"
 #include "postgres/sql/functions/queues/waiting_lists.hpp"
-#include "postgres/sql/functions/queues/wrong_clock.hpp"
 #include "postgres/sql/functions/rate_limits/rate_limits.hpp"
 #include "postgres/sql/functions/schedules/cron.hpp"
 #include "postgres/sql/functions/schedules/schedules.hpp"
@@ -54,7 +53,6 @@
 #include "postgres/sql/functions/transport/finish.hpp"
 #include "postgres/sql/functions/transport/low_watermarks.hpp"
 #include "postgres/sql/functions/transport/publish.hpp"
-#include "postgres/sql/functions/transport/wrong_clock.hpp"
 #include "postgres/sql/lock.hpp"
 #include "postgres/sql/queue/finish.hpp"
 #include "postgres/sql/tables/jobs.hpp"
@@ -163,7 +161,6 @@ const shared_module& queue_schema()
                        functions::turns::statements,
                        functions::usage::statements,
                        functions::waiting_lists::statements,
-                       functions::wrong_clock::statements,
                        sql::functions::interface::enqueue::statements,
                        sql::functions::interface::leases::statements,
                        sql::functions::interface::settings::statements,
@@ -223,8 +220,7 @@ shared_module transport_schema(const std::string& prefix)
         {.name = std::string(transport_module_start) + prefix + '_',
          .tables = {sql::tables::transport::statements},
          .functions = {functions::claim::statements, functions::finish::statements,
-                       functions::low_watermarks::statements, functions::publish::statements,
-                       functions::wrong_clock::statements},
+                       functions::low_watermarks::statements, functions::publish::statements},
          .prefix = prefix,
          .encode_renewal = encode_message_renewal});
 }

@@ -36,7 +36,7 @@ WITH moment AS MATERIALIZED (
     WHERE :step > 0 AND l.expires_at > m.now - :look_back AND l.expires_at < m.now + :length
     FOR NO KEY UPDATE OF l SKIP LOCKED
 ), renewed AS (
-    UPDATE skein_locks l SET renewed_at = ceil(g.now), expires_at = g.ends_at,
+    UPDATE skein_locks l SET expires_at = g.ends_at,
         grace_end = g.ends_at, lapsed_before_grace = l.expires_at < floor(g.now)
     FROM graces g WHERE l.name = ANY (ARRAY[g.name]) AND g.ends_at IS NOT NULL
 )

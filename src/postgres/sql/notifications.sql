@@ -24,15 +24,15 @@ SELECT greatest((SELECT max(id) FROM skein_notifications WHERE channel = :channe
     (SELECT last FROM skein_removed_notifications WHERE channel = :channel), 0);
 
 -- name: prune_bound(clock: real?, older_than: int?, keep: int?) -> one (time: int, id: int?)
--- All channels are pruned together, in the order of time and id. Returns the last such pair that a
--- limit does not keep, as `make_bound` reads it.
-SELECT b.bound[1] AS time, b.bound[2] AS id FROM (SELECT greatest(
-    CASE WHEN :older_than::bigint IS NOT NULL
-        THEN ARRAY[_skein_add(_skein_now(:clock), -:older_than), 0] END,
-    CASE WHEN :keep::bigint IS NOT NULL THEN (SELECT ARRAY[created_at, id] FROM skein_notifications
-        WHERE created_at <= (SELECT _skein_now(:clock) + _skein_max_clock_skew())
-        ORDER BY created_at DESC, id DESC OFFSET :keep LIMIT 1) END) AS bound) AS b
-WHERE b.bound IS NOT NULL;
+-- All channels are pruned together, in the order of time and id. Returns the last such pair that
+-- the one given limit does not keep, as `make_bound` reads it.
+SELECT _skein_age_limit(:older_than, _skein_now(:clock)) AS time, 0::bigint AS id
+WHERE _skein_age_limit(:older_than, _skein_now(:clock)) IS NOT NULL
+UNION ALL
+(SELECT created_at, id FROM skein_notifications
+WHERE :keep::bigint IS NOT NULL
+    AND created_at <= (SELECT _skein_now(:clock) + _skein_max_clock_skew())
+ORDER BY created_at DESC, id DESC OFFSET :keep LIMIT 1);
 
 -- name: prune_slice(after_time: int, after_id: int, last_time: int, last_id: int, max_count: int)
 --     -> one (count: int, time: int, id: int)

@@ -5,7 +5,7 @@
 --     priority: int, expires_in: int?, max_attempts: int, is_enabled: bool, next_at: int?,
 --     ends_at: int?, runs_left: int?, missed: text, grace: int, overlap: text, unique_key: text?,
 --     is_unique_running: bool, unique_period: int?, on_conflict: text, limit_key: text?,
---     slots: int, headers: text?, last_job: int?, last_job_at: int?, true_next: int?,
+--     slots: int, headers: text?, last_job: int?, last_job_at: int?,
 --     is_last_job_running: bool, outcome: int?, result: text?, last_error: text?, died_at: int?)
 -- A schedule with the state of its last job.
 
@@ -14,7 +14,7 @@
 --     max_attempts: int, is_enabled: bool, next_at: int?, ends_at: int?, runs_left: int?,
 --     missed: text, grace: int, overlap: text, unique_key: text?, is_unique_running: bool,
 --     unique_period: int?, on_conflict: text, limit_key: text?, slots: int, headers: text?,
---     last_job: int?, last_job_at: int?, true_next: int?)
+--     last_job: int?, last_job_at: int?)
 -- The time and a schedule, as a waiter reads them. Unless `is_found`, the later columns are NULL.
 
 -- row: run_row(number: int, queue: text, id: int, outcome: text, headers: text?, payload: text)
@@ -23,8 +23,7 @@
 s.name, s.version, s.queue, s.expression, s.payload, s.priority, s.expires_in, s.max_attempts,
     s.is_enabled, s.next_at, s.ends_at, s.runs_left, s.missed, s.grace, s.overlap, s.unique_key,
     s.is_unique_running, s.unique_period, s.on_conflict, s.limit_key, s.slot_count AS slots,
-    s.headers, s.last_job, s.last_job_at,
-    CASE WHEN s.provisional_at = s.next_at THEN s.true_next_at END AS true_next
+    s.headers, s.last_job, s.last_job_at
 
 -- fragment: written_columns
 name, queue, expression, payload, priority, expires_in, max_attempts, is_enabled, next_at, ends_at,
@@ -97,18 +96,11 @@ WHERE name = :name AND is_enabled RETURNING _skein_wake('schedules');
 UPDATE skein_schedules SET version = DEFAULT, is_enabled = true
 WHERE name = :name AND NOT is_enabled RETURNING _skein_wake('schedules');
 
--- fragment: needs_check
-(floor(tick.now) - :checked_at::bigint BETWEEN 0 AND _skein_max_clock_skew()) IS NOT TRUE
-
--- name: find_due(clock: real?, last_tick: int?, refused_count: int?, checked_at: int?)
---     -> many polled_row
+-- name: find_due(clock: real?, last_tick: int?, refused_count: int?) -> many polled_row
 -- Returns the schedules that are due, or else one row with the seconds until the next one is.
 --
 -- If the previous tick left invalid or waiting schedules due, it ran at `:last_tick` and left
 -- `:refused_count` of them. While they are the only ones due by that time, they cause no new tick.
---
--- Unless the caller has checked them recently, at `:checked_at`, it also returns the schedules that
--- are so far ahead that a wrong clock may have computed their time.
 --
 -- The schedules of bounded queues come last, the most overdue first, so that one of them cannot
 -- take all the room.
@@ -125,12 +117,7 @@ FROM (
 ) AS tick
 LEFT JOIN LATERAL (
     SELECT * FROM skein_schedules
-    WHERE (tick.due_at <= tick.now OR {{needs_check}}) AND is_enabled
-        AND next_at <= floor(tick.now)::bigint
-    UNION ALL
-    SELECT * FROM skein_schedules
-    WHERE {{needs_check}} AND is_enabled
-        AND next_at > floor(tick.now)::bigint + _skein_max_clock_skew()
+    WHERE tick.due_at <= tick.now AND is_enabled AND next_at <= floor(tick.now)::bigint
 ) AS s ON true
 ORDER BY (SELECT s.next_at FROM skein_capacities c WHERE c.queue = s.queue) NULLS FIRST, s.name;
 

@@ -271,31 +271,8 @@ void committer::serve_queues(wait_list& waiters, batch& batch)
     });
 }
 
-/// Corrects the timestamps that a wrong clock wrote. This is a separate step, so that its failure
-/// fails no operation.
-void committer::correct_times(wait_source& source, batch& batch)
-{
-    const std::int64_t now = runtime::to_seconds(batch.now());
-    if (!source.is_check_due(now)) {
-        return;
-    }
-    const std::exception_ptr failure = run_undoable(batch, false, [&] {
-        if (source.needs_correction(owner_.tables(), now)) {
-            space_.note(store::write_purpose::exchange);
-            source.correct_times(batch);
-            batch.notify_waiters(source);
-        }
-    });
-    if (failure) {
-        source.postpone_correction(now);
-        owner_.log(log_level::info, "times that a wrong clock has stored were not corrected: " +
-                                        runtime::text_of(failure));
-    }
-}
-
 void committer::serve_queue(wait_queue& queue, wait_list& waiters, batch& batch)
 {
-    correct_times(*queue.origin, batch);
     std::size_t limit = max_group_size;
     while (can_continue()) {
         const std::vector<waiter*> tried = front_waiters(queue, limit, waiters);

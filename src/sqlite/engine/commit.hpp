@@ -88,7 +88,6 @@ private:
     void run_one_by_one(std::size_t first, batch& batch);
     void run_write(write_op& op, batch& batch);
     void serve_queues(wait_list& waiters, batch& batch);
-    void correct_times(wait_source& source, batch& batch);
     void serve_queue(wait_queue& queue, wait_list& waiters, batch& batch);
     serve_result serve(const std::vector<waiter*>& waiters, batch& batch);
     std::vector<waiter*> front_waiters(wait_queue& queue, std::size_t limit, wait_list& waiters);

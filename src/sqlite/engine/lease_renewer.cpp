@@ -70,8 +70,7 @@ void renew_job_leases(session& db, const renewal_times& times)
         grace_sql::list_jobs(db, {.first_end = times.since, .new_end = times.new_end});
     for (const auto& job : jobs) {
         if (const auto end = grant_grace(db, "job", job, times)) {
-            grace_sql::renew_job(
-                db, {.id = job.lease, .now = second_of(times.now), .new_end = second_of(*end)});
+            grace_sql::renew_job(db, {.id = job.lease, .new_end = second_of(*end)});
         }
     }
 }
@@ -83,7 +82,6 @@ void renew_named_locks(session& db, const renewal_times& times)
     for (const auto& lock : locks) {
         if (const auto end = grant_grace(db, "lock", lock, times)) {
             grace_sql::renew_lock(db, {.rowid = lock.lease, .new_end = second_of(*end)});
-            grace_sql::date_renewed_lock(db, {.rowid = lock.lease, .now = second_of(times.now)});
         }
     }
 }
@@ -95,7 +93,6 @@ void renew_message_leases(session& db, std::string_view prefix, const renewal_ti
         db, {.first_end = times.since, .new_end = times.new_end, .parked = core::parked_marker});
     for (const auto& message : messages) {
         if (const auto end = grant_grace(db, prefix, message, times)) {
-            grace_sql::date_renewed_message(db, {.seq = message.lease, .now = times.now});
             grace_sql::renew_message(db, {.seq = message.lease, .new_end = *end});
         }
     }

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "core/true_time.hpp"
 #include "sqlite/store/schema/file_tables.hpp"
 
 #include <skein/clock.hpp>
@@ -17,8 +16,6 @@
 #include <utility>
 
 namespace skein::sqlite::engine {
-
-class batch;
 
 /// Something in the database that waiters wait on, such as a queue. Used on the strand only.
 class wait_source {
@@ -41,37 +38,6 @@ public:
     {
         return this == &changed;
     }
-
-    /// Whether a wrong clock has stored times that would keep the waiters waiting, such as the end
-    /// of a lease that begins next year. Must not write. `now` is in epoch seconds.
-    [[nodiscard]] virtual bool has_wrong_times(store::file_tables& /*file*/, std::int64_t /*now*/)
-    {
-        return false;
-    }
-
-    /// Corrects one slice of the timestamps that a wrong clock wrote.
-    virtual void correct_times(batch& /*batch*/) {}
-
-    [[nodiscard]] bool is_check_due(std::int64_t now) noexcept { return check_.is_due(now); }
-
-    /// The result of `has_wrong_times`, which it asks only while a check is due.
-    [[nodiscard]] bool needs_correction(store::file_tables& file, std::int64_t now)
-    {
-        if (!is_check_due(now)) {
-            return false;
-        }
-        if (has_wrong_times(file, now)) {
-            return true;
-        }
-        check_.note_done(now);
-        return false;
-    }
-
-    /// Keeps a correction that fails from being tried again at once.
-    void postpone_correction(std::int64_t now) noexcept { check_.note_done(now); }
-
-private:
-    core::clock_check check_;
 };
 
 /// An object that holds prepared statements. Used only on the thread of their connection.

@@ -434,10 +434,7 @@ std::pair<poll_result, clock::wall_time> poller::look_for_work(const wait_queue&
         snapshot.step();
     }
     const clock::wall_time now = clock_.wall_now();
-    const poll_result result = queue.origin->needs_correction(tables_, runtime::to_seconds(now))
-                                   ? work_if(true)
-                                   : queue.waiters.front()->poll(tables_, now);
-    return {result, now};
+    return {queue.waiters.front()->poll(tables_, now), now};
 }
 
 bool poller::poll(wait_queue& queue)

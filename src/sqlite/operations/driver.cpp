@@ -23,7 +23,6 @@
 #include "sqlite/operations/workflows.hpp"
 #include "sqlite/sql/queue/results.hpp"
 #include "sqlite/sql/streams.hpp"
-#include "sqlite/sql/wrong_clock.hpp"
 #include "sqlite/store/queue/dead_letters.hpp"
 #include "sqlite/store/queue/inspect.hpp"
 #include "sqlite/store/queue/unique_keys.hpp"
@@ -252,14 +251,11 @@ public:
 
     backend::bulk_operation prune_finished_jobs() const override
     {
-        const auto redate = [](session& db, std::int64_t now, std::int64_t limit) {
-            return sql::wrong_clock::redate_finished_jobs(db, {.now = now, .limit = limit});
-        };
         const auto remove = [](engine::batch& batch, std::int64_t limit) {
             return sql::queue::results::prune_finished(
                 batch.tables(), {.now = runtime::to_seconds(batch.now()), .limit = limit});
         };
-        return {operations::make_redating(redate), operations::make_removal(remove)};
+        return {operations::make_removal(remove)};
     }
 
     backend::bulk_operation prune_unique_keys() const override

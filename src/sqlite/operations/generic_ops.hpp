@@ -146,20 +146,6 @@ template <class FindLast, class Remove>
         });
 }
 
-/// Makes the step that precedes a removal by age. It calls `redate(db, now, limit)`, which corrects
-/// the timestamps of rows that were written before the clock was set. They do not count as removed.
-template <class Redate>
-[[nodiscard]] backend::bulk_step make_redating(Redate redate)
-{
-    return make_bulk_step(
-        [redate = std::move(redate)](engine::batch& batch, const backend::slice_range& range) {
-            const backend::slice_result slice = remove_slice(batch, range, [&](std::int64_t limit) {
-                return redate(batch.tables(), runtime::to_seconds(batch.now()), limit);
-            });
-            return backend::slice_result{.has_more = slice.has_more};
-        });
-}
-
 /// A read whose result is `read(context)`, for what needs the connection itself.
 template <class Read>
 class lambda_read_op final : public engine::read_op {

@@ -4,7 +4,6 @@
 #include "runtime/time.hpp"
 #include "sqlite/operations/generic_ops.hpp"
 #include "sqlite/sql/notifications.hpp"
-#include "sqlite/sql/wrong_clock.hpp"
 
 #include <utility>
 
@@ -58,15 +57,13 @@ backend::bulk_operation prune_notifications(core::retention_limits limits)
 {
     backend::bulk_operation steps;
     if (limits.older_than) {
-        steps.push_back(make_redating([](session& db, std::int64_t now, std::int64_t limit) {
-            return sql::wrong_clock::redate_notifications(db, {.now = now, .limit = limit});
-        }));
         steps.push_back(
             make_removal([age = *limits.older_than](engine::batch& batch, std::int64_t limit) {
-                const std::int64_t before =
-                    core::saturating_subtract(runtime::to_seconds(batch.now()), age);
-                return sql::notifications::delete_older(batch.tables(),
-                                                        {.created_before = before, .limit = limit});
+                const std::int64_t now = runtime::to_seconds(batch.now());
+                return sql::notifications::delete_older(
+                    batch.tables(), {.created_before = core::saturating_subtract(now, age),
+                                     .now = now,
+                                     .limit = limit});
             }));
     }
     if (limits.keep) {

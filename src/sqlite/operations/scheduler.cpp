@@ -41,20 +41,6 @@ void announce_scheduled_job(engine::batch& batch, const std::string& queue_name,
     }
 }
 
-/// The wait source for all schedules.
-class schedule_source final : public engine::wait_source {
-public:
-    bool has_wrong_times(store::file_tables& file, std::int64_t now) override
-    {
-        return !store::list_corrected_schedules(file.to_read(), now).empty();
-    }
-
-    void correct_times(engine::batch& batch) override
-    {
-        store::correct_schedules(batch.tables(), runtime::to_seconds(batch.now()));
-    }
-};
-
 } // namespace
 
 /// Waits until schedules are due, and enqueues their jobs.
@@ -194,7 +180,7 @@ std::optional<enqueued_job> run_now_in(engine::batch& batch, std::string_view na
 } // namespace
 
 file_scheduler::file_scheduler(const std::shared_ptr<engine::file_engine>& engine)
-    : scheduler(engine), source_(engine->registry().share<schedule_source>({}))
+    : scheduler(engine), source_(engine->registry().share<engine::wait_source>("schedules"))
 {
 }
 

@@ -258,14 +258,11 @@ public:
 
     backend::bulk_operation prune_signals() const override
     {
-        const auto redate = [](session& db, std::int64_t now, std::int64_t limit) {
-            return workflow_sql::signals::redate(db, {.now = now, .limit = limit});
-        };
         const auto remove = [](engine::batch& batch, std::int64_t limit) {
             return workflow_sql::signals::prune(
                 batch.tables(), {.now = runtime::to_seconds(batch.now()), .limit = limit});
         };
-        return {make_redating(redate), make_removal(remove)};
+        return {make_removal(remove)};
     }
 
     runtime::request<std::vector<backend::job_stake>>

@@ -5,6 +5,10 @@
 -- fragment: first_true_time
 iif(:now >= :EARLIEST_TRUE_TIME, :EARLIEST_TRUE_TIME, :MIN_INTEGER)
 
+-- NULL for a job that never expires. The time 0 marks a job whose dependency has failed.
+-- fragment: has_expired
+(expires_at BETWEEN {{first_true_time}} AND :now OR expires_at = 0)
+
 -- The job has attempts left and has not expired.
 -- fragment: is_runnable
-(attempts < max_attempts AND (expires_at IS NULL OR expires_at > :now))
+(attempts < max_attempts AND {{has_expired}} IS NOT TRUE)

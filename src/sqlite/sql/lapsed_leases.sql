@@ -31,13 +31,8 @@ SELECT id AS lease, claim_expires_at AS ends_at
 FROM _honker_live INDEXED BY _honker_live_processing_deadline
 WHERE state = 'processing' AND claim_expires_at >= :first_end AND claim_expires_at < :new_end;
 
--- name: renew_job(id: int, now: int, new_end: int)
--- After the clock has jumped far ahead, claimed_at moves too, so that wrong_clock.sql finds it if
--- that clock is set back.
-UPDATE _honker_live
-SET claim_expires_at = :new_end,
-    claimed_at = iif(claim_expires_at < :now - :MAX_CLOCK_SKEW, :now, claimed_at)
-WHERE id = :id;
+-- name: renew_job(id: int, new_end: int)
+UPDATE _honker_live SET claim_expires_at = :new_end WHERE id = :id;
 
 -- ---- Locks -------------------------------------------------------------------------------------
 
@@ -51,10 +46,6 @@ WHERE expires_at > :since AND expires_at < :new_end AND name IS NOT NULL;
 
 -- name: renew_lock(rowid: int, new_end: int)
 UPDATE _honker_locks SET expires_at = :new_end WHERE rowid = :rowid;
-
--- name: date_renewed_lock(rowid: int, now: int)
-REPLACE INTO _skein_lock_renewals (name, renewed_at)
-SELECT name, :now FROM _honker_locks WHERE rowid = :rowid;
 
 -- ---- Messages ----------------------------------------------------------------------------------
 
@@ -73,15 +64,6 @@ WHERE seq IN (
     FROM harel_transport_groups g INDEXED BY _skein_harel_blocked_by_time
     WHERE g.blocked_until >= :first_end AND g.blocked_until < :new_end)
     AND locked_by <> :parked AND lock_expiry < :new_end;
-
--- name: date_renewed_message(seq: int, now: real)
--- Like `renew_job`: the stamp of a claim from before a long jump would hide the lease from
--- wrong_clock.sql. This reads the old end of the lease, so it runs before `renew_message`.
-UPDATE harel_transport_groups
-SET blocked_at = :now,
-    last_claimed_at = iif(blocked_until < :now - :MAX_CLOCK_SKEW, max(last_claimed_at, :now),
-        last_claimed_at)
-WHERE group_id = (SELECT group_id FROM harel_transport_messages WHERE seq = :seq);
 
 -- name: renew_message(seq: int, new_end: real)
 -- A trigger moves `blocked_until` of the group.

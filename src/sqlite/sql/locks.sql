@@ -17,14 +17,6 @@ FROM _honker_locks WHERE name = :name;
 -- name: renew(name: text, owner: text, expires_at: int)
 UPDATE _honker_locks SET expires_at = :expires_at WHERE name = :name AND owner = :owner;
 
--- name: note_renewal(name: text, now: int)
-REPLACE INTO _skein_lock_renewals (name, renewed_at) VALUES (:name, :now);
-
--- name: restart_if_future(name: text, now: int)
--- The lock keeps its length, so a healthy holder loses no time.
-UPDATE _honker_locks SET expires_at = :now + (expires_at - {{renewed_at}})
-WHERE name = :name AND {{begins_in_future}};
-
 -- name: release(name: text, owner: text)
 DELETE FROM _honker_locks WHERE name = :name AND owner = :owner;
 
@@ -37,15 +29,7 @@ SELECT {{lock}} FROM _honker_locks WHERE expires_at > :now AND name < x'' ORDER 
 
 -- name: next_expiry(name: text, now: int) -> one int
 -- Returns no row if an attempt to take the lock would change it.
-SELECT {{expiry}} FROM _honker_locks
-WHERE name = :name AND expires_at > :now AND {{begins_in_future}} IS NOT TRUE;
-
--- fragment: renewed_at
-(SELECT r.renewed_at FROM _skein_lock_renewals r WHERE r.name = _honker_locks.name)
-
--- fragment: begins_in_future
--- The clock was set back after the last renewal.
-(expires_at < :MAX_INTEGER AND {{renewed_at}} BETWEEN :now + :MAX_CLOCK_SKEW + 1 AND expires_at)
+SELECT {{expiry}} FROM _honker_locks WHERE name = :name AND expires_at > :now;
 
 -- fragment: lock
 name, owner, {{expiry}} AS expires_at, {{fence}} AS fence

@@ -16,9 +16,10 @@ SELECT name FROM names WHERE name IS NOT NULL;
 -- The newest notification that is not among the `kept` newest. The cost grows with `kept`.
 SELECT id FROM _honker_notifications ORDER BY id DESC LIMIT 1 OFFSET :kept;
 
--- name: delete_older(created_before: int, limit: int)
+-- name: delete_older(created_before: int, now: int, limit: int)
 DELETE FROM _honker_notifications WHERE id IN (
-    SELECT id FROM _honker_notifications WHERE created_at < :created_before
+    SELECT id FROM _honker_notifications
+    WHERE created_at >= {{first_true_time}} AND created_at < :created_before
     ORDER BY created_at, id LIMIT :limit);
 
 -- name: delete_through(id: int, limit: int)

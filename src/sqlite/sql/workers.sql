@@ -25,19 +25,12 @@ ON CONFLICT (is_transport, name) DO UPDATE SET reported_at = :now,
 REPLACE INTO _skein_message_errors (transport, seq, last_error, expires_at)
 VALUES (:transport, :seq, :error, :expires_at);
 
--- name: redate_workers(now: int)
--- A worker that died before the clock was set back would otherwise seem alive until its time comes.
-UPDATE _skein_workers SET reported_at = :now WHERE reported_at > :now + :MAX_CLOCK_SKEW;
+-- name: prune_workers(before: int, now: int)
+-- A worker that died before the clock was set back would seem alive until its time comes.
+DELETE FROM _skein_workers WHERE reported_at NOT BETWEEN :before AND :now + :MAX_CLOCK_SKEW;
 
--- name: redate_totals(now: int)
-UPDATE _skein_work_totals SET reported_at = :now
-WHERE :now >= :EARLIEST_TRUE_TIME AND reported_at < :EARLIEST_TRUE_TIME;
-
--- name: prune_workers(before: int)
-DELETE FROM _skein_workers WHERE reported_at < :before;
-
--- name: prune_totals(before: int)
-DELETE FROM _skein_work_totals WHERE reported_at < :before;
+-- name: prune_totals(before: int, now: int)
+DELETE FROM _skein_work_totals WHERE reported_at >= {{first_true_time}} AND reported_at < :before;
 
 -- name: prune_errors(now: int)
 -- The limit keeps a report short. It is more than one report can add.

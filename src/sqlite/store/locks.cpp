@@ -13,10 +13,7 @@ lock_attempt acquire_lock(session& db, const lock_request& request, std::int64_t
     const auto [name, owner, ttl] = request;
     const std::int64_t expiry = core::saturating_add(now, ttl);
     sql::locks::delete_expired(db, {.name = name, .now = now});
-    if (sql::locks::insert_if_free(db, {.name = name, .owner = owner, .expires_at = expiry}) == 1 ||
-        sql::locks::restart_if_future(db, {.name = name, .now = now}) == 1) {
-        sql::locks::note_renewal(db, {.name = name, .now = now});
-    }
+    sql::locks::insert_if_free(db, {.name = name, .owner = owner, .expires_at = expiry});
     // There is no row if a user's trigger has ignored the insert.
     return sql::locks::check_owner(db, {.name = name, .owner = owner}).value_or(lock_attempt());
 }
@@ -28,11 +25,7 @@ bool renew_lock(session& db, const lock_request& request, std::int64_t now)
         throw core::invalid_argument("ttl_s must be positive, got " + std::to_string(ttl));
     }
     const std::int64_t expiry = core::saturating_add(now, ttl);
-    if (sql::locks::renew(db, {.name = name, .owner = owner, .expires_at = expiry}) != 1) {
-        return false;
-    }
-    sql::locks::note_renewal(db, {.name = name, .now = now});
-    return true;
+    return sql::locks::renew(db, {.name = name, .owner = owner, .expires_at = expiry}) == 1;
 }
 
 std::optional<sql::locks::lock_row> find_lock_holder(session& db, std::string_view name,

@@ -31,12 +31,10 @@ void write_report(session& db, const core::worker_report& report, std::int64_t n
                                        .expires_at = core::saturating_add(now, error.retention)});
     }
     record_history(db, report, now);
-    sql::workers::redate_workers(db, {.now = now});
-    sql::workers::redate_totals(db, {.now = now});
-    sql::workers::prune_workers(db,
-                                {.before = core::saturating_subtract(now, core::worker_retention)});
-    sql::workers::prune_totals(db,
-                               {.before = core::saturating_subtract(now, core::totals_retention)});
+    sql::workers::prune_workers(
+        db, {.before = core::saturating_subtract(now, core::worker_retention), .now = now});
+    sql::workers::prune_totals(
+        db, {.before = core::saturating_subtract(now, core::totals_retention), .now = now});
     sql::workers::prune_errors(db, {.now = now});
 }
 

@@ -152,51 +152,21 @@ TEST_F(DueTimesUnderAWrongClock, DoNotHoldBackJobsWithoutADelay)
     }
 }
 
-TEST_F(DueTimesUnderAWrongClock, BeginADelayAgainWhenTheClockIsSetBack)
+TEST_F(DueTimesUnderAWrongClock, EndLateWhileTheClockIsBehind)
 {
-    set_clock(true_time + std::chrono::years{1});
-    enqueue("1", {.due = 1500ms});
-    const std::int64_t dated = enqueue("2", {.due = db_.now() + 1s});
     set_clock(true_time);
-    EXPECT_TRUE(is_empty());
-    db_.advance(1499ms);
-    EXPECT_TRUE(is_empty());
-    db_.advance(1ms);
-    EXPECT_THAT(serve(), ElementsAre("1"));
-    EXPECT_EQ(info_of(dated).run_at, true_time + std::chrono::years{1} + 1s);
-}
-
-TEST_F(DueTimesUnderAWrongClock, KeepAJobThatHasFallenDueDuringAPause)
-{
-    set_clock(true_time + std::chrono::years{1});
-    enqueue("1", {.due = 1500ms});
-    db_.run(queue_.pause());
-    db_.advance(2s);
-    EXPECT_TRUE(is_empty());
-    set_clock(true_time);
-    db_.run(queue_.resume());
-    std::vector<std::string> payloads = serve();
-    if (payloads.empty()) { // an engine that ignores paused jobs begins the delay again
-        db_.advance(1500ms);
-        payloads = serve();
-    }
-    EXPECT_THAT(payloads, ElementsAre("1"));
-}
-
-TEST_F(DueTimesUnderAWrongClock, BeginADelayAgainForAClaimThatIsWaiting)
-{
-    set_clock(true_time + std::chrono::years{1});
-    enqueue("1", {.due = 1min});
-    auto waiting = db_.launch(queue_.claim());
+    const std::int64_t id = enqueue("1", {.due = 1500ms});
+    const auto waiting = db_.launch(queue_.claim());
+    set_clock(true_time - 1h);
+    db_.pass(1h, 1min);
     db_.advance(1s);
-    set_clock(true_time);
-    db_.advance(10s); // the claim notices the step
     EXPECT_FALSE(waiting.is_done());
-    db_.advance(1min);
+    EXPECT_EQ(info_of(id).run_at, true_time + 1500ms);
+    db_.advance(500ms);
     EXPECT_TRUE(waiting.is_done());
 }
 
-TEST_F(DueTimesUnderAWrongClock, RestartADelayWhenAnUnsetClockIsCorrected)
+TEST_F(DueTimesUnderAWrongClock, EndWhenAnUnsetClockIsSet)
 {
     const enqueue_options debounce{
         .due = 10s, .unique = {.key = "k", .moves_due_time = true, .max_wait = 1min}};
@@ -205,9 +175,7 @@ TEST_F(DueTimesUnderAWrongClock, RestartADelayWhenAnUnsetClockIsCorrected)
     enqueue("3");
     set_clock(true_time);
     enqueue("2", debounce);
-    EXPECT_THAT(serve(), ElementsAre("3"));
-    db_.advance(10s);
-    EXPECT_THAT(serve(), ElementsAre("1", "2"));
+    EXPECT_THAT(serve(), ElementsAre("3", "1", "2"));
 }
 
 } // namespace

@@ -89,34 +89,26 @@ TEST_F(Sleeps, RestartWhenTheJobStartsOver)
     EXPECT_EQ(info_of(id).run_at, db_.now() + 1h);
 }
 
-TEST_F(Sleeps, SleepBegunWithAClockFarAheadEndsSoonAfterTheCorrection)
-{
-    const clock::wall_time true_time = db_.now();
-    db_.clock().set_wall(true_time + 24h * 365);
-    enqueue();
-    EXPECT_EQ(work(), one_suspended);
-    db_.clock().set_wall(true_time);
-    EXPECT_EQ(work_after(1s).finished, 0U);
-    const std::size_t finished = work_after(1h).finished + work_after(1h).finished;
-    EXPECT_EQ(finished, 1U);
-}
-
-TEST_F(Sleeps, KeepTheirEndThroughABootIn1970AndEndIfTheClockIsNeverSet)
+TEST_F(Sleeps, KeepTheirEndThroughABootIn1970)
 {
     const clock::wall_time boot_time = db_.now();
     const clock::wall_time true_time = boot_time + std::chrono::years{60};
     db_.clock().set_wall(true_time);
-    const std::int64_t id = enqueue();
+    enqueue();
     EXPECT_EQ(work(), one_suspended);
-    const auto reason_at = [&](clock::wall_time time) {
-        db_.clock().set_wall(time);
-        EXPECT_EQ(work(), nothing);
-        return reason_of(id, reason_kind::sleeping);
-    };
-    EXPECT_THAT(reason_at(boot_time), HasSubstr("another 60 min"));
-    EXPECT_THAT(reason_at(true_time + 40min), HasSubstr("another 20 min"));
-    EXPECT_THAT(reason_at(boot_time), HasSubstr("another 60 min"));
-    EXPECT_EQ(work_after(1h), one_finished);
+    db_.clock().set_wall(boot_time);
+    EXPECT_EQ(work_after(2h), nothing);
+    db_.clock().set_wall(true_time + 59min);
+    EXPECT_EQ(work(), nothing);
+    EXPECT_EQ(work_after(1min), one_finished);
+}
+
+TEST_F(Sleeps, ThatBeganIn1970EndWhenTheClockIsSet)
+{
+    enqueue();
+    EXPECT_EQ(work(), one_suspended);
+    db_.clock().set_wall(db_.now() + std::chrono::years{60});
+    EXPECT_EQ(work(), one_finished);
 }
 
 TEST_F(Sleeps, FreeThePlaceInAConcurrencyKeyButKeepAUniqueKeyThatHoldsWhileRunning)

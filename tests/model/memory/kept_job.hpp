@@ -33,7 +33,6 @@ struct kept_job {
 
     // While it is scheduled; see `core::job_due`.
     std::optional<core::exact_time> scheduled_for = {};
-    std::optional<core::exact_time> delayed_at = {};
 
     // While it is processing.
     std::string worker = {};
@@ -81,7 +80,6 @@ struct kept_job {
     {
         run_at = due.run_at;
         scheduled_for = due.scheduled_for;
-        delayed_at = due.delayed_at;
         state = scheduled_for ? job_state::scheduled : job_state::pending;
     }
     /// Exact until it has come, and rounded down afterwards.

@@ -27,23 +27,17 @@ void kept_jobs::set_requested_due(kept_job& job, const backend::job_request& req
     const core::exact_time now = exact_now();
     core::job_due due = core::due_of(request.job.run_at, request.job.delay, now);
     if (const auto& unique = request.plain_keys.unique; unique && unique->max_wait) {
-        if (core::is_misdated(job.requested_at, now)) {
-            job.requested_at = now;
-        }
         due = core::no_later_than(due, core::time_after(job.requested_at, *unique->max_wait), now);
     }
     job.set_due(due);
 }
 
-/// Makes a job pending if its time has come. A delay from before the clock was set begins again.
+/// Makes a job pending if its time has come.
 void kept_jobs::apply_clock(kept_job& scheduled) const
 {
     const core::exact_time now = exact_now();
     const core::exact_time due = scheduled.scheduled_for.value_or(scheduled.run_at);
-    if (scheduled.delayed_at && core::is_misdated(*scheduled.delayed_at, now)) {
-        scheduled.set_due(
-            core::due_after_delay(core::length_between(*scheduled.delayed_at, due), now));
-    } else if (due <= now) {
+    if (due <= now) {
         scheduled.set_due({.run_at = due.second});
     }
 }

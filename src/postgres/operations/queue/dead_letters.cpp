@@ -13,7 +13,6 @@
 #include "postgres/operations/schema.hpp"
 #include "postgres/sql/constants.hpp"
 #include "postgres/sql/queue/dead_letters.hpp"
-#include "postgres/sql/wrong_clock.hpp"
 
 #include <iterator>
 #include <span>
@@ -232,18 +231,11 @@ backend::bulk_operation server_queue::remove_dead_letters(core::dead_letter_filt
         return make_query(queue_schema(), sql::queue::dead_letters::remove_slice(arguments),
                           to_slice);
     };
-    const auto redate = [queue = self()](const backend::slice_range& /*range*/) {
-        return make_redating(queue_schema(),
-                             sql::wrong_clock::redate_dead_letters(
-                                 {.clock = queue->clock_argument(), .queue = queue->name()}));
-    };
-    backend::bulk_operation steps;
-    if (limits.older_than || limits.keep) {
-        steps.push_back({.run_slice = redate});
-    }
-    steps.push_back({[queue = self(), limits] { return find_last_dead_letter(*queue, limits); },
-                     matching_slices(test_of(filter), dead_candidates(self(), filter), run_slice)});
-    return steps;
+    return backend::removal_within(limits, [&](core::retention_limits limit) {
+        return backend::bulk_step{
+            [queue = self(), limit] { return find_last_dead_letter(*queue, limit); },
+            matching_slices(test_of(filter), dead_candidates(self(), filter), run_slice)};
+    });
 }
 
 } // namespace skein::postgres

@@ -6,7 +6,6 @@
 #include "postgres/operations/schema.hpp"
 #include "postgres/sql/constants.hpp"
 #include "postgres/sql/queue/results.hpp"
-#include "postgres/sql/wrong_clock.hpp"
 
 #include <span>
 #include <utility>
@@ -145,11 +144,7 @@ backend::bulk_operation server_results::prune(std::optional<std::int64_t> older_
                                                             .keep = keep,
                                                             .limit = backend::slice_size}));
     };
-    const auto redate = [engine = server()](const backend::slice_range& /*range*/) {
-        return make_redating(queue_schema(),
-                             sql::wrong_clock::redate_results({.clock = engine->clock_argument()}));
-    };
-    return {{.run_slice = redate}, {.run_slice = run_slice}};
+    return {{.run_slice = run_slice}};
 }
 
 } // namespace skein::postgres

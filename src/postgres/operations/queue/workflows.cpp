@@ -11,7 +11,6 @@
 #include "postgres/operations/queue/results.hpp"
 #include "postgres/operations/schema.hpp"
 #include "postgres/sql/queue/workflows.hpp"
-#include "postgres/sql/wrong_clock.hpp"
 #include "runtime/time.hpp"
 
 #include <algorithm>
@@ -374,16 +373,12 @@ public:
                     return backend::slice_result{.has_more = to_flag(has_more)};
                 });
         };
-        const auto redate = [engine = engine_](const backend::slice_range& /*range*/) {
-            return make_redating(queue_schema(), sql::wrong_clock::redate_signals.unprepared(
-                                                     {.clock = engine->clock_argument()}));
-        };
         const auto remove = [engine = engine_](const backend::slice_range& /*range*/) {
             return make_slice(queue_schema(), workflow_sql::prune_signals.unprepared(
                                                   {.clock = engine->clock_argument(),
                                                    .max_count = backend::slice_size}));
         };
-        return {{.run_slice = deliver}, {.run_slice = redate}, {.run_slice = remove}};
+        return {{.run_slice = deliver}, {.run_slice = remove}};
     }
 
     runtime::request<std::vector<backend::job_stake>>

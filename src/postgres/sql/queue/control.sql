@@ -16,7 +16,7 @@ FROM _skein_cancel(:queue, ARRAY[:id::bigint], _skein_instant(:clock)) AS c (id)
 CASE WHEN num_nonnulls(:run_at::bigint, :delay::float8) > 0 AND NOT :starts_over::bool
         AND _skein_is_in_wait(s.id, s.now) THEN false
     ELSE _skein_change(:queue, s.id, floor(s.now)::bigint, :payload, :priority,
-        due.run_at, due.due_at, due.delayed_at, :starts_over) END
+        due.run_at, due.due_at, :starts_over) END
 
 -- name: change(queue: text, id: int, clock: real?, payload: text?, priority: int?, run_at: int?,
 --     delay: real?, starts_over: bool) -> one bool

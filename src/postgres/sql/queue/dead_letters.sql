@@ -40,18 +40,16 @@ SELECT _skein_remove_dead_letters(ARRAY(
 -- name: last_dead_letter(queue: text, clock: real?, older_than: int?, keep: int?)
 --     -> one (time: int, id: int?)
 -- Returns the upper bound of a bulk operation, as a time and an id. It covers the dead letters that
--- are older than `:older_than` seconds or not among the newest `:keep`; without either, all. Those
+-- are older than `:older_than` seconds, or else not among the newest `:keep`, or else all. Those
 -- that a wrong clock has dated in the future do not count among the newest.
-SELECT bound.key[1] AS time, bound.key[2] AS id FROM (SELECT greatest(
-    CASE WHEN :older_than::bigint IS NOT NULL
-        THEN ARRAY[_skein_add(_skein_now(:clock), -:older_than), 0] END,
-    CASE WHEN :older_than IS NULL OR :keep::bigint IS NOT NULL THEN (
-        SELECT ARRAY[j.ended_at, j.id] FROM skein_jobs j
-        WHERE j.queue = :queue AND j.state = _skein_dead() AND j.ended_at <= (
-            SELECT CASE WHEN :keep IS NULL THEN _skein_max_bigint()
-                ELSE _skein_now(:clock) + _skein_max_clock_skew() END)
-        ORDER BY j.ended_at DESC, j.id DESC OFFSET coalesce(:keep, 0) LIMIT 1) END
-) AS key) AS bound;
+SELECT _skein_age_limit(:older_than, _skein_now(:clock)) AS time, 0::bigint AS id
+WHERE _skein_age_limit(:older_than, _skein_now(:clock)) IS NOT NULL
+UNION ALL
+(SELECT j.ended_at, j.id FROM skein_jobs j
+WHERE :older_than IS NULL AND j.queue = :queue AND j.state = _skein_dead() AND j.ended_at <= (
+    SELECT CASE WHEN :keep::bigint IS NULL THEN _skein_max_bigint()
+        ELSE _skein_now(:clock) + _skein_max_clock_skew() END)
+ORDER BY j.ended_at DESC, j.id DESC OFFSET coalesce(:keep, 0) LIMIT 1);
 
 -- fragment: may_be_of_kind
 -- As in `list.sql`.

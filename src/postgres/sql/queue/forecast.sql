@@ -12,11 +12,12 @@ SELECT 1 FROM skein_paused_queues p WHERE p.queue = :queue
 -- expiry counts too, since either may free a slot.
 SELECT now, least(
     min(free_at) FILTER (WHERE NOT j.is_held AND j.attempts < j.max_attempts
-        AND (j.expires_at IS NULL OR j.expires_at > now)),
+        AND NOT _skein_has_expired(j.expires_at, now)),
     min(j.list_due_at) FILTER (WHERE j.state = _skein_waiting() AND NOT EXISTS ({{pause}})),
     CASE WHEN bool_or(j.is_held) THEN least(
         min(free_at) FILTER (WHERE j.is_claimed),
-        min(j.expires_at) FILTER (WHERE NOT j.is_claimed OR j.expires_at > now)) END) AS second
+        min(j.expires_at) FILTER (WHERE j.expires_at > now
+            OR NOT j.is_claimed AND _skein_has_expired(j.expires_at, now))) END) AS second
 FROM _skein_now(:clock) AS now, skein_shown_jobs j,
     LATERAL (SELECT CASE WHEN j.is_claimed THEN _skein_add(j.leased_until, 1)
         WHEN j.state = _skein_pending() THEN now ELSE j.run_at END) AS free (free_at)

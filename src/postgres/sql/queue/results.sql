@@ -6,11 +6,8 @@ SELECT _skein_save_results(_skein_now(:clock), ARRAY[:id::bigint], ARRAY[:result
     ARRAY[:ttl::bigint]), _skein_pass_on_result(:id, :result), _skein_wake('results');
 
 -- name: get(id: int, clock: real?) -> one text
--- A result does not expire by a time from before the clock was set.
 SELECT result FROM skein_job_results
-WHERE id = :id AND (expires_at IS NULL OR expires_at > _skein_now(:clock)
-    OR created_at < expires_at AND expires_at < _skein_earliest_true_time()
-        AND _skein_now(:clock) >= _skein_earliest_true_time());
+WHERE id = :id AND NOT _skein_has_expired(expires_at, _skein_now(:clock));
 
 -- name: find_end(clock: real?, id: int)
 --     -> one (number: int, pause: real?, outcome: int?, result: text?, last_error: text?,
@@ -25,18 +22,23 @@ UNION ALL
 SELECT 0, pause, NULL, NULL, NULL, NULL, NULL, NULL, NULL FROM job_end
 ORDER BY number DESC;
 
+-- fragment: first_true_time
+(SELECT _skein_first_true_time(_skein_now(:clock)))
+
 -- name: prune_slice(clock: real?, older_than: int?, keep: int?, limit: int) -> one int
 -- Removes results that have expired, are older than `:older_than` seconds, or are not among the
 -- newest `:keep`, not counting those that are dated in the future. Returns how many it has removed.
 WITH removed AS (
     DELETE FROM skein_job_results WHERE id = ANY (ARRAY(
         SELECT id FROM (
-            SELECT id FROM skein_job_results WHERE expires_at <= (SELECT _skein_now(:clock))
+            SELECT id FROM skein_job_results
+            WHERE expires_at BETWEEN {{first_true_time}} AND (SELECT _skein_now(:clock))
             ORDER BY expires_at LIMIT :limit FOR UPDATE SKIP LOCKED) AS expired
         UNION
         SELECT id FROM (
             SELECT id FROM skein_job_results
-            WHERE created_at < (SELECT _skein_add(_skein_now(:clock), -:older_than::bigint))
+            WHERE created_at >= {{first_true_time}}
+                AND created_at < (SELECT _skein_add(_skein_now(:clock), -:older_than::bigint))
             ORDER BY created_at, id LIMIT :limit FOR UPDATE SKIP LOCKED) AS too_old
         UNION
         SELECT id FROM (

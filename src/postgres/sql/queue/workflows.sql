@@ -41,7 +41,7 @@ ORDER BY j.id;
 
 -- name: find_signal(clock: real?, name: text) -> one text
 SELECT value FROM skein_signals
-WHERE name = :name AND _skein_is_kept(sent_at / 1000000, expires_at, _skein_now(:clock));
+WHERE name = :name AND NOT _skein_has_expired(expires_at, _skein_now(:clock));
 
 -- name: send_signal(clock: real?, name: text, value: text, ttl: int) -> one bool
 SELECT _skein_send_signal(:clock, :name, :value, :ttl);

@@ -72,7 +72,6 @@ CREATE TABLE IF NOT EXISTS skein_jobs (
 
     -- The exact due time of a scheduled job, in microseconds; see functions/queues/due_times.sql.
     due_at BIGINT,
-    delayed_at BIGINT,
 
     -- Why a job is in the state waiting:
     --
@@ -98,7 +97,6 @@ CREATE TABLE IF NOT EXISTS skein_jobs (
     grace_end BIGINT,
     lapsed_before_grace BOOLEAN,
 
-    true_start BIGINT, -- of a restarted delay; see functions/queues/due_times.sql
     claimed_in BIGINT NOT NULL DEFAULT 0 -- the id of the transaction that last claimed it
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
 
@@ -156,12 +154,6 @@ WHERE (state = _skein_pending() AND worker IS NOT NULL) IS TRUE;
 
 CREATE INDEX IF NOT EXISTS skein_jobs_due ON skein_jobs (queue, due_at)
 WHERE (state = _skein_scheduled()) IS TRUE AND due_at IS NOT NULL;
-
-CREATE INDEX IF NOT EXISTS skein_jobs_delayed ON skein_jobs (queue, delayed_at)
-WHERE (state = _skein_scheduled()) IS TRUE AND delayed_at IS NOT NULL;
-
-CREATE INDEX IF NOT EXISTS skein_jobs_restarted ON skein_jobs (queue, true_start)
-WHERE (state = _skein_scheduled()) IS TRUE AND true_start IS NOT NULL;
 
 CREATE INDEX IF NOT EXISTS skein_jobs_waiting
 ON skein_jobs (queue COLLATE "C", hold_reason, hold_subject, hold_place, id)

@@ -5,7 +5,6 @@ CREATE TABLE IF NOT EXISTS skein_locks (
     owner TEXT NOT NULL, -- unique for each acquisition
     expires_at BIGINT NOT NULL, -- epoch seconds
     fence BIGINT NOT NULL, -- higher than that of every earlier holder
-    renewed_at BIGINT, -- when `expires_at` was set; a future time shows that the clock was set back
     -- Its last grace period; see runtime/lease_grace.hpp.
     grace_end BIGINT,
     lapsed_before_grace BOOLEAN

@@ -25,11 +25,7 @@ CREATE TABLE IF NOT EXISTS skein_schedules (
     slot_count BIGINT, -- the limit of that key
     headers TEXT,
     last_job BIGINT,
-    last_job_at BIGINT,
-    -- A clock that was behind has replaced `true_next_at` with `provisional_at`. Both count only
-    -- while the latter equals `next_at`; see `core::correct_next_occurrence`.
-    provisional_at BIGINT,
-    true_next_at BIGINT
+    last_job_at BIGINT
 );
 
 COMMENT ON TABLE skein_schedules IS

@@ -35,10 +35,7 @@ ALTER TABLE harel_transport_groups
         DEFAULT nextval('skein_harel_turns') - 4611686018427387904 /* new_turn_offset */,
     -- The last grace period of its lease; see runtime/lease_grace.hpp.
     ADD COLUMN IF NOT EXISTS grace_end DOUBLE PRECISION,
-    ADD COLUMN IF NOT EXISTS lapsed_before_grace BOOLEAN,
-    -- The original start of a park that a wrong clock has restarted; see
-    -- functions/transport/wrong_clock.sql.
-    ADD COLUMN IF NOT EXISTS true_start DOUBLE PRECISION;
+    ADD COLUMN IF NOT EXISTS lapsed_before_grace BOOLEAN;
 
 ALTER TABLE harel_transport_messages
     ADD COLUMN IF NOT EXISTS headers TEXT,
@@ -66,15 +63,3 @@ WHERE locked_by IS NULL AND priority >= 0 AND routing_key IS NOT NULL;
 
 CREATE INDEX IF NOT EXISTS skein_harel_blocked ON harel_transport_groups (lock_expiry)
 WHERE locked_by IS NOT NULL;
-
-CREATE INDEX IF NOT EXISTS skein_harel_restarted ON harel_transport_groups (true_start)
-WHERE (locked_by = '__parked__') IS TRUE AND true_start IS NOT NULL;
-
--- See functions/transport/wrong_clock.sql.
-CREATE TABLE IF NOT EXISTS skein_harel_clock (
-    is_only BOOLEAN PRIMARY KEY DEFAULT true CHECK (is_only),
-    seen_at DOUBLE PRECISION NOT NULL
-);
-
-COMMENT ON TABLE skein_harel_clock IS
-    'Internal: one row, with the approximate time at which a message was last leased or parked.';

@@ -30,3 +30,32 @@ BEGIN
             'GRANT EXECUTE ON FUNCTION %1$s TO %2$s', functions, grantees);
     END IF;
 END $$;
+
+-- Removes what is gone, and the functions that have other parameters or results now.
+DO $$
+DECLARE
+    modules CONSTANT TEXT[] := ARRAY(SELECT name FROM skein_parts WHERE version = 100);
+    prefix TEXT;
+BEGIN
+    IF 'common' = ANY (modules) THEN
+        DROP FUNCTION _skein_corrected_start, _skein_renewed_claim_time;
+    END IF;
+    IF 'queues' = ANY (modules) THEN
+        DROP FUNCTION _skein_restart_future_leases, _skein_restart_lifetimes, _skein_correct_delays,
+            _skein_restart_delays, _skein_sweep_for_search, _skein_is_kept, _skein_due_time,
+            _skein_limit_wait, _skein_first_request, _skein_change, _skein_enqueue_keyed;
+        ALTER TABLE skein_jobs DROP delayed_at, DROP true_start;
+    END IF;
+    IF 'locks' = ANY (modules) THEN
+        ALTER TABLE skein_locks DROP renewed_at;
+    END IF;
+    IF 'schedules' = ANY (modules) THEN
+        ALTER TABLE skein_schedules DROP provisional_at, DROP true_next_at;
+    END IF;
+    FOR prefix IN SELECT substr(name, 11) FROM unnest(modules) AS name WHERE name ~ '^transport '
+    LOOP
+        EXECUTE format('DROP FUNCTION _skein_%1$scorrect_blocks, _skein_%1$scorrect_parks,'
+            ' _skein_%1$snote_time, _skein_%1$snote_jump; DROP TABLE skein_%1$sclock;'
+            ' ALTER TABLE %1$stransport_groups DROP true_start', prefix);
+    END LOOP;
+END $$;

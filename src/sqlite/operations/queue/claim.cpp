@@ -300,19 +300,6 @@ public:
         return earliest;
     }
 
-    bool has_wrong_times(store::file_tables& file, std::int64_t now) override
-    {
-        return std::ranges::any_of(
-            queues_, [&](const auto& queue) { return queue->has_wrong_times(file, now); });
-    }
-
-    void correct_times(engine::batch& batch) override
-    {
-        for (const std::shared_ptr<queue_source>& queue : queues_) {
-            queue->correct_times(batch);
-        }
-    }
-
 private:
     std::vector<std::shared_ptr<queue_source>> queues_;
 };

@@ -7,7 +7,6 @@
 #include "sqlite/operations/queue/job_info.hpp"
 #include "sqlite/operations/queue/queue.hpp"
 #include "sqlite/operations/transport/events.hpp"
-#include "sqlite/sql/wrong_clock.hpp"
 
 #include <utility>
 
@@ -167,16 +166,9 @@ backend::bulk_operation file_queue::remove_dead_letters(core::dead_letter_filter
         remove_in(owner, batch, id);
         ++slice.count;
     };
-    const auto redate = [queue = name()](session& db, std::int64_t now, std::int64_t limit) {
-        return sql::wrong_clock::redate_dead_letters(db,
-                                                     {.queue = queue, .now = now, .limit = limit});
-    };
-    backend::bulk_operation steps;
-    if (limits.older_than || limits.keep) {
-        steps.push_back(make_redating(redate));
-    }
-    steps.push_back(for_dead_jobs(self(), std::move(filter), limits, action));
-    return steps;
+    return backend::removal_within(limits, [&](core::retention_limits limit) {
+        return for_dead_jobs(self(), filter, limit, action);
+    });
 } // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it loses track of std::function
 
 } // namespace skein::sqlite::operations

@@ -6,7 +6,6 @@
 #include "sqlite/operations/generic_ops.hpp"
 #include "sqlite/operations/queue/events.hpp"
 #include "sqlite/operations/queue/job_info.hpp"
-#include "sqlite/sql/wrong_clock.hpp"
 #include "sqlite/store/queue/results.hpp"
 #include "sqlite/store/queue/sweep.hpp"
 
@@ -209,9 +208,6 @@ backend::bulk_operation file_results::prune(std::optional<std::int64_t> older_th
                                             std::optional<std::int64_t> keep) const
 {
     backend::bulk_operation steps;
-    steps.push_back(make_redating([](session& db, std::int64_t now, std::int64_t limit) {
-        return sql::wrong_clock::redate_results(db, {.now = now, .limit = limit});
-    }));
     if (older_than) {
         steps.push_back(make_removal([age = *older_than](engine::batch& batch, std::int64_t limit) {
             return store::prune_old_job_results(batch.tables(), age, limit,

@@ -1,9 +1,7 @@
 #include "sqlite/operations/queue/sources.hpp"
 
 #include "runtime/time.hpp"
-#include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/forecast.hpp"
-#include "sqlite/store/wrong_clock.hpp"
 
 namespace skein::sqlite::operations {
 
@@ -35,19 +33,6 @@ std::optional<clock::wall_time> queue_source::next_due(store::file_tables& file,
     is_full = forecast.is_full;
     return forecast.next_change ? std::optional(runtime::from_exact_time(*forecast.next_change))
                                 : std::nullopt;
-}
-
-bool queue_source::has_wrong_times(store::file_tables& file, std::int64_t now)
-{
-    return store::has_future_job_leases(file.to_read(), name, now) ||
-           store::has_misdated_delays(file.to_read(), name, now);
-}
-
-void queue_source::correct_times(engine::batch& batch)
-{
-    store::restart_future_job_leases(batch.tables(), name, runtime::to_seconds(batch.now()));
-    // Every claim does this too, but one that is waiting would sleep until the old due time.
-    store::restart_misdated_delays(batch.tables(), name, runtime::to_exact_time(batch.now()));
 }
 
 std::shared_ptr<job_end_source> job_end_source_of(engine::file_engine& engine)

@@ -49,8 +49,6 @@ public:
 
     std::optional<clock::wall_time> next_due(store::file_tables& file,
                                              clock::wall_time since) override;
-    bool has_wrong_times(store::file_tables& file, std::int64_t now) override;
-    void correct_times(engine::batch& batch) override;
 
 private:
     const runtime::suspect_gate* const suspects_; ///< of its engine

@@ -63,7 +63,7 @@ bool run(engine::batch& batch, const held_message& claim, const message_action& 
     case action_kind::snooze:
         return store::nack_message(db, claim.fence, action.seconds, now);
     case action_kind::extend:
-        return store::extend_message(db, claim.fence, now + action.seconds, now);
+        return store::extend_message(db, claim.fence, now + action.seconds);
     case action_kind::fail:
         break;
     }

@@ -14,7 +14,6 @@
 #include "sqlite/store/transport/lease_tokens.hpp"
 #include "sqlite/store/transport/messages.hpp"
 #include "sqlite/store/transport/repair.hpp"
-#include "sqlite/store/wrong_clock.hpp"
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -55,18 +54,6 @@ std::optional<clock::wall_time> transport_source::next_due(store::file_tables& f
     const clock::wall_time last = runtime::from_epoch(*end);
     const std::chrono::microseconds margin{1};
     return last < clock::wall_time::max() - margin ? last + margin : last;
-}
-
-bool transport_source::has_wrong_times(store::file_tables& file, std::int64_t now)
-{
-    // `correct_times` must find every group that this finds, or the waiters would poll forever.
-    return file.is_current(schema) &&
-           store::has_misdated_blocks(file.to_read(schema), static_cast<double>(now));
-}
-
-void transport_source::correct_times(engine::batch& batch)
-{
-    store::correct_misdated_blocks(batch.tables(schema), runtime::to_epoch(batch.now()));
 }
 
 void publish_op::run_together(std::span<write_op* const> group, engine::batch& batch)

@@ -22,8 +22,6 @@ public:
 
     std::optional<clock::wall_time> next_due(store::file_tables& file,
                                              clock::wall_time since) override;
-    bool has_wrong_times(store::file_tables& file, std::int64_t now) override;
-    void correct_times(engine::batch& batch) override;
 
     const store::schema schema;
     const std::string name; ///< the prefix in lower case, since SQLite ignores case

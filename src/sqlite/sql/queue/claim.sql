@@ -46,8 +46,8 @@ ORDER BY priority DESC, run_at, id LIMIT :limit)
 _honker_live INDEXED BY _honker_live_scheduled
 WHERE state = 'scheduled' AND queue = :queue AND run_at <= :now
 
--- Whether a job has fallen due, or a delay has begun in the future. A queue without scheduled jobs
--- pays for one lookup. :exact_now is in microseconds.
+-- Whether a job has fallen due. A queue without scheduled jobs pays for one lookup. :exact_now is
+-- in microseconds.
 -- fragment: has_due_jobs
 iif(
     EXISTS (
@@ -57,10 +57,7 @@ iif(
         SELECT 1 FROM {{due_scheduled_jobs}}
         UNION ALL
         SELECT 1 FROM _skein_due_times INDEXED BY _skein_due_times_by_time
-        WHERE queue = :queue AND due_at <= :exact_now
-        UNION ALL
-        SELECT 1 FROM _skein_due_times INDEXED BY _skein_due_times_by_start
-        WHERE queue = :queue AND delayed_at > :exact_now + 1000000),
+        WHERE queue = :queue AND due_at <= :exact_now),
     0)
 
 -- fragment: lapsed_jobs
@@ -82,26 +79,27 @@ SELECT id FROM (
 UNION ALL
 SELECT id FROM {{lapsed_jobs}} AND {{has_begun}} AND {{may_be_taken}}
 
+-- fragment: expiring_jobs
+_honker_live INDEXED BY _honker_live_expiry WHERE queue = :queue
+
 -- The ids of the jobs that expired without being claimed. The recursion steps from one second of
 -- expiry to the next, not from job to job, because many jobs may have expired while leased.
 -- fragment: expired_jobs
 (WITH RECURSIVE seconds (at) AS (
-    SELECT min(expires_at) FROM _honker_live INDEXED BY _honker_live_expiry
-    WHERE queue = :queue AND expires_at <= :now
+    SELECT min(expires_at) FROM {{expiring_jobs}}
+        AND expires_at BETWEEN {{first_true_time}} AND :now
     UNION ALL
-    SELECT (
-        SELECT min(expires_at) FROM _honker_live INDEXED BY _honker_live_expiry
-        WHERE queue = :queue AND expires_at <= :now AND expires_at > at)
+    SELECT (SELECT min(expires_at) FROM {{expiring_jobs}} AND expires_at <= :now AND expires_at > at)
     FROM seconds WHERE at IS NOT NULL)
-SELECT id FROM seconds CROSS JOIN _honker_live INDEXED BY _honker_live_expiry
-WHERE queue = :queue AND expires_at = at AND state IN ('pending', 'scheduled'))
+SELECT id FROM {{expiring_jobs}} AND expires_at = 0 AND state IN ('pending', 'scheduled')
+UNION ALL
+SELECT id FROM seconds CROSS JOIN {{expiring_jobs}}
+    AND expires_at = at AND at <> 0 AND state IN ('pending', 'scheduled'))
 
 -- Skips the recursion if nothing has expired. With AND, SQLite would always evaluate both sides.
 -- fragment: has_expired_jobs
 iif(
-    EXISTS (
-        SELECT 1 FROM _honker_live INDEXED BY _honker_live_expiry
-        WHERE queue = :queue AND expires_at <= :now),
+    EXISTS (SELECT 1 FROM {{expiring_jobs}} AND expires_at <= :now),
     EXISTS (SELECT 1 FROM {{expired_jobs}}),
     0)
 
@@ -161,13 +159,13 @@ WHERE id IN (
 SELECT id, 0 AS lapsed_attempt, 1 AS has_expired FROM {{expired_jobs}} LIMIT :limit;
 
 -- name: select_lapsed_expired like select_expired
-SELECT id, attempts AS lapsed_attempt, expires_at <= :now AS has_expired
-FROM {{lapsed_jobs}} AND expires_at <= :now
+SELECT id, attempts AS lapsed_attempt, {{has_expired}} AS has_expired
+FROM {{lapsed_jobs}} AND {{has_expired}}
 ORDER BY claim_expires_at, id LIMIT :limit;
 
 -- name: select_lapsed_dead like select_expired
 -- Finds expired and exhausted jobs in one pass over the lapsed leases.
-SELECT id, attempts AS lapsed_attempt, expires_at <= :now AS has_expired
+SELECT id, attempts AS lapsed_attempt, {{has_expired}} AS has_expired
 FROM {{lapsed_jobs}} AND NOT {{is_runnable}}
 ORDER BY claim_expires_at, id LIMIT :limit;
 
@@ -176,7 +174,7 @@ ORDER BY claim_expires_at, id LIMIT :limit;
 -- The job, if it is neither leased nor runnable. A claim without claim_expires_at, as some
 -- programs write it, never lapses.
 SELECT id, iif(state = 'processing', attempts, 0) AS lapsed_attempt,
-    expires_at <= :now AS has_expired, queue
+    {{has_expired}} AS has_expired, queue
 FROM _honker_live
 WHERE id = :id
     AND NOT ((state = 'processing' AND (claim_expires_at < :now) IS NOT TRUE) OR {{is_runnable}});

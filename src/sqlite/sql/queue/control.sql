@@ -52,12 +52,7 @@ SELECT attempts, max_attempts FROM _honker_live WHERE id = :id;
 UPDATE _honker_live SET max_attempts = :max_attempts WHERE id = :id;
 
 -- name: set_expiry(id: int, expires_at: int?)
--- An expiry that an unset clock has computed is corrected later, by its distance from created_at.
--- That fails if created_at came from a correct clock, so such a job gets no expiry.
-UPDATE _honker_live
-SET expires_at = iif(
-    :expires_at < :EARLIEST_TRUE_TIME AND created_at >= :EARLIEST_TRUE_TIME, NULL, :expires_at)
-WHERE id = :id;
+UPDATE _honker_live SET expires_at = :expires_at WHERE id = :id;
 
 -- name: request_stop(id: int, queue: text, now: int)
 INSERT INTO _skein_stop_requests (id, attempts)

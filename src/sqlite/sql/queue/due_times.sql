@@ -1,10 +1,10 @@
 -- The exact due times of jobs; see tables/due_times.sql. run_at is in epoch seconds, and all other
 -- times are in epoch microseconds.
 
--- name: store(id: int, run_at: int, due_at: int?, delayed_at: int?)
+-- name: store(id: int, run_at: int, due_at: int?)
 -- Stores nothing if the job needs no row.
-INSERT OR REPLACE INTO _skein_due_times (id, queue, run_at, due_at, delayed_at)
-SELECT id, queue, :run_at, :due_at, :delayed_at FROM _honker_live
+INSERT OR REPLACE INTO _skein_due_times (id, queue, run_at, due_at)
+SELECT id, queue, :run_at, :due_at FROM _honker_live
 WHERE id = :id AND (:due_at IS NOT NULL OR created_at <> :run_at);
 
 -- name: forget(id: int)
@@ -23,32 +23,6 @@ WHERE queue = :queue AND due_at > :after AND due_at <= :last ORDER BY due_at LIM
 -- name: select_due(queue: text, now: int, limit: int) -> many (id: int, run_at: int, due_at: int)
 SELECT id, run_at, due_at FROM _skein_due_times INDEXED BY _skein_due_times_by_time
 WHERE queue = :queue AND due_at <= :now ORDER BY due_at LIMIT :limit;
-
--- fragment: delays
-id, run_at, due_at, delayed_at, true_start FROM _skein_due_times
-
--- name: select_misdated(queue: text, now: int, limit: int)
---     -> many (id: int, run_at: int, due_at: int, delayed_at: int, true_start: int?)
--- The delays whose true start the clock has reached, and those that `core::is_misdated` rejects.
-SELECT {{delays}} INDEXED BY _skein_due_times_by_true_start
-WHERE queue = :queue AND true_start <= :now
-UNION ALL
-SELECT {{delays}} INDEXED BY _skein_due_times_by_start
-WHERE queue = :queue AND delayed_at > :now + 1000000 AND (true_start <= :now) IS NOT TRUE
-UNION ALL
-SELECT {{delays}} INDEXED BY _skein_due_times_by_start
-WHERE queue = :queue AND delayed_at < :EARLIEST_TRUE_TIME * 1000000
-    AND :now >= :EARLIEST_TRUE_TIME * 1000000 AND (true_start <= :now) IS NOT TRUE
-LIMIT :limit;
-
--- name: set_true_start(id: int, true_start: int)
-UPDATE _skein_due_times SET true_start = :true_start WHERE id = :id;
-
--- name: move_wait(id: int, old_due_at: int, shift: int)
--- The sleep or the timed wait for which a job is scheduled moves with its delay.
-UPDATE _skein_steps SET began_at = began_at + :shift, deadline = deadline + :shift
-WHERE job_id = :id AND ended_at IS NULL AND abs(deadline - :old_due_at) <= :MAX_CLOCK_SKEW * 1000000
-    AND suspended_attempt = (SELECT attempts FROM _honker_live WHERE id = :id);
 
 -- name: move_scheduled(id: int, old_run_at: int, run_at: int)
 UPDATE _honker_live SET run_at = :run_at

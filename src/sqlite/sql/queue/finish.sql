@@ -22,11 +22,6 @@ id = :id AND worker_id = :worker
 -- fragment: allow_one_more_attempt
 max_attempts = min(max_attempts, :MAX_INTEGER - 1) + 1
 
--- wrong_clock.sql finds a lease from the future by the time of its claim. So that time follows the
--- clock back, and also ahead if the old end is so far in the past that the clock may have jumped.
--- fragment: follow_clock
-claimed_at = iif(claim_expires_at < :now - :MAX_CLOCK_SKEW, :now, min(claimed_at, :now))
-
 -- ---- One job -----------------------------------------------------------------------------------
 
 -- name: ack(id: int, worker: text, attempt: int?, now: int)
@@ -57,7 +52,7 @@ FROM _honker_live WHERE {{fence_may_end_job}};
 DELETE FROM _honker_live WHERE id = :id;
 
 -- name: extend(id: int, worker: text, attempt: int?, now: int, lease_end: int)
-UPDATE _honker_live SET claim_expires_at = :lease_end, {{follow_clock}}
+UPDATE _honker_live SET claim_expires_at = :lease_end
 WHERE {{fence_holds}};
 
 -- name: release(id: int, worker: text, attempt: int?, now: int)
@@ -112,8 +107,8 @@ SET worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL, run_at = :run_
 WHERE worker_id = :worker AND attempts = :attempt AND state = 'processing'
     AND attempts < max_attempts AND id IN :ids;
 
--- name: extend_set(worker: text, attempt: int?, now: int, lease_end: int, ids: int[])
-UPDATE _honker_live SET claim_expires_at = :lease_end, {{follow_clock}}
+-- name: extend_set(worker: text, attempt: int?, lease_end: int, ids: int[])
+UPDATE _honker_live SET claim_expires_at = :lease_end
 WHERE worker_id = :worker AND attempts = :attempt AND state = 'processing' AND id IN :ids;
 
 -- Each element of :list is an id, or an array of an id and an attempt. The list is materialized so

@@ -4,18 +4,13 @@
 -- ---- Results -----------------------------------------------------------------------------------
 
 -- name: save_result(id: int, value: text, now: int, expires_at: int?)
--- If an unset clock has computed expires_at, created_at must come from that clock too, because
--- their difference is used to correct the expiry.
 INSERT INTO _honker_results (job_id, value, created_at, expires_at)
 VALUES (:id, :value, :now, :expires_at)
-ON CONFLICT (job_id) DO UPDATE SET value = excluded.value, expires_at = excluded.expires_at,
-    created_at = iif(:expires_at < :EARLIEST_TRUE_TIME AND created_at >= :EARLIEST_TRUE_TIME,
-        :now, created_at);
+ON CONFLICT (job_id) DO UPDATE SET value = excluded.value, expires_at = excluded.expires_at;
 
 -- name: find_result(id: int, now: int) -> one (value: text?, type: text)
 SELECT value, typeof(value) AS type FROM _honker_results
-WHERE job_id = :id AND (expires_at IS NULL OR expires_at > :now
-    OR (created_at < expires_at AND expires_at < {{first_true_time}}));
+WHERE job_id = :id AND {{has_expired}} IS NOT TRUE;
 
 -- name: has_result(id: int) -> exists
 SELECT 1 FROM _honker_results WHERE job_id = :id;
@@ -23,18 +18,14 @@ SELECT 1 FROM _honker_results WHERE job_id = :id;
 -- name: prune_expired_results(now: int, limit: int)
 DELETE FROM _honker_results
 WHERE job_id IN (
-    SELECT job_id FROM _honker_results WHERE expires_at <= :now ORDER BY expires_at LIMIT :limit);
-
--- name: prune_truly_expired_results like prune_expired_results
-DELETE FROM _honker_results
-WHERE job_id IN (
     SELECT job_id FROM _honker_results WHERE expires_at BETWEEN {{first_true_time}} AND :now
     ORDER BY expires_at LIMIT :limit);
 
--- name: prune_results_before(saved_before: int, limit: int)
+-- name: prune_results_before(saved_before: int, now: int, limit: int)
 DELETE FROM _honker_results
 WHERE job_id IN (
-    SELECT job_id FROM _honker_results WHERE created_at < :saved_before
+    SELECT job_id FROM _honker_results
+    WHERE created_at >= {{first_true_time}} AND created_at < :saved_before
     ORDER BY created_at LIMIT :limit);
 
 -- name: prune_results_beyond(keep: int, now: int, limit: int)
@@ -121,7 +112,8 @@ SELECT max(
         WHEN claim_expires_at < :MAX_INTEGER THEN CAST(claim_expires_at AS INTEGER) + 1
     END,
     CASE
-        WHEN attempts >= max_attempts THEN :now
+        WHEN NOT {{is_runnable}} THEN :now
+        WHEN expires_at <= :now THEN NULL
         WHEN expires_at <= :MAX_INTEGER
             THEN CAST(expires_at AS INTEGER) + (expires_at > CAST(expires_at AS INTEGER))
         WHEN expires_at IS NOT NULL THEN :MAX_INTEGER

@@ -32,25 +32,6 @@ SELECT {{shared_columns}} FROM _honker_scheduler_tasks WHERE next_fire_at <= :no
 UNION ALL
 SELECT {{own_columns}} FROM _skein_schedules WHERE next_fire_at <= :now AND enabled;
 
--- fragment: is_provisional
-(name, next_fire_at) IN (SELECT name, provisional_at FROM _skein_true_occurrences)
-
--- name: find_true_next(name: text, next_fire_at: int?) -> one int
-SELECT true_next_at FROM _skein_true_occurrences
-WHERE name = :name AND provisional_at = :next_fire_at;
-
--- name: list_outside(first: int, last: int) -> many stored_row
--- The schedules, enabled or not, whose next occurrence lies outside these times. Other programs
--- store huge times for schedules that never fire, and those are left out. Provisional times are
--- always included.
-SELECT {{shared_columns}} FROM _honker_scheduler_tasks
-WHERE next_fire_at NOT BETWEEN :first AND :last AND next_fire_at < :HELD_UNTIL
-    OR {{is_provisional}}
-UNION ALL
-SELECT {{own_columns}} FROM _skein_schedules
-WHERE next_fire_at NOT BETWEEN :first AND :last AND next_fire_at < :HELD_UNTIL
-    OR {{is_provisional}};
-
 -- name: count_due(now: int) -> one int
 SELECT (SELECT count(*) FROM _honker_scheduler_tasks WHERE enabled AND next_fire_at <= :now)
     + (SELECT count(*) FROM _skein_schedules WHERE enabled AND next_fire_at <= :now);

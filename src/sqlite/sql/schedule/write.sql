@@ -63,22 +63,3 @@ UPDATE _honker_scheduler_tasks SET enabled = 1 WHERE name = :name AND NOT enable
 
 -- name: resume_own like resume_shared
 UPDATE _skein_schedules SET enabled = 1 WHERE name = :name AND NOT enabled;
-
--- fragment: next_times
-(SELECT name, next_fire_at FROM _honker_scheduler_tasks
-UNION ALL
-SELECT name, next_fire_at FROM _skein_schedules)
-
--- name: prune_true_occurrences()
-DELETE FROM _skein_true_occurrences
-WHERE NOT EXISTS (SELECT 1 FROM {{next_times}} AS schedule
-    WHERE schedule.name = _skein_true_occurrences.name AND next_fire_at = provisional_at);
-
--- name: keep_true_occurrence(name: text, provisional_at: int?)
--- Precedes a correction, and chooses the time to keep as `core::corrected_start` does.
-REPLACE INTO _skein_true_occurrences (name, provisional_at, true_next_at)
-SELECT name, :provisional_at,
-    iif(next_fire_at >= :EARLIEST_TRUE_TIME AND :provisional_at < :EARLIEST_TRUE_TIME,
-        next_fire_at, coalesce(true_next_at, next_fire_at)) AS kept
-FROM {{next_times}} LEFT JOIN _skein_true_occurrences USING (name)
-WHERE name = :name AND kept >= :EARLIEST_TRUE_TIME AND kept > :provisional_at;

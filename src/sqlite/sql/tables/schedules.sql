@@ -38,14 +38,6 @@ CREATE TABLE IF NOT EXISTS _skein_schedules (
 CREATE INDEX IF NOT EXISTS _skein_schedules_by_time
 ON _skein_schedules (next_fire_at) WHERE enabled;
 
--- A clock that was behind has replaced true_next_at with provisional_at. A row counts only while
--- the latter is the next time of its schedule; see `core::correct_next_occurrence`.
-CREATE TABLE IF NOT EXISTS _skein_true_occurrences (
-    name TEXT PRIMARY KEY,
-    provisional_at INTEGER NOT NULL,
-    true_next_at INTEGER NOT NULL
-) WITHOUT ROWID;
-
 -- A name belongs to one schedule: another program that registers it replaces ours.
 CREATE TRIGGER IF NOT EXISTS _skein_schedule_replaced
 AFTER INSERT ON _honker_scheduler_tasks

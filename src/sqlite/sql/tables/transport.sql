@@ -1,5 +1,4 @@
--- A transport: the shared tables of messages and groups, and our columns `blocked_until`,
--- `blocked_at` and `true_start`.
+-- A transport: the shared tables of messages and groups, and our column `blocked_until`.
 --
 -- Written for the default prefix `harel`; skein substitutes the prefix of the transport.
 
@@ -17,16 +16,13 @@ CREATE INDEX IF NOT EXISTS harel_transport_messages_by_group
 ON harel_transport_messages (group_id, seq);
 
 -- `blocked_until` is the end of the lease or park of the group's oldest message, or NULL if the
--- group is free. `blocked_at` is when skein last set that end. `true_start` is the `blocked_at` of
--- a park that a clock which was behind has replaced; see core/true_time.hpp.
+-- group is free.
 CREATE TABLE IF NOT EXISTS harel_transport_groups (
     group_id TEXT PRIMARY KEY,
     last_claimed_at REAL NOT NULL DEFAULT 0.0,
     priority INT NOT NULL DEFAULT 0,
     routing_key TEXT,
-    blocked_until REAL,
-    blocked_at REAL,
-    true_start REAL
+    blocked_until REAL
 );
 
 CREATE INDEX IF NOT EXISTS harel_transport_groups_by_last_claimed
@@ -38,10 +34,6 @@ ON harel_transport_groups (routing_key, last_claimed_at);
 CREATE INDEX IF NOT EXISTS _skein_harel_blocked_by_time
 ON harel_transport_groups (blocked_until)
 WHERE blocked_until IS NOT NULL;
-
-CREATE INDEX IF NOT EXISTS _skein_harel_restarted_parks
-ON harel_transport_groups (true_start)
-WHERE true_start IS NOT NULL;
 
 -- The free groups in the order of their turns: all of them, and those with a routing key also by
 -- key. Every further index would slow down each publish and claim.

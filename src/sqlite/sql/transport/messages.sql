@@ -61,16 +61,6 @@ harel_transport_messages LEFT JOIN _skein_harel_message_notes USING (seq)
 -- name: release(seq: int, group_id: text, locked_by: text)
 UPDATE harel_transport_messages SET locked_by = NULL, lock_expiry = NULL WHERE {{fence_matches}};
 
--- name: date_block(seq: int, group_id: text, locked_by: text, now: real)
--- The stamp of a claim from before a long jump of the clock would hide the block from
--- wrong_clock.sql. This reads the old end of the lease, so it runs before `relock`.
-UPDATE harel_transport_groups
-SET blocked_at = :now, true_start = NULL,
-    last_claimed_at = iif(lease.lock_expiry < :now - :MAX_CLOCK_SKEW, max(last_claimed_at, :now),
-        last_claimed_at)
-FROM (SELECT lock_expiry FROM harel_transport_messages WHERE {{fence_matches}}) AS lease
-WHERE group_id = :group_id;
-
 -- name: relock(seq: int, group_id: text, locked_by: text, new_locked_by: text, expires_at: real)
 -- Extends a lease, or turns it into a park.
 UPDATE harel_transport_messages SET locked_by = :new_locked_by, lock_expiry = :expires_at

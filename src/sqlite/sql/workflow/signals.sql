@@ -4,29 +4,22 @@
 (expires_at IS NULL OR expires_at > :now OR expires_at < {{first_true_time}})
 
 -- name: add(name: text, value: text, time: int, expires_at: int?, now: int, replaces: bool)
--- If an unset clock has computed expires_at, sent_at must come from that clock too, because their
--- difference is used to correct the expiry.
 INSERT INTO _skein_signals (name, sent_at, expires_at, value)
 VALUES (:name, :time, :expires_at, :value)
 ON CONFLICT (name) DO UPDATE
-SET sent_at = iif({{is_kept}}
-        AND (:now >= :EARLIEST_TRUE_TIME OR sent_at < :EARLIEST_TRUE_TIME * 1000000),
-        sent_at, excluded.sent_at),
+SET sent_at = iif({{is_kept}}, sent_at, excluded.sent_at),
     expires_at = excluded.expires_at, value = excluded.value
 WHERE :replaces OR NOT {{is_kept}};
 
 -- name: find(name: text, now: int) -> one (sent_at: int, value: text)
 SELECT sent_at, value FROM _skein_signals WHERE name = :name AND {{is_kept}};
 
--- name: end_waits(name: text, value: text, time: int, now: int)
---     -> many (job_id: int, attempt: int?)
+-- name: end_waits(name: text, value: text, time: int) -> many (job_id: int, attempt: int?)
 UPDATE _skein_steps INDEXED BY _skein_steps_by_signal
 SET ended_at = :time, value = CAST(:value AS BLOB)
 WHERE kind = 'signal' AND ended_at IS NULL AND name = :name
-    AND (deadline IS NULL OR began_at / 1000000 < {{first_true_time}}
-        OR deadline >= (SELECT min(sent_at, :time) FROM _skein_signals WHERE name = :name)
-        OR EXISTS (SELECT 1 FROM _skein_due_times
-            WHERE id = job_id AND true_start + (due_at - delayed_at) >= :time))
+    AND (deadline IS NULL
+        OR deadline >= (SELECT min(sent_at, :time) FROM _skein_signals WHERE name = :name))
 RETURNING job_id, suspended_attempt AS attempt;
 
 -- name: is_still_suspended(job_id: int, attempt: int?) -> exists
@@ -37,9 +30,3 @@ DELETE FROM _skein_signals
 WHERE rowid IN (
     SELECT rowid FROM _skein_signals WHERE expires_at BETWEEN {{first_true_time}} AND :now
     ORDER BY expires_at LIMIT :limit);
-
--- name: redate(now: int, limit: int)
-UPDATE _skein_signals
-SET sent_at = :now * 1000000, expires_at = :now + (expires_at - sent_at / 1000000)
-WHERE rowid IN (SELECT rowid FROM _skein_signals
-    WHERE expires_at < {{first_true_time}} LIMIT :limit);

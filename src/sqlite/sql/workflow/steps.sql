@@ -37,14 +37,9 @@ ON CONFLICT (job_id, number) DO UPDATE SET ended_at = excluded.ended_at, value =
 WHERE kind = :kind AND name = :name AND kind NOT IN ('function', 'children');
 
 -- name: begin_wait(job_id: int, number: int, kind: text, name: text, time: int, limit: int?)
--- A wait that has begun in the future, or whose deadline is from before the clock was set, begins
--- again and keeps its length.
 INSERT INTO _skein_steps (job_id, number, kind, name, began_at, deadline)
 VALUES (:job_id, :number, :kind, :name, :time, :time + :limit)
-ON CONFLICT (job_id, number) DO UPDATE
-SET began_at = :time, deadline = :time + (deadline - began_at)
-WHERE ended_at IS NULL AND (began_at > :time + :MAX_CLOCK_SKEW * 1000000
-    OR (deadline < :EARLIEST_TRUE_TIME * 1000000 AND :time >= :EARLIEST_TRUE_TIME * 1000000));
+ON CONFLICT (job_id, number) DO NOTHING;
 
 -- name: reopen_wait(job_id: int, number: int)
 UPDATE _skein_steps SET ended_at = NULL, value = NULL
@@ -52,10 +47,7 @@ WHERE job_id = :job_id AND number = :number AND kind = 'signal';
 
 -- name: end_wait(job_id: int, time: int)
 -- A redriven job may be held in its wait for jobs without having been suspended again.
--- A deadline from before the clock was set must not stay, or the wait would begin again.
-UPDATE _skein_steps
-SET deadline = iif(deadline BETWEEN :EARLIEST_TRUE_TIME * 1000000 AND :time
-    OR (deadline <= :time AND :time < :EARLIEST_TRUE_TIME * 1000000), deadline, :time)
+UPDATE _skein_steps SET deadline = iif(deadline <= :time, deadline, :time)
 WHERE job_id = :job_id AND ended_at IS NULL AND ({{is_suspended}} OR (kind = 'jobs' AND EXISTS (
     SELECT 1 FROM _skein_holds WHERE id = :job_id AND reason = 'jobs' AND NOT is_released)));
 

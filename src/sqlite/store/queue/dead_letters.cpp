@@ -3,6 +3,7 @@
 #include "core/error.hpp"
 #include "core/page_size.hpp"
 #include "core/saturating.hpp"
+#include "core/true_time.hpp"
 #include "sqlite/sql/queue/metadata.hpp"
 #include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/queue/capacity.hpp"
@@ -205,6 +206,10 @@ std::optional<time_cursor> newest_dead_job_but(session& db, std::string_view que
 time_cursor last_dead_job_to_prune(session& db, std::string_view queue,
                                    const core::retention_limits& limits, std::int64_t now)
 {
+    if (limits.older_than) {
+        const std::int64_t before = core::saturating_subtract(now, *limits.older_than);
+        return core::is_untrue_time(before, now) ? time_cursor() : start_of(before);
+    }
     // Dead letters that a wrong clock has dated in the future must not take the places of the
     // newest.
     const std::int64_t kept =
@@ -213,12 +218,7 @@ time_cursor last_dead_job_to_prune(session& db, std::string_view queue,
                   *limits.keep,
                   dead_letters_sql::count_future(db, {.queue = queue, .now = now}).value_or(0))
             : 0;
-    const time_cursor by_count = newest_dead_job_but(db, queue, kept).value_or(time_cursor());
-    if (!limits.older_than) {
-        return by_count;
-    }
-    const time_cursor by_age = start_of(core::saturating_subtract(now, *limits.older_than));
-    return limits.keep ? std::max(by_count, by_age) : std::min(by_count, by_age);
+    return newest_dead_job_but(db, queue, kept).value_or(time_cursor());
 }
 
 dead_letter_slice next_dead_job_slice(session& db, const dead_letter_walk& walk, std::int64_t limit)

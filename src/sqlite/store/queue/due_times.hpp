@@ -25,14 +25,6 @@ void record_due_time(session& db, std::int64_t id, const core::job_due& due);
 /// Gives an unclaimed job another due time. If it is held for other jobs, it stays so.
 void reschedule_job(session& db, std::int64_t id, const core::job_due& due);
 
-/// Whether a delay has a start that `core::is_misdated` rejects, or a true start that the clock has
-/// reached again.
-[[nodiscard]] bool has_misdated_delays(session& db, std::string_view queue, core::exact_time now);
-
-/// Applies `core::corrected_start` to one slice of the misdated delays. Returns whether more may be
-/// left.
-bool restart_misdated_delays(session& db, std::string_view queue, core::exact_time now);
-
 /// Rounds down the `run_at` of at most `limit` scheduled jobs whose exact time has come, so that
 /// they are due for every program. Returns how many.
 std::int64_t round_down_due_jobs(session& db, std::string_view queue, core::exact_time now,

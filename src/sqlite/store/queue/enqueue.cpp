@@ -35,7 +35,8 @@ core::job_due due_of_request(session& db, const core::new_job& job, const core::
     if (!keys.unique || !keys.unique->max_wait) {
         return due;
     }
-    const core::exact_time first_request = holder ? first_request_of(db, *holder, now) : now;
+    const core::exact_time first_request =
+        holder ? first_request_of(db, *holder).value_or(now) : now;
     return core::no_later_than(due, core::time_after(first_request, *keys.unique->max_wait), now);
 }
 

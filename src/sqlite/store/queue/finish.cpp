@@ -271,7 +271,6 @@ bool extend_jobs(session& db, job_fence_set fences, std::int64_t seconds, std::i
         sql::lapsed_leases::forget_job_graces(db, {.ids = ids});
         return finish_sql::extend_set(db, {.worker = first.worker_id,
                                            .attempt = first.attempts,
-                                           .now = now,
                                            .lease_end = core::saturating_add(now, seconds),
                                            .ids = ids});
     });

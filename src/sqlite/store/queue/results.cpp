@@ -78,7 +78,7 @@ void save_job_result_and_prune(session& db, std::int64_t job_id, std::string_vie
                                std::int64_t ttl, std::int64_t now)
 {
     save_job_result(db, job_id, value, ttl, now);
-    results_sql::prune_truly_expired_results(db, {.now = now, .limit = 2});
+    results_sql::prune_expired_results(db, {.now = now, .limit = 2});
 }
 
 std::optional<std::string> find_job_result(session& db, std::int64_t job_id, std::int64_t now)
@@ -98,7 +98,7 @@ std::int64_t prune_old_job_results(session& db, std::int64_t age, std::int64_t l
                                    std::int64_t now)
 {
     return results_sql::prune_results_before(
-        db, {.saved_before = core::saturating_subtract(now, age), .limit = limit});
+        db, {.saved_before = core::saturating_subtract(now, age), .now = now, .limit = limit});
 }
 
 std::vector<finished_job> list_finished_jobs(session& db, std::string_view queue,

@@ -1,10 +1,8 @@
 #include "sqlite/store/queue/sweep.hpp"
 
-#include "core/true_time.hpp"
 #include "sqlite/sql/queue/claim.hpp"
 #include "sqlite/sql/queue/held_jobs.hpp"
 #include "sqlite/sql/queue/settings.hpp"
-#include "sqlite/sql/wrong_clock.hpp"
 #include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/queue/dead_letters.hpp"
 #include "sqlite/store/queue/due_times.hpp"
@@ -40,14 +38,6 @@ swept_job begin_sweep_of(session& db, const Row& row, std::string_view lapse_err
             .has_dependents = has_dependents(db, row.id)};
 }
 
-/// Begins the lifetime of an expired job again if it was created before the clock was set. Returns
-/// whether it has done so.
-bool restart_lifetime(session& db, std::int64_t id, std::int64_t now)
-{
-    return now >= core::earliest_true_time &&
-           sql::wrong_clock::restart_lifetime(db, {.id = id, .now = now}) == 1;
-}
-
 /// Moves those of `jobs` that have this error.
 void dead_letter_with_error(session& db, std::span<const swept_job> jobs, std::string_view error,
                             std::int64_t now)
@@ -62,8 +52,7 @@ void dead_letter_with_error(session& db, std::span<const swept_job> jobs, std::s
     dead_letter_jobs(db, ids, error, now);
 }
 
-/// Dead-letters the jobs that `select` finds, and appends them to `swept`. Returns how many it
-/// has found, including those whose lifetime begins again instead.
+/// Dead-letters the jobs that `select` finds, and appends them to `swept`. Returns how many.
 std::int64_t dead_letter_once(session& db, decltype(claim_sql::select_expired)& select,
                               const job_sweep& sweep, std::int64_t now, std::int64_t limit,
                               std::vector<swept_job>& swept)
@@ -72,9 +61,7 @@ std::int64_t dead_letter_once(session& db, decltype(claim_sql::select_expired)& 
     const std::size_t first = swept.size();
     const auto rows = select(db, {.queue = sweep.queue, .now = now, .limit = limit});
     for (const auto& row : rows) {
-        if (!row.has_expired || !restart_lifetime(db, row.id, now)) {
-            swept.push_back(begin_sweep_of(db, row, sweep.lapse_error));
-        }
+        swept.push_back(begin_sweep_of(db, row, sweep.lapse_error));
     }
     const auto jobs = std::span<const swept_job>(swept).subspan(first);
     dead_letter_with_error(db, jobs, core::expired_error, now);
@@ -104,10 +91,6 @@ bool promote_due_jobs(session& db, std::string_view queue, core::exact_time now)
     const auto has_more = [&](const auto& step) {
         return run_slice(db, max_jobs_per_claim, step).may_have_more;
     };
-    // A delay that began in 1970 looks as if it were over, so all of them must begin again first.
-    if (restart_misdated_delays(db, queue, now)) {
-        return true;
-    }
     const bool has_more_to_round =
         has_more([&](std::int64_t limit) { return round_down_due_jobs(db, queue, now, limit); });
     const bool has_more_to_promote = has_more([&](std::int64_t limit) {
@@ -181,7 +164,7 @@ std::optional<swept_job_in_queue> sweep_job(session& db, std::int64_t id,
                                             std::string_view lapse_error, std::int64_t now)
 {
     auto row = claim_sql::select_if_dead(db, {.id = id, .now = now});
-    if (!row || (row->has_expired && restart_lifetime(db, id, now))) {
+    if (!row) {
         return std::nullopt;
     }
     const swept_job job = begin_sweep_of(db, *row, lapse_error);

@@ -58,15 +58,11 @@ void record_first_request(session& db, std::int64_t holder, core::exact_time now
     unique_keys_sql::set_first_request(db, {.id = holder, .requested_at = now.microseconds()});
 }
 
-core::exact_time first_request_of(session& db, std::int64_t holder, core::exact_time now)
+std::optional<core::exact_time> first_request_of(session& db, std::int64_t holder)
 {
-    const auto first_request = core::exact_time::from_microseconds(
-        unique_keys_sql::find_first_request(db, {.id = holder}).value_or(now.microseconds()));
-    if (!core::is_misdated(first_request, now)) {
-        return first_request;
-    }
-    record_first_request(db, holder, now);
-    return now;
+    const std::optional<std::int64_t> time =
+        unique_keys_sql::find_first_request(db, {.id = holder});
+    return time ? std::optional(core::exact_time::from_microseconds(*time)) : std::nullopt;
 }
 
 std::int64_t prune_unique_keys(session& db, std::int64_t limit, std::int64_t now)

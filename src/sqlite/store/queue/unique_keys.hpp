@@ -32,8 +32,7 @@ std::int64_t prune_unique_keys(session& db, std::int64_t limit, std::int64_t now
 /// Records when the holder of a key was first requested. Its longest wait counts from then.
 void record_first_request(session& db, std::int64_t holder, core::exact_time now);
 
-/// When the holder of a key was first requested. If the clock has been set since, the wait begins
-/// again at `now`.
-core::exact_time first_request_of(session& db, std::int64_t holder, core::exact_time now);
+/// When the holder of a key was first requested; `nullopt` if it is no live job.
+[[nodiscard]] std::optional<core::exact_time> first_request_of(session& db, std::int64_t holder);
 
 } // namespace skein::sqlite::store

@@ -3,7 +3,6 @@
 #include "core/cron_expression.hpp"
 #include "core/error.hpp"
 #include "core/saturating.hpp"
-#include "core/true_time.hpp"
 #include "sqlite/sql/schedule/jobs.hpp"
 #include "sqlite/sql/schedule/read.hpp"
 #include "sqlite/sql/schedule/write.hpp"
@@ -286,23 +285,6 @@ std::vector<schedule_row> list_due_schedules(session& db, std::int64_t time)
     std::ranges::sort(due, {},
                       [](const schedule_row& row) { return std::tie(row.stored.name, row.table); });
     return due;
-}
-
-std::vector<schedule_row> list_corrected_schedules(session& db, std::int64_t now)
-{
-    std::vector<schedule_row> corrected;
-    auto rows = sql::schedule::read::list_outside.open(
-        db, {.first = std::min(now, core::earliest_true_time),
-             .last = core::saturating_add(now, core::max_clock_skew)});
-    while (auto stored = rows.next()) {
-        schedule_row row = read_whole_schedule(db, *std::move(stored));
-        const auto true_next = sql::schedule::read::find_true_next(
-            db, {.name = row.stored.name, .next_fire_at = row.stored.next_fire_at});
-        if (core::correct_next_occurrence(row.stored, row.grammar(), now, true_next)) {
-            corrected.push_back(std::move(row));
-        }
-    }
-    return corrected;
 }
 
 } // namespace skein::sqlite::store

@@ -80,7 +80,4 @@ bool resume_schedule(session& db, std::string_view name);
 /// The enabled schedules that are due at `time`, by name.
 [[nodiscard]] std::vector<schedule_row> list_due_schedules(session& db, std::int64_t time);
 
-/// The schedules that `core::correct_next_occurrence` changes, with that change. Only reads.
-[[nodiscard]] std::vector<schedule_row> list_corrected_schedules(session& db, std::int64_t now);
-
 } // namespace skein::sqlite::store

@@ -227,16 +227,6 @@ tick_outcome tick_schedules(session& db, std::int64_t due_at, std::int64_t now)
     return outcome;
 }
 
-void correct_schedules(session& db, std::int64_t now)
-{
-    sql::schedule::write::prune_true_occurrences(db);
-    for (const schedule_row& row : list_corrected_schedules(db, now)) {
-        sql::schedule::write::keep_true_occurrence(
-            db, {.name = row.stored.name, .provisional_at = row.stored.next_fire_at});
-        advance_schedule(db, row);
-    }
-}
-
 void require_no_refusal(const tick_outcome& outcome)
 {
     if (!outcome.refusals.empty()) {

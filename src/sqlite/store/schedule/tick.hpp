@@ -44,9 +44,6 @@ struct tick_outcome {
 /// transaction; without a due schedule, nothing changes.
 tick_outcome tick_schedules(session& db, std::int64_t due_at, std::int64_t now);
 
-/// Corrects the next occurrences that a wrong clock has computed. Needs a write transaction.
-void correct_schedules(session& db, std::int64_t now);
-
 /// For callers that fail as a whole: throws `core::invalid_argument` for the first refusal, with
 /// the text `schedule "<name>": <reason>`. The caller must then roll back the tick.
 void require_no_refusal(const tick_outcome& outcome);

@@ -68,15 +68,17 @@ std::string as_stored(std::string_view statement)
 
 declaration::declaration(std::string statement) : text(std::move(statement))
 {
-    constexpr std::array<std::pair<std::string_view, kind>, 5> beginnings{
+    constexpr std::array<std::pair<std::string_view, kind>, 6> beginnings{
         {{"CREATE TABLE ", kind::table},
          {"CREATE INDEX ", kind::index},
          {"CREATE UNIQUE INDEX ", kind::index},
          {"CREATE TRIGGER ", kind::trigger},
-         {"DROP ", kind::removal}}};
+         {"DROP ", kind::removal},
+         {"ALTER TABLE ", kind::column_removal}}};
     for (const auto& [beginning, its_kind] : beginnings) {
         if (text.starts_with(beginning)) {
-            const std::string_view rest = after(text, " EXISTS ");
+            const std::string_view rest =
+                after(text, its_kind == kind::column_removal ? beginning : " EXISTS ");
             type = its_kind;
             name = rest.substr(0, rest.find_first_of(" \n"));
         }
@@ -132,6 +134,12 @@ bool catalog::has_as_declared(const declaration& object) const
     }
     const std::string declared = as_stored(object.text);
     return stored->second == declared || tokens_of(stored->second) == tokens_of(declared);
+}
+
+bool catalog::has_column_of(const declaration& removal) const
+{
+    return has(removal.name) && has_word(sql::catalog::list_columns(*db_, {.table = removal.name}),
+                                         after(removal.text, " COLUMN "));
 }
 
 std::vector<column_definition> catalog::missing_columns(const declaration& table) const

@@ -21,11 +21,12 @@ struct column_definition {
 /// One statement of a script.
 struct declaration {
     enum class kind {
-        table,   ///< CREATE TABLE IF NOT EXISTS, with a line for each column
-        index,   ///< CREATE INDEX IF NOT EXISTS
-        trigger, ///< CREATE TRIGGER IF NOT EXISTS
-        removal, ///< DROP … IF EXISTS
-        repair,  ///< any other statement; it changes rows
+        table,          ///< CREATE TABLE IF NOT EXISTS, with a line for each column
+        index,          ///< CREATE INDEX IF NOT EXISTS
+        trigger,        ///< CREATE TRIGGER IF NOT EXISTS
+        removal,        ///< DROP … IF EXISTS
+        column_removal, ///< ALTER TABLE … DROP COLUMN
+        repair,         ///< any other statement; it changes rows
     };
 
     /// Reads a statement whose prefix has been filled in.
@@ -58,6 +59,9 @@ public:
     /// comments and white space. A tool that dumps and loads schemas may drop a DESC or a WHERE,
     /// and a claim would then sort the whole queue.
     [[nodiscard]] bool has_as_declared(const declaration& object) const;
+
+    /// Whether the file has the column that a `column_removal` names.
+    [[nodiscard]] bool has_column_of(const declaration& removal) const;
 
     /// The declared columns that a table of the file lacks.
     [[nodiscard]] std::vector<column_definition> missing_columns(const declaration& table) const;

@@ -9,6 +9,8 @@
 #include "sqlite/sql/tables/due_times.hpp"
 #include "sqlite/sql/tables/event_headers.hpp"
 #include "sqlite/sql/tables/finished_jobs.hpp"
+#include "sqlite/sql/tables/from_rc_1/main.hpp"
+#include "sqlite/sql/tables/from_rc_1/transport.hpp"
 #include "sqlite/sql/tables/held_jobs.hpp"
 #include "sqlite/sql/tables/held_jobs/changes.hpp"
 #include "sqlite/sql/tables/held_jobs/ends.hpp"
@@ -22,7 +24,6 @@
 #include "sqlite/sql/tables/job_notes.hpp"
 #include "sqlite/sql/tables/jobs.hpp"
 #include "sqlite/sql/tables/lease_graces.hpp"
-#include "sqlite/sql/tables/lock_renewals.hpp"
 #include "sqlite/sql/tables/locks.hpp"
 #include "sqlite/sql/tables/message_letters.hpp"
 #include "sqlite/sql/tables/message_notes.hpp"
@@ -125,11 +126,11 @@ const schema& main_schema()
                            notifications_script(),
                            script_of(notification_headers),
                            {"locks", table_sql::locks::statements},
-                           {"lock_renewals", table_sql::lock_renewals::statements},
                            lease_graces_script(),
                            {"rate_limits", table_sql::rate_limits::statements},
                            {"schedules", table_sql::schedules::statements},
-                           workers_script()}});
+                           workers_script(),
+                           {"from_rc_1", table_sql::from_rc_1::main::statements}}});
     return *instance;
 }
 
@@ -142,7 +143,8 @@ schema transport_schema(std::string_view prefix)
                         {"harel_transport", table_sql::transport::statements},
                         script_of(optional_triggers::message_notes, table_prefix),
                         lease_graces_script(),
-                        workers_script()},
+                        workers_script(),
+                        {"harel_from_rc_1", table_sql::from_rc_1::transport::statements}},
             .table_prefix = table_prefix};
 }
 

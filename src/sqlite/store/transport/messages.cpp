@@ -21,11 +21,8 @@ namespace message_sql = sql::transport::messages;
 
 /// Extends a lease, or turns it into a park. Returns false if the fence does not hold.
 bool relock_message(session& db, const core::message_fence& fence, std::string_view locked_by,
-                    double end, double now)
+                    double end)
 {
-    message_sql::date_block(
-        db,
-        {.seq = fence.seq, .group_id = fence.group_id, .locked_by = fence.locked_by, .now = now});
     const bool is_held = message_sql::relock(db, {.seq = fence.seq,
                                                   .group_id = fence.group_id,
                                                   .locked_by = fence.locked_by,
@@ -153,16 +150,16 @@ void forget_message_attempt(session& db, const core::message_fence& fence)
 bool nack_message(session& db, const core::message_fence& fence, double delay, double now)
 {
     if (delay > 0) {
-        return relock_message(db, fence, core::parked_marker, now + delay, now);
+        return relock_message(db, fence, core::parked_marker, now + delay);
     }
     const int released = message_sql::release(
         db, {.seq = fence.seq, .group_id = fence.group_id, .locked_by = fence.locked_by});
     return released == 1;
 }
 
-bool extend_message(session& db, const core::message_fence& fence, double end, double now)
+bool extend_message(session& db, const core::message_fence& fence, double end)
 {
-    return relock_message(db, fence, fence.locked_by, end, now);
+    return relock_message(db, fence, fence.locked_by, end);
 }
 
 bool unpark_group(session& db, std::string_view group_id, double now)

@@ -58,6 +58,6 @@ bool nack_message(session& db, const core::message_fence& fence, double delay, d
 bool unpark_group(session& db, std::string_view group_id, double now);
 
 /// Moves the end of the lease, even of a lapsed one that nobody has taken since.
-bool extend_message(session& db, const core::message_fence& fence, double end, double now);
+bool extend_message(session& db, const core::message_fence& fence, double end);
 
 } // namespace skein::sqlite::store

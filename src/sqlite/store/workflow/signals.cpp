@@ -29,8 +29,8 @@ signal_outcome send_signal(session& db, const core::new_signal& signal, core::ex
     signals_sql::prune(db, {.now = now.second, .limit = 2});
 
     signal_outcome outcome{.is_stored = true};
-    for (const auto& [job_id, attempt] : signals_sql::end_waits(
-             db, {.name = signal.name, .value = signal.value, .time = time, .now = now.second})) {
+    for (const auto& [job_id, attempt] :
+         signals_sql::end_waits(db, {.name = signal.name, .value = signal.value, .time = time})) {
         if (signals_sql::is_still_suspended(db, {.job_id = job_id, .attempt = attempt})) {
             reschedule_job(db, job_id, {.run_at = now.second});
             outcome.has_woken_jobs = true;

@@ -16,7 +16,7 @@ CASE WHEN s.kind = 'signal' AND s.ended_at IS NULL
 -- fragment: live_jobs
 -- `is_delayed` says whether the job has a delay, which a wait for other jobs keeps. A job that a
 -- signal wakes, or whose dependencies have ended before its deadline, is due since its wait began.
-SELECT j.id, j.queue, j.created_at, j.due_at, j.delayed_at, least(j.run_at, woken.since) AS run_at,
+SELECT j.id, j.queue, j.created_at, j.due_at, least(j.run_at, woken.since) AS run_at,
     CASE WHEN _skein_is_held_for_jobs(j.state, j.hold_reason)
         THEN j.due_at IS NOT NULL OR j.run_at > j.created_at + 1e11
         ELSE j.state = _skein_scheduled() AND woken.since IS NULL END AS is_delayed,
@@ -48,8 +48,7 @@ FROM skein_shown_jobs j JOIN ({{live_jobs}}) AS live USING (id) ORDER BY id;
 
 -- text: due_times
 -- The exact times of delayed jobs, and the jobs that a file would not know to be due.
-SELECT id, queue, run_at, CASE WHEN is_delayed THEN due_at END,
-    CASE WHEN is_delayed THEN delayed_at END
+SELECT id, queue, run_at, CASE WHEN is_delayed THEN due_at END
 FROM ({{live_jobs}}) AS live
 WHERE CASE WHEN is_delayed THEN due_at IS NOT NULL ELSE run_at > created_at END
 ORDER BY id;

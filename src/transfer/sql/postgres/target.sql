@@ -3,7 +3,7 @@
 -- text: jobs
 COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_attempts, created_at,
     expires_at, worker, leased_until, claimed_at, uncounted, lapses, unique_key, is_unique_running,
-    limit_key, due_at, delayed_at, headers, errors, checkpoint, progress, progress_text,
+    limit_key, due_at, headers, errors, checkpoint, progress, progress_text,
     hold_reason, hold_subject, hold_place, hold_attempt, is_in_workflow, has_begun, checkpoint_step)
 FROM STDIN;
 

@@ -25,7 +25,7 @@ SELECT id, queue,
     payload, priority, {{due_at}}, attempts, max_attempts, {{created_at}},
     iif(is_doomed, NULL, {{expires_at}}),
     worker_id, {{claim_expires_at}}, {{claimed_at}}, uncounted, lapses, unique_key, while_running,
-    limit_key, exact_due_at, delayed_at, headers, {{errors}}, checkpoint, progress, progress_text,
+    limit_key, exact_due_at, headers, {{errors}}, checkpoint, progress, progress_text,
     hold_reason, hold_subject, hold_place, hold_attempt, {{is_in_workflow}}, {{has_begun}},
     checkpoint_step
 FROM (
@@ -38,7 +38,6 @@ FROM (
         hold.subject AS hold_subject, hold.place AS hold_place,
         hold.attempt AS hold_attempt,
         iif(coalesce(paused.state, live.state) = 'scheduled', exact.due_at, NULL) AS exact_due_at,
-        iif(coalesce(paused.state, live.state) = 'scheduled', exact.delayed_at, NULL) AS delayed_at,
         coalesce(paused.state, live.state) = 'pending'
             AND (coalesce(paused.run_at, live.run_at) = live.created_at
                 OR (exact.id IS NOT NULL AND exact.due_at IS NULL)) AS has_no_delay,

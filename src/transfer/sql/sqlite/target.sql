@@ -7,9 +7,9 @@ INSERT INTO _honker_live (id, queue, payload, state, priority, run_at, worker_id
 VALUES (:id, :queue, :payload, :state, :priority, :run_at, :worker_id, :claim_expires_at, :attempts,
     :max_attempts, :created_at, :expires_at, :claimed_at);
 
--- text: due_times(id, queue, run_at, due_at, delayed_at)
-INSERT INTO _skein_due_times (id, queue, run_at, due_at, delayed_at)
-VALUES (:id, :queue, :run_at, :due_at, :delayed_at);
+-- text: due_times(id, queue, run_at, due_at)
+INSERT INTO _skein_due_times (id, queue, run_at, due_at)
+VALUES (:id, :queue, :run_at, :due_at);
 
 -- text: dead_letters(id, queue, payload, priority, run_at, attempts, max_attempts, last_error,
 --     created_at, died_at)

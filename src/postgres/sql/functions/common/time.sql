@@ -38,21 +38,16 @@ LANGUAGE sql IMMUTABLE AS $$
         ELSE _skein_min_bigint() END
 $$;
 
--- The start of a delay after a wrong clock has been noticed; see `core::corrected_start`.
-CREATE OR REPLACE FUNCTION _skein_corrected_start(old_start ANYELEMENT, old_true_start ANYELEMENT,
-    now ANYELEMENT, earliest ANYELEMENT, OUT start ANYELEMENT, OUT true_start ANYELEMENT)
+-- Whether a job, a result or a signal has expired; false if it never does.
+CREATE OR REPLACE FUNCTION _skein_has_expired(expires_at BIGINT, now BIGINT) RETURNS BOOLEAN
 LANGUAGE sql IMMUTABLE AS $$
-    SELECT least(old_true_start, now), CASE WHEN old_true_start <= now THEN NULL
-        WHEN old_start >= earliest AND (now < earliest OR old_true_start IS NULL) THEN old_start
-        ELSE old_true_start END
+    SELECT (expires_at <= now AND expires_at >= _skein_first_true_time(now)) IS TRUE
 $$;
 
--- When a lease that gets a new end counts as claimed. The files `wrong_clock.sql` find a lease from
--- the future by that time. So it follows the clock back, and also ahead if the old end is so far in
--- the past that the clock may have jumped.
-CREATE OR REPLACE FUNCTION _skein_renewed_claim_time(claimed_at ANYELEMENT, old_end ANYELEMENT,
-    now ANYELEMENT)
-RETURNS ANYELEMENT LANGUAGE sql IMMUTABLE AS $$
-    SELECT CASE WHEN old_end < now - _skein_max_clock_skew() THEN now
-        ELSE least(claimed_at, now) END
+-- The time before which rows are older than `age` seconds. It is NULL if it would lie before the
+-- clock was set.
+CREATE OR REPLACE FUNCTION _skein_age_limit(age BIGINT, now BIGINT) RETURNS BIGINT
+LANGUAGE sql IMMUTABLE AS $$
+    SELECT CASE WHEN _skein_add(now, -age) >= _skein_first_true_time(now)
+        THEN _skein_add(now, -age) END
 $$;

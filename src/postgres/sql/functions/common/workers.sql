@@ -36,18 +36,13 @@ BEGIN
     ON CONFLICT (transport, seq) DO UPDATE
     SET error = excluded.error, expires_at = excluded.expires_at;
 
-    -- A worker that died before the clock was set back must not seem alive until its time comes,
-    -- and totals from before the clock was set must not be removed at once.
-    UPDATE skein_workers SET reported_at = now
-    WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_workers
-        WHERE reported_at > now + _skein_max_clock_skew() FOR UPDATE SKIP LOCKED));
-    UPDATE skein_work_totals SET reported_at = now
-    WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_work_totals
-        WHERE reported_at < _skein_first_true_time(now) FOR UPDATE SKIP LOCKED));
+    -- A worker that died before the clock was set back would seem alive until its time comes.
     DELETE FROM skein_workers WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_workers
-        WHERE reported_at < now - worker_retention FOR UPDATE SKIP LOCKED));
+        WHERE reported_at NOT BETWEEN now - worker_retention AND now + _skein_max_clock_skew()
+        FOR UPDATE SKIP LOCKED));
     DELETE FROM skein_work_totals WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_work_totals
-        WHERE reported_at < now - totals_retention FOR UPDATE SKIP LOCKED));
+        WHERE reported_at >= _skein_first_true_time(now) AND reported_at < now - totals_retention
+        FOR UPDATE SKIP LOCKED));
     -- The limit keeps a report short. It is more than one report can add.
     DELETE FROM skein_message_errors WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_message_errors
         WHERE expires_at < now ORDER BY expires_at LIMIT 2000 FOR UPDATE SKIP LOCKED));

@@ -19,14 +19,8 @@ DECLARE
     granted_at BIGINT;
 BEGIN
     PERFORM _skein_need_new_numbers();
-    -- If the clock was set back, the lock begins again with its length, so its holder loses no
-    -- time.
-    UPDATE skein_locks l
-    SET renewed_at = ceil(now), expires_at = ceil(now)::bigint + (l.expires_at - l.renewed_at)
-    WHERE l.name = lock_name AND l.renewed_at > now + _skein_max_clock_skew()
-        AND l.expires_at < _skein_max_bigint();
-    INSERT INTO skein_locks AS l (name, owner, renewed_at, expires_at, fence)
-    SELECT lock_name, new_owner, ceil(now), _skein_add(ceil(now)::bigint, ttl), 0
+    INSERT INTO skein_locks AS l (name, owner, expires_at, fence)
+    SELECT lock_name, new_owner, _skein_add(ceil(now)::bigint, ttl), 0
     WHERE NOT EXISTS (SELECT FROM skein_locks h
         WHERE h.name = lock_name AND h.owner <> new_owner AND h.expires_at > now)
     ON CONFLICT (name) DO UPDATE SET owner = EXCLUDED.owner
@@ -36,8 +30,7 @@ BEGIN
         -- Draw the fence only now that the row is locked, so that earlier holders have lower ones.
         RETURN QUERY
         UPDATE skein_locks l
-        SET fence = nextval('skein_fences'), renewed_at = granted_at,
-            expires_at = _skein_add(granted_at, ttl)
+        SET fence = nextval('skein_fences'), expires_at = _skein_add(granted_at, ttl)
         WHERE l.name = lock_name
         RETURNING 1::bigint, l.expires_at - now, l.expires_at, l.fence;
     ELSE
@@ -65,7 +58,7 @@ BEGIN
     WITH request AS (
         SELECT * FROM unnest(names, owners, ttls) WITH ORDINALITY AS r (name, owner, ttl, number)
     ), renewed AS (
-        UPDATE skein_locks l SET renewed_at = granted_at, expires_at = _skein_add(granted_at, r.ttl)
+        UPDATE skein_locks l SET expires_at = _skein_add(granted_at, r.ttl)
         FROM request r
         WHERE l.name = ANY (ARRAY[r.name]) AND l.owner = r.owner AND l.expires_at > now
         RETURNING l.owner, l.expires_at

@@ -90,7 +90,7 @@ RETURNS BOOLEAN LANGUAGE plpgsql AS $$
 BEGIN
     PERFORM FROM skein_jobs j
     WHERE j.id = job_id
-        AND (j.state = _skein_pending() AND (j.expires_at IS NULL OR j.expires_at > now)
+        AND (j.state = _skein_pending() AND NOT _skein_has_expired(j.expires_at, now)
             AND _skein_ready_position(j) = job_position
             AND (j.worker IS NOT NULL) = is_lapsed) IS TRUE
     FOR UPDATE SKIP LOCKED;
@@ -132,8 +132,8 @@ BEGIN
         END IF;
         FETCH candidates INTO job;
         EXIT WHEN NOT FOUND;
-        CONTINUE WHEN job.expires_at <= now OR search.max_suspects = 0 AND job.is_suspect
-            OR job.id = ANY (ids);
+        CONTINUE WHEN _skein_has_expired(job.expires_at, now)
+            OR search.max_suspects = 0 AND job.is_suspect OR job.id = ANY (ids);
         IF cardinality(paced_keys) >= permits AND NOT job.has_begun THEN
             CONTINUE WHEN is_full;
             CLOSE candidates;

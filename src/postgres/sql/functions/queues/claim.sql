@@ -29,7 +29,7 @@ BEGIN
         FROM skein_jobs j
         WHERE j.queue = search.queue AND j.state = _skein_pending()
             AND _skein_ready_position(j) BETWEEN scan.low AND scan.high
-            AND (j.expires_at IS NULL OR j.expires_at > now)
+            AND NOT _skein_has_expired(j.expires_at, now)
             AND (search.max_suspects IS DISTINCT FROM 0
                 OR NOT _skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker))
         ORDER BY 1 LIMIT search.max_jobs FOR UPDATE SKIP LOCKED) AS locked

@@ -7,12 +7,11 @@ RETURNS BOOLEAN LANGUAGE sql IMMUTABLE AS $$
 $$;
 
 -- Changes a job that no worker holds and that can still run. Arguments that are NULL change
--- nothing. Returns whether there was such a job. `new_due_at` and `new_delayed_at` belong to
--- `new_run_at`; see due_times.sql.
+-- nothing. Returns whether there was such a job. `new_due_at` belongs to `new_run_at`; see
+-- due_times.sql.
 CREATE OR REPLACE FUNCTION _skein_change(queue_name TEXT, job_id BIGINT, now BIGINT,
     new_payload TEXT, new_priority BIGINT, new_run_at BIGINT,
-    new_due_at BIGINT = NULL, new_delayed_at BIGINT = NULL, starts_over BOOLEAN = false,
-    skips_begun BOOLEAN = false)
+    new_due_at BIGINT = NULL, starts_over BOOLEAN = false, skips_begun BOOLEAN = false)
 RETURNS BOOLEAN LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
@@ -53,8 +52,6 @@ BEGIN
         priority = coalesce(new_priority, j.priority),
         run_at = coalesce(due_second, j.run_at),
         due_at = CASE WHEN due_second IS NULL THEN j.due_at ELSE new_due_at END,
-        delayed_at = CASE WHEN due_second IS NULL THEN j.delayed_at ELSE new_delayed_at END,
-        true_start = CASE WHEN due_second IS NULL THEN j.true_start END,
         state = CASE
             WHEN j.state = _skein_waiting() AND due_second IS NULL
                 OR _skein_is_held_for_jobs(j.state, j.hold_reason) THEN j.state
@@ -67,7 +64,7 @@ BEGIN
     WHERE j.id = job_id AND (j.queue = queue_name AND j.state < _skein_finished()) IS TRUE
         AND (j.state <> _skein_processing()
             OR NOT _skein_is_leased(j.id, j.attempts, j.leased_until, now))
-        AND j.attempts < j.max_attempts AND (j.expires_at IS NULL OR j.expires_at > now)
+        AND j.attempts < j.max_attempts AND NOT _skein_has_expired(j.expires_at, now)
         AND NOT (skips_begun AND j.has_begun)
     RETURNING j.limit_key, j.is_in_workflow AND starts_over INTO key_name, restarts_workflow;
     IF NOT FOUND THEN

@@ -170,7 +170,7 @@ RETURNS TEXT LANGUAGE plpgsql STABLE AS $$
 BEGIN
     RETURN (SELECT r.result FROM skein_job_results r
         WHERE r.id = ended_id AND outcome = _skein_outcome_finished()
-            AND (now IS NULL OR _skein_is_kept(r.created_at, r.expires_at, now)) IS TRUE);
+            AND NOT _skein_has_expired(r.expires_at, now));
 END $$;
 
 -- Gives the dependents of a job a result that was saved after its ack.

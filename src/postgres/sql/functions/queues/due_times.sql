@@ -1,10 +1,8 @@
--- When jobs are due; `core::job_due` has the same rules. A job has four columns for that:
+-- When jobs are due; `core::job_due` has the same rules. A job has two columns for that:
 --
---   run_at      The whole second. It is rounded up while the job is scheduled, and rounded down
---               once the job is due.
---   due_at      The exact time of a scheduled job, in microseconds. NULL means `run_at`.
---   delayed_at  When the delay of a scheduled job began, in microseconds. NULL for a moment.
---   true_start  The `delayed_at` that a clock which was behind has replaced.
+--   run_at  The whole second. It is rounded up while the job is scheduled, and rounded down once
+--           the job is due.
+--   due_at  The exact time of a scheduled job, in microseconds. NULL means `run_at`.
 --
 -- A pending job is due whatever the clock says.
 
@@ -25,16 +23,15 @@ LANGUAGE sql IMMUTABLE AS $$
     SELECT microseconds / 1000000 - (microseconds % 1000000 < 0)::int
 $$;
 
--- Computes `run_at`, `due_at` and `delayed_at` for a job that is due after `delay` seconds, or else
--- at `moment`, which is in microseconds. All are NULL without either. A delay of over 30,000 years
--- has no exact end.
+-- Computes `run_at` and `due_at` for a job that is due after `delay` seconds, or else at `moment`,
+-- which is in microseconds. Both are NULL without either. A delay of over 30,000 years has no exact
+-- end.
 CREATE OR REPLACE FUNCTION _skein_due_time(instant DOUBLE PRECISION, delay DOUBLE PRECISION,
     moment BIGINT)
-RETURNS TABLE (run_at BIGINT, due_at BIGINT, delayed_at BIGINT) LANGUAGE sql IMMUTABLE AS $$
+RETURNS TABLE (run_at BIGINT, due_at BIGINT) LANGUAGE sql IMMUTABLE AS $$
     SELECT CASE WHEN due.at > exact.now THEN _skein_to_seconds(due.at + 999999)
             ELSE coalesce(_skein_end_of(instant, delay), _skein_to_seconds(moment)) END,
-        CASE WHEN due.at > exact.now THEN due.at END,
-        CASE WHEN delay > 0 AND due.at IS NOT NULL THEN exact.now END
+        CASE WHEN due.at > exact.now THEN due.at END
     FROM (SELECT _skein_to_microseconds(instant)) AS exact (now),
         LATERAL (SELECT CASE WHEN delay IS NULL THEN moment
             WHEN delay > 0 AND delay < 1e12
@@ -44,97 +41,27 @@ RETURNS TABLE (run_at BIGINT, due_at BIGINT, delayed_at BIGINT) LANGUAGE sql IMM
 $$;
 
 -- Makes a due time earlier if it is more than `max_wait` seconds after the first request, which is
--- in microseconds. The rest of the wait then counts as a delay.
+-- in microseconds.
 CREATE OR REPLACE FUNCTION _skein_limit_wait(instant DOUBLE PRECISION, first_request BIGINT,
-    max_wait DOUBLE PRECISION, INOUT run_at BIGINT, INOUT due_at BIGINT, INOUT delayed_at BIGINT)
+    max_wait DOUBLE PRECISION, INOUT run_at BIGINT, INOUT due_at BIGINT)
 LANGUAGE plpgsql IMMUTABLE AS $$
 DECLARE
-    now CONSTANT BIGINT := _skein_to_microseconds(instant);
     latest CONSTANT BIGINT :=
         first_request + greatest(_skein_to_microseconds(least(max_wait, 1e12)), 1);
 BEGIN
     IF max_wait < 1e12 AND coalesce(due_at > latest, run_at > _skein_to_seconds(latest)) THEN
-        SELECT d.run_at, d.due_at, CASE WHEN latest > now THEN now END
-        INTO run_at, due_at, delayed_at
-        FROM _skein_due_time(instant, NULL, latest) AS d;
+        SELECT d.run_at, d.due_at INTO run_at, due_at FROM _skein_due_time(instant, NULL, latest) AS d;
     END IF;
 END $$;
 
--- When the holder of a locked unique key was first requested, in microseconds. If the clock has
--- been set since, the wait begins again.
-CREATE OR REPLACE FUNCTION _skein_first_request(queue_name TEXT, key_name TEXT,
-    job_id BIGINT, now BIGINT)
+-- When the holder of a locked unique key was first requested, in microseconds.
+CREATE OR REPLACE FUNCTION _skein_first_request(queue_name TEXT, key_name TEXT, job_id BIGINT)
 RETURNS BIGINT LANGUAGE plpgsql AS $$
-DECLARE
-    earliest CONSTANT BIGINT := _skein_earliest_true_time() * 1000000;
-    first_request CONSTANT BIGINT := coalesce(
+BEGIN
+    RETURN coalesce(
         (SELECT k.requested_at FROM skein_job_keys k
         WHERE k.queue = queue_name AND k.key = key_name AND k.id = job_id),
         (SELECT j.created_at * 1000000 FROM skein_jobs j WHERE j.id = job_id));
-BEGIN
-    IF first_request > now + 1000000 OR first_request < earliest AND now >= earliest THEN
-        UPDATE skein_job_keys k SET requested_at = now
-        WHERE k.queue = queue_name AND k.key = key_name AND k.id = job_id;
-        RETURN now;
-    END IF;
-    RETURN first_request;
-END $$;
-
--- Applies `_skein_corrected_start` to the delays of locked jobs. The sleep or the timed wait for
--- which a job is scheduled moves with its delay. `now` is in microseconds.
-CREATE OR REPLACE FUNCTION _skein_correct_delays(ids BIGINT[], now BIGINT) RETURNS VOID
-LANGUAGE plpgsql AS $$
-DECLARE
-    job RECORD;
-BEGIN
-    FOR job IN SELECT j.id, j.attempts, j.has_begun, j.due_at, c.true_start,
-            c.start - j.delayed_at AS shift
-        FROM skein_jobs j, _skein_corrected_start(j.delayed_at, j.true_start, now,
-            _skein_earliest_true_time() * 1000000) AS c
-        WHERE j.id = ANY (ids)
-    LOOP
-        UPDATE skein_jobs j SET delayed_at = j.delayed_at + job.shift, true_start = job.true_start,
-            due_at = j.due_at + job.shift,
-            run_at = coalesce(_skein_to_seconds(j.due_at + job.shift + 999999), j.run_at)
-        WHERE j.id = job.id;
-        CONTINUE WHEN NOT job.has_begun;
-        UPDATE skein_steps s
-        SET began_at = s.began_at + job.shift, deadline = s.deadline + job.shift
-        WHERE s.job_id = job.id AND (s.ended_at IS NULL AND s.suspended_attempt = job.attempts
-            AND abs(s.deadline - job.due_at) <= _skein_max_clock_skew() * 1000000) IS TRUE;
-    END LOOP;
-END $$;
-
--- Corrects the delays that `core::is_misdated` rejects, and those whose true start the clock has
--- reached. Returns whether it has stopped at its limit. The statement reads the clock after it has
--- taken its snapshot, so it cannot mistake a delay that has just begun for one from the future.
-CREATE OR REPLACE FUNCTION _skein_restart_delays(queue_name TEXT, clock DOUBLE PRECISION)
-RETURNS BOOLEAN LANGUAGE plpgsql AS $$
-DECLARE
-    earliest CONSTANT BIGINT := _skein_earliest_true_time() * 1000000;
-    ids BIGINT[];
-BEGIN
-    WITH exact AS MATERIALIZED (SELECT _skein_exact_now(clock) AS now)
-    SELECT ARRAY(
-        SELECT s.id FROM skein_jobs s
-        WHERE s.queue = queue_name AND (s.state = _skein_scheduled()) IS TRUE
-            AND s.delayed_at > (SELECT now + 1000000 FROM exact)
-        ORDER BY s.delayed_at LIMIT _skein_sweep_size() FOR NO KEY UPDATE SKIP LOCKED
-    ) || ARRAY(
-        SELECT s.id FROM skein_jobs s
-        WHERE s.queue = queue_name AND (s.state = _skein_scheduled()) IS TRUE
-            AND s.delayed_at < earliest AND (SELECT now >= earliest FROM exact)
-        ORDER BY s.delayed_at LIMIT _skein_sweep_size() FOR NO KEY UPDATE SKIP LOCKED
-    ) || ARRAY(
-        SELECT s.id FROM skein_jobs s
-        WHERE s.queue = queue_name AND (s.state = _skein_scheduled()) IS TRUE
-            AND s.true_start <= (SELECT now FROM exact)
-        ORDER BY s.true_start LIMIT _skein_sweep_size() FOR NO KEY UPDATE SKIP LOCKED
-    ) INTO ids;
-    IF ids <> '{}' THEN
-        PERFORM _skein_correct_delays(ids, _skein_exact_now(clock));
-    END IF;
-    RETURN cardinality(ids) >= _skein_sweep_size();
 END $$;
 
 -- Makes claimable the jobs that have fallen due since the sweep of this second, or that were

@@ -52,11 +52,11 @@ END $$;
 
 -- Adds one job that may have a unique key or a concurrency key. If another job holds the unique
 -- key, `on_conflict` decides whether that job is changed. `outcome` is 'created', 'changed' or
--- 'skipped'. The caller assigns the slots. due_times.sql describes the three parts of the due time.
+-- 'skipped'. The caller assigns the slots. due_times.sql describes the two parts of the due time.
 CREATE OR REPLACE FUNCTION _skein_enqueue_keyed(now BIGINT, queue_name TEXT, new_payload TEXT,
     new_priority BIGINT, new_run_at BIGINT, new_max_attempts BIGINT, new_expires_at BIGINT,
     new_headers TEXT, unique_name TEXT, keeps_key_running BOOLEAN, unique_period BIGINT,
-    on_conflict TEXT, limit_name TEXT, new_due_at BIGINT = NULL, new_delayed_at BIGINT = NULL,
+    on_conflict TEXT, limit_name TEXT, new_due_at BIGINT = NULL,
     max_wait DOUBLE PRECISION = NULL, instant DOUBLE PRECISION = NULL, OUT id BIGINT,
     OUT outcome TEXT)
 LANGUAGE plpgsql AS $$
@@ -70,20 +70,16 @@ BEGIN
             THEN
                 RETURN;
             ELSIF max_wait IS NOT NULL THEN
-                SELECT * INTO new_run_at, new_due_at, new_delayed_at FROM _skein_limit_wait(instant,
-                    _skein_first_request(queue_name, unique_name, id,
-                        _skein_to_microseconds(instant)),
-                    max_wait, new_run_at, new_due_at, new_delayed_at);
+                SELECT * INTO new_run_at, new_due_at FROM _skein_limit_wait(instant,
+                    _skein_first_request(queue_name, unique_name, id), max_wait, new_run_at,
+                    new_due_at);
             END IF;
             IF _skein_change(queue_name, id, now,
                 CASE WHEN on_conflict LIKE 'replace%' THEN new_payload END, NULL,
                 CASE WHEN on_conflict LIKE '%move%' THEN new_run_at END, new_due_at,
-                new_delayed_at, skips_begun => true)
+                skips_begun => true)
             THEN
-                UPDATE skein_jobs j SET
-                    -- `_skein_restart_lifetimes` could not repair a wrong end with a true start.
-                    expires_at = CASE WHEN new_expires_at >= _skein_first_true_time(j.created_at)
-                        THEN new_expires_at END,
+                UPDATE skein_jobs j SET expires_at = new_expires_at,
                     max_attempts = CASE WHEN on_conflict LIKE 'replace%'
                         THEN _skein_add(j.attempts, new_max_attempts) ELSE j.max_attempts END,
                     uncounted = CASE WHEN on_conflict LIKE 'replace%'
@@ -99,10 +95,10 @@ BEGIN
     END IF;
 
     INSERT INTO skein_jobs (queue, state, payload, priority, run_at, max_attempts, created_at,
-        expires_at, headers, unique_key, is_unique_running, limit_key, due_at, delayed_at)
+        expires_at, headers, unique_key, is_unique_running, limit_key, due_at)
     VALUES (queue_name, _skein_first_state(new_run_at, now, limit_name),
         new_payload, new_priority, new_run_at, new_max_attempts, now, new_expires_at, new_headers,
-        unique_name, keeps_key_running, limit_name, new_due_at, new_delayed_at)
+        unique_name, keeps_key_running, limit_name, new_due_at)
     RETURNING skein_jobs.id INTO id;
     outcome := 'created';
 
@@ -145,7 +141,6 @@ DECLARE
     unique_count CONSTANT INT := coalesce(num_nonnulls(VARIADIC unique_keys), 0);
     new_key_count BIGINT := 0;
     due_ats BIGINT[];
-    delayed_ats BIGINT[];
     expiries BIGINT[];
     job RECORD;
     first_id BIGINT;
@@ -174,11 +169,11 @@ BEGIN
         OR num_nonnulls(VARIADIC exact_delays || exact_lifetimes || exact_unique_periods) > 0
     THEN
         SELECT array_agg(coalesce(due.run_at, _skein_add(now, n.delay), n.run_at)),
-            array_agg(due.due_at), array_agg(due.delayed_at),
+            array_agg(due.due_at),
             array_agg(coalesce(_skein_end_of(exact_now, n.exact_lifetime),
                 _skein_add(now, n.lifetime))),
             array_agg(coalesce(_skein_end_of(exact_now, n.exact_period) - now, n.period))
-        INTO run_ats, due_ats, delayed_ats, expiries, unique_periods
+        INTO run_ats, due_ats, expiries, unique_periods
         FROM unnest(run_ats, delays, exact_delays, lifetimes, exact_lifetimes, unique_periods,
                 exact_unique_periods, exact_run_ats)
             AS n (run_at, delay, exact_delay, lifetime, exact_lifetime, period, exact_period,
@@ -186,29 +181,26 @@ BEGIN
             _skein_due_time(exact_now, n.exact_delay, n.exact_run_at) AS due;
     END IF;
     IF num_nonnulls(VARIADIC max_waits) > 0 THEN
-        SELECT array_agg(due.run_at), array_agg(due.due_at), array_agg(due.delayed_at)
-        INTO run_ats, due_ats, delayed_ats
-        FROM unnest(max_waits, run_ats, due_ats, delayed_ats) AS n (max_wait, run_at, due_at,
-            delayed_at),
+        SELECT array_agg(due.run_at), array_agg(due.due_at) INTO run_ats, due_ats
+        FROM unnest(max_waits, run_ats, due_ats) AS n (max_wait, run_at, due_at),
             _skein_limit_wait(exact_now, _skein_to_microseconds(exact_now), n.max_wait, n.run_at,
-                n.due_at, n.delayed_at) AS due;
+                n.due_at) AS due;
     END IF;
 
     IF new_key_count = unique_count THEN
         -- No job conflicts with another, so one statement adds them all.
         WITH added AS (
             INSERT INTO skein_jobs (queue, state, payload, priority, run_at, max_attempts,
-                created_at, expires_at, headers, unique_key, is_unique_running, limit_key, due_at,
-                delayed_at)
+                created_at, expires_at, headers, unique_key, is_unique_running, limit_key, due_at)
             SELECT j.queue, _skein_first_state(j.run_at, now, j.limit_key), j.payload, j.priority,
                 coalesce(j.run_at, now), j.max_attempts, now, j.expires_at, j.headers, j.unique_key,
-                coalesce(j.is_unique_running, false), j.limit_key, j.due_at, j.delayed_at
+                coalesce(j.is_unique_running, false), j.limit_key, j.due_at
             FROM (SELECT unnest(queues) AS queue, unnest(payloads) AS payload,
                 unnest(priorities) AS priority, unnest(run_ats) AS run_at,
                 unnest(all_max_attempts) AS max_attempts, unnest(expiries) AS expires_at,
                 unnest(all_headers) AS headers, unnest(unique_keys) AS unique_key,
                 unnest(are_unique_running) AS is_unique_running, unnest(limit_keys) AS limit_key,
-                unnest(due_ats) AS due_at, unnest(delayed_ats) AS delayed_at) AS j
+                unnest(due_ats) AS due_at) AS j
             RETURNING skein_jobs.id
         )
         SELECT array_agg(a.id), min(a.id) INTO ids, first_id FROM added a;
@@ -226,17 +218,17 @@ BEGIN
         FOR job IN
             SELECT * FROM unnest(queues, payloads, priorities, run_ats, all_max_attempts, expiries,
                 all_headers, unique_keys, are_unique_running, unique_periods, on_conflicts,
-                limit_keys, due_ats, delayed_ats, max_waits)
+                limit_keys, due_ats, max_waits)
             WITH ORDINALITY AS n (queue, payload, priority, run_at, max_attempts, expires_at,
                 headers, unique_key, is_unique_running, period, on_conflict, limit_key, due_at,
-                delayed_at, max_wait, number)
+                max_wait, number)
         LOOP
             number := job.number;
             SELECT k.id, k.outcome INTO id, outcome FROM _skein_enqueue_keyed(now, job.queue,
                 job.payload, job.priority, coalesce(job.run_at, now), job.max_attempts,
                 job.expires_at, job.headers, job.unique_key, coalesce(job.is_unique_running, false),
-                job.period, job.on_conflict, job.limit_key, job.due_at, job.delayed_at,
-                job.max_wait, exact_now) AS k;
+                job.period, job.on_conflict, job.limit_key, job.due_at, job.max_wait,
+                exact_now) AS k;
             ids[number] := CASE WHEN outcome = 'created' THEN id END;
             IF outcome = 'created' THEN
                 first_id := least(first_id, id);

@@ -66,7 +66,7 @@ BEGIN
             run_at = CASE WHEN action = 'snooze'
                     OR action = 'retry' AND j.attempts < j.max_attempts
                 THEN due.run_at ELSE j.run_at END,
-            due_at = due.due_at, delayed_at = due.delayed_at, true_start = NULL,
+            due_at = due.due_at,
             worker = NULL, claimed_at = NULL, leased_until = NULL,
             max_attempts = CASE WHEN action IN ('release', 'snooze', 'hold')
                 THEN _skein_add(j.max_attempts, 1) ELSE j.max_attempts END,

@@ -79,12 +79,12 @@ BEGIN
         INTO holder_id, is_processing
         FROM _skein_jobs_of_unique_key(queue_name, key_name, key_row.first_id) AS j
         WHERE (j.state <> _skein_processing() AND j.worker IS NULL AND j.attempts < j.max_attempts
-                    AND (j.expires_at IS NULL OR j.expires_at > now)
+                    AND NOT _skein_has_expired(j.expires_at, now)
                     AND NOT j.has_begun AND NOT _skein_is_passed_over(j.id, now)
                 OR j.is_unique_running AND (j.state = _skein_processing()
                         AND _skein_is_leased(j.id, j.attempts, j.leased_until, now)
                     OR j.attempts < j.max_attempts
-                        AND (j.expires_at IS NULL OR j.expires_at > now)))
+                        AND NOT _skein_has_expired(j.expires_at, now)))
             AND CASE WHEN _skein_is_held_for_jobs(j.state, j.hold_reason)
                 THEN _skein_dependency_error(j.id) IS NULL ELSE true END
         ORDER BY j.id <> key_row.id, j.id LIMIT 1;

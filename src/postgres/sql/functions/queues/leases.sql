@@ -129,7 +129,6 @@ BEGIN
         OR job.must_change
     THEN
         UPDATE skein_jobs j SET state = _skein_processing(), leased_until = lease_end,
-            claimed_at = _skein_renewed_claim_time(j.claimed_at, job.old_end, now),
             progress = coalesce(new_progress, j.progress),
             progress_text = CASE WHEN new_progress IS NULL THEN j.progress_text
                 ELSE new_progress_text END
@@ -225,9 +224,7 @@ BEGIN
     LOOP
         UPDATE skein_jobs j SET leased_until = job.ends_at, grace_end = job.ends_at,
             lapsed_before_grace =
-                NOT _skein_shows_lease(j.id, j.attempts, j.leased_until, floor(now)::bigint),
-            claimed_at = _skein_renewed_claim_time(j.claimed_at,
-                _skein_lease_end(j.id, j.attempts, j.leased_until), floor(now)::bigint)
+                NOT _skein_shows_lease(j.id, j.attempts, j.leased_until, floor(now)::bigint)
         WHERE j.id = job.id;
     END LOOP;
     RETURN now + length;

@@ -32,7 +32,7 @@ DECLARE
 BEGIN
     FOR job IN SELECT * FROM _skein_first_jobs(queue_name, ranges, max_jobs) AS first WHERE CASE
         WHEN first.job_position > stopped_at THEN false
-        WHEN first.expires_at <= now THEN false
+        WHEN _skein_has_expired(first.expires_at, now) THEN false
         -- Skip a job that was recorded within the last poll interval.
         WHEN _skein_is_passed_over(first.id, now + _skein_poll_interval()) THEN false
         ELSE EXISTS (SELECT FROM skein_jobs j

@@ -109,13 +109,13 @@ BEGIN
         FROM (VALUES (ranges), (ranges * skein_ranges(skein_range(last_expired, NULL))))
             AS part (ranges),
             _skein_first_jobs(queue_name, part.ranges, 2 * _skein_sweep_size()) AS job
-        WHERE job.expires_at IS NULL OR job.expires_at > now
+        WHERE NOT _skein_has_expired(job.expires_at, now)
         ORDER BY job.job_position
     LOOP
         SELECT _skein_ready_position(j) INTO job_position FROM skein_jobs j
         WHERE j.id = candidate.id
             AND (j.state = _skein_pending()
-                AND (j.expires_at IS NULL OR j.expires_at > now)) IS TRUE
+                AND NOT _skein_has_expired(j.expires_at, now)) IS TRUE
         FOR UPDATE SKIP LOCKED;
         CONTINUE WHEN NOT FOUND;
         locked := locked + skein_ranges(skein_range(job_position, job_position, '[]'));
@@ -123,23 +123,6 @@ BEGIN
         EXIT WHEN max_jobs = 0;
     END LOOP;
     RETURN locked;
-END $$;
-
--- Applies what time has changed, such as lapsed leases.
-CREATE OR REPLACE FUNCTION _skein_sweep_for_search(INOUT search skein_search,
-    clock DOUBLE PRECISION, now BIGINT)
-LANGUAGE plpgsql AS $$
-DECLARE
-    sweep RECORD;
-BEGIN
-    search.has_swept := true;
-    IF _skein_restart_delays(search.queue, clock) THEN
-        search.is_unfinished := true; -- a sweep would take the remaining jobs for due
-    ELSE
-        sweep := _skein_sweep_slice(search.queue, now);
-        search.dead_ids := sweep.dead_ids;
-        search.is_unfinished := sweep.is_unfinished;
-    END IF;
 END $$;
 
 -- Does one slice of what the ends of jobs and signals have left to claims. Signals also reach the
@@ -172,11 +155,13 @@ DECLARE
     chores RECORD;
     has_more_dead BOOLEAN;
 BEGIN
-    LOOP -- a sweep can cause further chores
-        SELECT * INTO chores FROM _skein_chores(search.queue, now, began_at);
-        EXIT WHEN search.has_swept OR NOT chores.needs_sweep;
-        search := _skein_sweep_for_search(search, clock, now);
-    END LOOP;
+    SELECT * INTO chores FROM _skein_chores(search.queue, now, began_at);
+    IF chores.needs_sweep THEN
+        search.has_swept := true;
+        SELECT * INTO search.dead_ids, search.is_unfinished
+        FROM _skein_sweep_slice(search.queue, now);
+        SELECT * INTO chores FROM _skein_chores(search.queue, now, began_at); -- it can cause more
+    END IF;
     has_more_dead := cardinality(search.dead_ids) >= _skein_slice_size();
     IF chores.has_due_jobs AND _skein_promote_between_sweeps(search.queue, began_at) THEN
         search.is_unfinished := true;

@@ -1,14 +1,5 @@
 -- The results of jobs, and how jobs have ended.
 
--- Whether a result or a signal is kept in the second `moment`, which by default is `now`. An expiry
--- from before the clock was set does not count.
-CREATE OR REPLACE FUNCTION _skein_is_kept(created_at BIGINT, expires_at BIGINT, now BIGINT,
-    moment BIGINT = NULL)
-RETURNS BOOLEAN LANGUAGE sql IMMUTABLE AS $$
-    SELECT expires_at IS NULL OR expires_at > coalesce(moment, now)
-        OR created_at < expires_at AND expires_at < _skein_first_true_time(now)
-$$;
-
 -- Saves results, each for its element of `ttls` in seconds; 0 keeps it until it is pruned. It also
 -- removes up to two expired results for each new one, so that they never pile up.
 CREATE OR REPLACE FUNCTION _skein_save_results(now BIGINT, ids BIGINT[], results TEXT[],
@@ -19,12 +10,10 @@ DECLARE
     next_start BIGINT;
 BEGIN
     -- A lifetime from a clock that has not been set must also begin by that clock.
-    INSERT INTO skein_job_results AS stored (id, result, created_at, expires_at)
+    INSERT INTO skein_job_results (id, result, created_at, expires_at)
     SELECT r.id, r.result, now, _skein_add(now, nullif(r.ttl, 0))
     FROM unnest(ids, results, ttls) AS r (id, result, ttl)
-    ON CONFLICT (id) DO UPDATE SET result = EXCLUDED.result, expires_at = EXCLUDED.expires_at,
-        created_at = CASE WHEN EXCLUDED.expires_at < _skein_first_true_time(stored.created_at)
-            THEN now ELSE stored.created_at END;
+    ON CONFLICT (id) DO UPDATE SET result = EXCLUDED.result, expires_at = EXCLUDED.expires_at;
 
     WITH removed AS (
         DELETE FROM skein_job_results WHERE id = ANY (ARRAY(
@@ -224,7 +213,7 @@ BEGIN
 
     -- Read the result after the job, since an ack may commit between the two statements.
     SELECT r.result INTO result FROM skein_job_results r
-    WHERE r.id = job_id AND _skein_is_kept(r.created_at, r.expires_at, now);
+    WHERE r.id = job_id AND NOT _skein_has_expired(r.expires_at, now);
     IF FOUND OR job.state = _skein_finished() THEN
         outcome := _skein_outcome_finished();
     ELSIF job.state = _skein_dead() THEN

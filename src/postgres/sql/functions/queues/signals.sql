@@ -43,10 +43,9 @@ BEGIN
     INSERT INTO skein_signals AS s (name, value, sent_at, expires_at)
     SELECT signal_name, new_value, exact_now, expiry
     WHERE NOT EXISTS (SELECT FROM skein_signals kept
-        WHERE kept.name = signal_name
-            AND _skein_is_kept(kept.sent_at / 1000000, kept.expires_at, now) IS TRUE)
+        WHERE kept.name = signal_name AND NOT _skein_has_expired(kept.expires_at, now))
     ON CONFLICT (name) DO UPDATE SET value = new_value, sent_at = exact_now, expires_at = expiry
-    WHERE NOT _skein_is_kept(s.sent_at / 1000000, s.expires_at, now);
+    WHERE _skein_has_expired(s.expires_at, now);
     IF NOT FOUND THEN
         RETURN false;
     END IF;
@@ -64,11 +63,8 @@ DECLARE
     replaced skein_signals;
 BEGIN
     WHILE NOT _skein_send_signal(clock, signal_name, new_value, ttl) LOOP
-        -- A lifetime from a clock that has not been set must also begin by that clock.
         UPDATE skein_signals s
-        SET value = new_value, expires_at = _skein_add(_skein_now(clock), nullif(ttl, 0)),
-            sent_at = CASE WHEN _skein_now(clock) < _skein_first_true_time(s.sent_at / 1000000)
-                THEN _skein_exact_now(clock) ELSE s.sent_at END
+        SET value = new_value, expires_at = _skein_add(_skein_now(clock), nullif(ttl, 0))
         WHERE s.name = signal_name RETURNING * INTO replaced;
         CONTINUE WHEN NOT FOUND; -- it has just expired
         PERFORM _skein_announce_signal(replaced);
@@ -99,8 +95,7 @@ BEGIN
 END $$;
 
 -- The value of the first signal that was kept during the wait of a step, or NULL. `now` is in
--- microseconds. A wait has begun in the future if the clock has been set back, and then counts from
--- now. A value that the job has refused counts only while it is still kept.
+-- microseconds. A value that the job has refused counts only while it is still kept.
 CREATE OR REPLACE FUNCTION _skein_signal_for(step skein_steps, now BIGINT) RETURNS TEXT
 LANGUAGE plpgsql STABLE AS $$
 BEGIN
@@ -111,9 +106,9 @@ BEGIN
             WHERE d.name = step.name
             OFFSET 0) AS s
         WHERE least(s.sent_at, now) <= coalesce(step.deadline, _skein_max_bigint())
-            AND _skein_is_kept(s.sent_at / 1000000, s.expires_at, _skein_to_seconds(now),
-                CASE WHEN s.value IS DISTINCT FROM step.refused_value
-                    THEN _skein_to_seconds(least(step.began_at, now)) END)
+            AND (NOT _skein_has_expired(s.expires_at, _skein_to_seconds(now))
+                OR s.value IS DISTINCT FROM step.refused_value
+                    AND s.expires_at > _skein_to_seconds(step.began_at))
         ORDER BY s.sent_at LIMIT 1);
 END $$;
 
@@ -147,8 +142,8 @@ END $$;
 CREATE OR REPLACE FUNCTION _skein_recipients(delivery skein_signal_deliveries, now BIGINT)
 RETURNS SETOF skein_steps LANGUAGE sql STABLE AS $$
     SELECT * FROM _skein_steps_awaiting(delivery.name, least(delivery.sent_at, now)) AS s
-    WHERE _skein_is_kept(delivery.sent_at / 1000000, delivery.expires_at, _skein_to_seconds(now),
-            _skein_to_seconds(least(s.began_at, now)))
+    WHERE (NOT _skein_has_expired(delivery.expires_at, _skein_to_seconds(now))
+            OR delivery.expires_at > _skein_to_seconds(s.began_at))
         AND (delivery.value IS DISTINCT FROM s.refused_value
             -- A new version of the handler waits again, and may understand the same value.
             OR s.suspended_attempt IS NOT NULL AND _skein_signal_for(s, now) IS NOT NULL)

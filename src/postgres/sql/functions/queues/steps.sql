@@ -91,8 +91,7 @@ BEGIN
     RETURN QUERY SELECT unnest(saved) ORDER BY 1;
 END $$;
 
--- Begins a wait of a locked job unless its step exists, and returns that step. A wait that began in
--- the future, or whose deadline is from before the clock was set, begins again. Times are in
+-- Begins a wait of a locked job unless its step exists, and returns that step. Times are in
 -- microseconds.
 CREATE OR REPLACE FUNCTION _skein_begin_wait(leased_id BIGINT, step_number BIGINT, step_kind TEXT,
     step_name TEXT, max_wait BIGINT, now BIGINT)
@@ -106,11 +105,6 @@ BEGIN
         VALUES (leased_id, step_number, step_kind, step_name, now, now + max_wait)
         RETURNING * INTO step;
         PERFORM _skein_note_new_steps(ARRAY[leased_id]);
-    ELSIF step.ended_at IS NULL AND (step.began_at > now + _skein_max_clock_skew() * 1000000
-        OR step.deadline / 1000000 < _skein_first_true_time(now / 1000000))
-    THEN
-        UPDATE skein_steps s SET began_at = now, deadline = now + (s.deadline - s.began_at)
-        WHERE s.job_id = leased_id AND s.number = step_number RETURNING * INTO step;
     END IF;
     RETURN step;
 END $$;
@@ -227,8 +221,7 @@ BEGIN
             PERFORM _skein_resume_jobs(ARRAY[leased_id], _skein_instant(clock), true);
         ELSIF step.deadline IS NOT NULL THEN
             UPDATE skein_jobs j SET state = _skein_scheduled(), hold_reason = NULL,
-                run_at = _skein_to_seconds(step.deadline + 999999), due_at = step.deadline,
-                delayed_at = now
+                run_at = _skein_to_seconds(step.deadline + 999999), due_at = step.deadline
             WHERE j.id = leased_id;
         END IF;
     ELSIF step.kind = 'signal' THEN
@@ -251,20 +244,14 @@ DECLARE
 BEGIN
     UPDATE skein_steps s SET suspended_attempt = NULL
     WHERE s.job_id = ANY (ids) AND s.suspended_attempt IS NOT NULL;
-    -- `_skein_restart_delays` does not see a job that was held while the clock was set.
-    IF NOT are_due AND now >= _skein_earliest_true_time() THEN
-        PERFORM _skein_correct_delays(array_agg(j.id), exact_now) FROM skein_jobs j
-        WHERE j.id = ANY (ids) AND (j.delayed_at < _skein_earliest_true_time() * 1000000) IS TRUE
-        HAVING count(*) > 0;
-    END IF;
     WITH changed AS (
         UPDATE skein_jobs j SET hold_reason = NULL, hold_place = NULL, hold_subject = NULL,
-            (state, run_at, due_at, delayed_at) = (
+            (state, run_at, due_at) = (
                 SELECT CASE WHEN is_later THEN _skein_scheduled()
                         WHEN j.limit_key IS NULL THEN _skein_pending() ELSE _skein_held() END,
                     CASE WHEN is_later THEN j.run_at
                         ELSE least(j.run_at, _skein_to_seconds(j.due_at), now) END,
-                    CASE WHEN is_later THEN j.due_at END, CASE WHEN is_later THEN j.delayed_at END
+                    CASE WHEN is_later THEN j.due_at END
                 FROM (SELECT NOT are_due AND coalesce(j.due_at > exact_now, j.run_at > now + 1e11))
                     AS due (is_later))
         WHERE j.id = ANY (ids) AND (j.state IN (_skein_scheduled(), _skein_waiting())) IS TRUE
@@ -291,9 +278,7 @@ BEGIN
         RETURN false;
     END IF;
     PERFORM _skein_wake('queue ' || job.queue); -- claims have skipped its locked row
-    -- A deadline from before the clock was set must not stay, or the wait would begin again.
-    UPDATE skein_steps s SET deadline = least(_skein_exact_now(clock), CASE
-        WHEN s.deadline / 1000000 >= _skein_first_true_time(_skein_now(clock)) THEN s.deadline END)
+    UPDATE skein_steps s SET deadline = least(_skein_exact_now(clock), s.deadline)
     WHERE s.job_id = suspended_id AND s.suspended_attempt = job.attempts;
     IF NOT FOUND THEN
         RETURN false;

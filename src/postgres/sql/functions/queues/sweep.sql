@@ -18,7 +18,7 @@ BEGIN
         SELECT expired.id FROM (
             SELECT j.id FROM skein_jobs j
             WHERE j.queue = queue_name AND j.state < _skein_finished()
-                AND j.expires_at > since AND j.expires_at <= now
+                AND j.expires_at BETWEEN greatest(since + 1, _skein_first_true_time(now)) AND now
                 AND (j.state <> _skein_processing()
                     OR NOT _skein_is_leased(j.id, j.attempts, j.leased_until, now))
             ORDER BY j.expires_at LIMIT max_jobs FOR UPDATE SKIP LOCKED) AS expired
@@ -27,20 +27,18 @@ BEGIN
             SELECT j.id FROM skein_jobs j
             WHERE j.queue = queue_name AND j.state = _skein_processing()
                 AND j.leased_until > since AND j.leased_until < now
-                AND (j.attempts >= j.max_attempts OR j.expires_at <= now)
+                AND (j.attempts >= j.max_attempts OR _skein_has_expired(j.expires_at, now))
                 AND NOT _skein_is_leased(j.id, j.attempts, j.leased_until, now)
             ORDER BY j.leased_until LIMIT max_jobs FOR UPDATE SKIP LOCKED) AS lapsed
     ) AS dying;
     IF dead_ids IS NULL THEN
         RETURN '{}';
-    ELSIF _skein_restart_lifetimes(queue_name, now) THEN
-        RETURN _skein_dead_letter_expired(queue_name, since, now, max_jobs);
     END IF;
 
     WITH dead AS (
         UPDATE skein_jobs j SET state = _skein_dead(), ended_at = now,
             lapses = j.lapses + (j.worker IS NOT NULL)::int,
-            last_error = CASE WHEN j.expires_at <= now THEN 'expired'
+            last_error = CASE WHEN _skein_has_expired(j.expires_at, now) THEN 'expired'
                 ELSE 'max attempts exceeded: its worker died, or lost its lease' END
         WHERE j.id = ANY (dead_ids) AND (j.state <> _skein_processing()
             OR NOT _skein_is_leased(j.id, j.attempts, j.leased_until, now)) IS TRUE
@@ -99,7 +97,7 @@ BEGIN
                 THEN _skein_held() ELSE _skein_pending() END,
             run_at = CASE WHEN j.state = _skein_scheduled() AND j.due_at IS NOT NULL
                 THEN _skein_to_seconds(j.due_at) ELSE j.run_at END,
-            due_at = NULL, delayed_at = NULL,
+            due_at = NULL,
             -- A lapsed job keeps its worker, except in a paused queue, which holds it like any job.
             worker = CASE WHEN NOT is_paused THEN j.worker END,
             lapses = j.lapses + (is_paused AND j.worker IS NOT NULL)::int
@@ -123,7 +121,7 @@ BEGIN
                 SELECT s.id FROM skein_jobs s
                 WHERE s.queue = queue_name AND s.state = _skein_processing()
                     AND s.leased_until > since AND s.leased_until < now
-                    AND s.attempts < s.max_attempts AND (s.expires_at IS NULL OR s.expires_at > now)
+                    AND s.attempts < s.max_attempts AND NOT _skein_has_expired(s.expires_at, now)
                     AND NOT _skein_is_leased(s.id, s.attempts, s.leased_until, now)
                 ORDER BY s.leased_until LIMIT _skein_sweep_size()
                 FOR UPDATE SKIP LOCKED) AS lapsed))
@@ -152,7 +150,8 @@ BEGIN
             AND j.run_at > since AND j.run_at <= now ORDER BY 1 LIMIT 1),
         (SELECT j.expires_at FROM skein_jobs j
             WHERE j.queue = queue_name AND j.state < _skein_finished()
-            AND j.expires_at > since AND j.expires_at <= now ORDER BY 1 LIMIT 1),
+            AND j.expires_at BETWEEN greatest(since + 1, _skein_first_true_time(now)) AND now
+            ORDER BY 1 LIMIT 1),
         (SELECT j.leased_until FROM skein_jobs j
             WHERE j.queue = queue_name AND j.state = _skein_processing()
             AND j.leased_until > since AND j.leased_until < now ORDER BY 1 LIMIT 1)) IS NOT NULL;
@@ -247,7 +246,6 @@ BEGIN
 
     IF last_sweep / repair_interval IS DISTINCT FROM now / repair_interval THEN
         PERFORM _skein_repair_job_watermarks(queue_name);
-        PERFORM _skein_restart_future_leases(queue_name, now);
     END IF;
     -- A sweep that has reached a limit is not recorded, so that the next claim continues it.
     IF NOT is_unfinished AND NOT has_more_heartbeats THEN
@@ -272,7 +270,7 @@ DECLARE
     queues CONSTANT TEXT[] := ARRAY(SELECT j.queue FROM skein_jobs j
         WHERE j.id = ANY (ids)
             AND (j.state < _skein_finished() AND j.limit_key IS NOT NULL
-                AND j.expires_at <= now) IS TRUE);
+                AND _skein_has_expired(j.expires_at, now)) IS TRUE);
 BEGIN
     IF queues <> '{}' THEN
         SET CONSTRAINTS skein_sweep_in_commit DEFERRED;

@@ -18,7 +18,7 @@ BEGIN
                 AND (j.state = _skein_processing()
                         AND _skein_is_leased(j.id, j.attempts, j.leased_until, now)
                     OR j.attempts < j.max_attempts
-                        AND (j.expires_at IS NULL OR j.expires_at > now)))
+                        AND NOT _skein_has_expired(j.expires_at, now)))
         THEN
             id := schedule.last_job;
             outcome := 'skipped';
@@ -104,13 +104,6 @@ BEGIN
             schedule.runs_left := schedule.runs_left - 1;
         END IF;
     END LOOP;
-    IF coalesce(resume_times, '{}') = '{}' THEN -- a wrong clock may be the reason for the new time
-        UPDATE skein_schedules s SET provisional_at = next_time, true_next_at = c.true_start
-        FROM _skein_corrected_start(schedule.next_at,
-            CASE WHEN schedule.provisional_at = schedule.next_at THEN schedule.true_next_at END,
-            next_time, _skein_earliest_true_time()) AS c
-        WHERE s.name = schedule.name AND c.true_start > next_time;
-    END IF;
     UPDATE skein_schedules s SET version = DEFAULT, runs_left = schedule.runs_left,
         next_at = CASE WHEN schedule.runs_left <= 0 THEN NULL ELSE next_time END
     WHERE s.name = schedule.name AND s.next_at IS DISTINCT FROM next_time;

@@ -156,8 +156,6 @@ DECLARE
     tids TID[];
     names TEXT[];
     lapses BOOLEAN[];
-    last_seen CONSTANT DOUBLE PRECISION := (SELECT c.seen_at FROM skein_harel_clock c
-        WHERE c.is_only);
     watermark RECORD;
     starts BIGINT[];
     most BIGINT;
@@ -168,11 +166,6 @@ DECLARE
 BEGIN
     PERFORM _skein_need_new_numbers();
     moment := coalesce(moment, extract(epoch FROM clock_timestamp()));
-    IF last_seen > moment + _skein_max_clock_skew() THEN -- the clock was set back
-        PERFORM _skein_harel_note_time(moment);
-    ELSIF last_seen < moment - _skein_max_clock_skew() THEN -- it may have been set
-        PERFORM _skein_harel_correct_parks(moment);
-    END IF;
     watermark := _skein_read_watermark('transport harel_');
     starts := _skein_harel_starts(watermark.ranges);
     LOOP
@@ -230,9 +223,6 @@ BEGIN
         is_unfinished := empty_count >= _skein_slice_size() AND removed_count > 0;
         needs_message := empty_count >= _skein_slice_size();
     END LOOP;
-    IF claimed > 0 AND (last_seen IS NULL OR last_seen < moment - 60) THEN
-        PERFORM _skein_harel_note_time(moment);
-    END IF;
     -- Every 250 messages or so: often enough for short scans, and seldom enough for few writes.
     IF claimed > 0 AND (watermark.needs_merge
         OR _skein_is_time_to_raise(pg_sequence_last_value('skein_harel_turns'), claimed, 250))

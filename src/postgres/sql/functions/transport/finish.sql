@@ -31,8 +31,7 @@ BEGIN
         PERFORM _skein_record_extension(token, lease_end, moment);
         RETURN true;
     END IF;
-    UPDATE harel_transport_groups g SET lock_expiry = lease_end, grace_end = NULL,
-        claimed_at = _skein_renewed_claim_time(g.claimed_at, g.lock_expiry, moment)
+    UPDATE harel_transport_groups g SET lock_expiry = lease_end, grace_end = NULL
     WHERE g.group_id = name AND (g.locked_by = token) IS TRUE;
     IF NOT FOUND THEN
         RETURN false;
@@ -79,7 +78,6 @@ BEGIN
     IF verbs && '{extend,park}' THEN
         PERFORM pg_current_xact_id(); -- for the low watermarks
         PERFORM _skein_harel_follow_clock(moment);
-        PERFORM _skein_harel_note_jump(moment);
     END IF;
     -- All parks share one token, so only the message can show that it is still the same park.
     IF '__parked__' = ANY (tokens) THEN
@@ -139,8 +137,7 @@ BEGIN
 
     IF 'park' = ANY (verbs) THEN
         UPDATE harel_transport_groups g
-        SET lock_expiry = moment + lengths[n], locked_by = '__parked__', true_start = NULL,
-            claimed_at = _skein_renewed_claim_time(g.claimed_at, g.lock_expiry, moment)
+        SET lock_expiry = moment + lengths[n], locked_by = '__parked__'
         FROM unnest(held, held_groups) AS h (n, tid) WHERE g.ctid = h.tid AND verbs[n] = 'park';
     END IF;
     UPDATE harel_transport_groups g SET locked_by = NULL, lock_expiry = moment
@@ -181,13 +178,11 @@ BEGIN
         FOR NO KEY UPDATE OF g SKIP LOCKED
     LOOP
         UPDATE harel_transport_groups g SET lock_expiry = lease.ends_at, grace_end = lease.ends_at,
-            lapsed_before_grace = g.lock_expiry < now,
-            claimed_at = _skein_renewed_claim_time(g.claimed_at, g.lock_expiry, now)
+            lapsed_before_grace = g.lock_expiry < now
         WHERE g.group_id = lease.group_id;
     END LOOP;
     IF FOUND THEN
         PERFORM _skein_harel_follow_clock(now);
-        PERFORM _skein_harel_note_jump(now);
     END IF;
     RETURN new_end;
 END $$;
