@@ -417,6 +417,22 @@ public:
     /// Stability: provisional.
     [[nodiscard]] asio::awaitable<std::size_t> repair_queues() const;
 
+    /// Repairs what `check` reports as `finding_kind::wrong_clock`, after a clock that was ahead
+    /// has been set back. The leases, delays, waits and parks that begin in the future begin now,
+    /// and keep their lengths. A schedule whose next occurrence is out of reach goes on from now.
+    /// Workers may run meanwhile.
+    ///
+    /// Call it only if the clock is right, or that work becomes due early when the clock is set. A
+    /// job for a fixed date moves like one with a delay. It cannot recognize a named lock, or what
+    /// an older job or lease has got from the wrong clock through a retry or a renewal.
+    ///
+    /// Returns: how many jobs, groups and schedules it has changed; 0 if the clock is before 2026.
+    /// Cancellation, errors: it can be cancelled, or fail, between two slices. Finished slices stay
+    /// committed.
+    /// Cost: the same as `check`, and then it reads the delayed jobs of the affected queues.
+    /// Stability: provisional.
+    [[nodiscard]] asio::awaitable<std::size_t> repair_future_times() const;
+
     /// Backs up a SQLite file while work continues. The copy is a consistent snapshot, which
     /// includes every commit that was awaited before.
     ///

@@ -206,6 +206,9 @@ public:
 
     /// Dead-letters the jobs that have expired or have lapsed in their last attempt.
     [[nodiscard]] virtual bulk_operation sweep() const = 0;
+    /// Moves the leases and delays that begin in the future to now; see
+    /// `database::repair_future_times`.
+    [[nodiscard]] virtual bulk_step repair_future_times() const { return {}; }
 
     // Stored settings, which have been checked. Writing them says whether they have changed.
 

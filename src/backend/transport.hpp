@@ -177,6 +177,9 @@ public:
 
     /// Repairs the inconsistencies that other programs have left behind.
     [[nodiscard]] virtual bulk_operation repair() const = 0;
+    /// Moves the leases and parks that begin in the future to now; see
+    /// `database::repair_future_times`.
+    [[nodiscard]] virtual bulk_step repair_future_times() const { return {}; }
 
     /// Returns a queue of the same database, to receive failed messages as dead letters.
     [[nodiscard]] virtual std::shared_ptr<const queue> make_queue(std::string_view name) const = 0;

@@ -19,6 +19,7 @@ inline constexpr std::int64_t sampled_leases = 1000;
 /// crashed job, the number of dead letters raises a warning anyway.
 inline constexpr std::int64_t sampled_dead_letters = 101;
 inline constexpr std::int64_t sampled_publish_times = 100;
+inline constexpr std::int64_t sampled_future_times = 100;
 inline constexpr std::int64_t crash_memory_seconds = 3600;
 
 /// The range of stored timestamps, in epoch seconds, that are plausible at `now`.

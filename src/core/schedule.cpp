@@ -392,4 +392,17 @@ std::vector<std::int64_t> resume_times(const schedule& stored, cron_grammar gram
     return occurrences;
 }
 
+bool is_out_of_reach(std::string_view expression, std::int64_t next_fire_at, std::int64_t now)
+{
+    try {
+        const cron_expression parsed = parse_cron(expression, cron_grammar::registered);
+        const time_zone zone = find_time_zone(parsed.zone);
+        const auto first = next_occurrence(parsed, zone, now);
+        const auto second = first ? next_occurrence(parsed, zone, *first) : std::nullopt;
+        return second && next_fire_at > saturating_add(*second, max_clock_skew);
+    } catch (const invalid_argument&) {
+        return false; // the tick reports it once the schedule is due
+    }
+}
+
 } // namespace skein::core

@@ -218,4 +218,9 @@ struct due_occurrences {
                                                      std::vector<std::int64_t> occurrences,
                                                      std::int64_t due);
 
+/// Whether a wrong clock has computed `next_fire_at`, because more than one occurrence lies between
+/// `now` and it. A single one may have fired already. False if the expression is invalid.
+[[nodiscard]] bool is_out_of_reach(std::string_view expression, std::int64_t next_fire_at,
+                                   std::int64_t now);
+
 } // namespace skein::core

@@ -36,6 +36,18 @@ protected:
         return std::ssize(serve()) + (due && db_.run(due->ack()) ? 1 : 0);
     }
 
+    /// The names of the queues, transports and schedules for which `check` blames the clock.
+    std::vector<std::string> subjects_of_wrong_clock()
+    {
+        std::vector<std::string> names;
+        for (const finding& problem : db_.run(db().check())) {
+            if (problem.kind == finding_kind::wrong_clock && !problem.name.empty()) {
+                names.push_back(problem.name);
+            }
+        }
+        return names;
+    }
+
     const clock::wall_time true_time_ = at(1'800'000'000);
 };
 
@@ -273,6 +285,54 @@ TEST_P(DailyBoot, KeepsTheOrderOfJobsInAFile)
     }
 }
 
+TEST_P(DailyBoot, LetsNoRepairMoveWorkTo1970)
+{
+    delay_job_and_message(1h);
+    boot();
+    EXPECT_THAT(subjects_of_wrong_clock(), ::testing::UnorderedElementsAre("q", "harel"));
+    EXPECT_EQ(db_.run(db().repair_future_times()), GetParam() == 10 ? 0U : 2U);
+}
+
+TEST_P(ClockAhead, LeavesWorkThatCheckReportsAndARepairReleases)
+{
+    enqueue();
+    db_.run(db().transport().publish("leased", "1"));
+    const job lost_job = dead_.run(dead_.database().queue("q").claim({.visibility = 30s}));
+    const message lost_message = dead_.run(dead_.database().transport().claim({.visibility = 30s}));
+    delay_job_and_message(1h);
+    db_.run(db().scheduler().add("s", "scheduled", "@every 1h", "null"));
+    EXPECT_THAT(subjects_of_wrong_clock(), ::testing::IsEmpty());
+    correct_clock();
+    const std::int64_t dated = enqueue("2", {.due = true_time_ + std::chrono::days{400}});
+    db_.advance(2h);
+    EXPECT_EQ(finish_due_items(), 0);
+    EXPECT_THAT(subjects_of_wrong_clock(), ::testing::UnorderedElementsAre("q", "harel", "s"));
+
+    EXPECT_EQ(db_.run(db().repair_future_times()), 5U);
+    EXPECT_THAT(subjects_of_wrong_clock(), ::testing::IsEmpty());
+    EXPECT_EQ(db_.run(db().repair_future_times()), 0U);
+    EXPECT_EQ(db_.run(db().scheduler().find("s")).value().next_at, db_.now() + 1h);
+    EXPECT_EQ(info_of(dated).run_at, true_time_ + std::chrono::days{400});
+    db_.advance(29s);
+    EXPECT_EQ(finish_due_items(), 0);
+    db_.advance(3s);
+    EXPECT_EQ(finish_due_items(), 2);
+    db_.advance(59min);
+    EXPECT_EQ(finish_due_items(), 0);
+    db_.advance(1min);
+    EXPECT_EQ(finish_due_items(), 2);
+}
+
+TEST_P(ClockAhead, LeavesMoreDelaysThanOneSliceRepairs)
+{
+    db_.run(queue_.enqueue_many(std::vector<std::string>(1200, "1"), {.due = 1min}));
+    correct_clock();
+    const auto waiting = db_.launch(queue_.claim());
+    EXPECT_EQ(db_.run(db().repair_future_times()), 1200U);
+    db_.advance(1min);
+    EXPECT_TRUE(waiting.is_done());
+}
+
 TEST_P(ClockAhead, LiveHolderKeepsItsLeasesAndLockAfterTheCorrection)
 {
     enqueue();
@@ -289,6 +349,7 @@ TEST_P(ClockAhead, LiveHolderKeepsItsLeasesAndLockAfterTheCorrection)
         other.advance(10s);
         EXPECT_TRUE(other.run(held_job.extend(30s)));
         EXPECT_TRUE(other.run(held_message.extend(30s)));
+        EXPECT_EQ(db_.run(db().repair_future_times()), 0U);
     }
     EXPECT_TRUE(guard.is_held());
 }

@@ -61,6 +61,10 @@ struct job_vitals {
     /// When a job that only needs a claim got its signal, or began to wait for other jobs; see
     /// `job_wait::is_over`.
     std::optional<clock::wall_time> resumable_since;
+
+    /// How many leases, delays and waits begin more than five minutes in the future, among the 100
+    /// leases and the 100 delays that end last; see `database::repair_future_times`.
+    std::int64_t future_times = 0;
 };
 
 /// What an `inventory` knows about a transport beyond its counts. Each member comes from a bounded
@@ -78,6 +82,10 @@ struct message_vitals {
     /// delays that end next. Absent if no lease is active.
     std::optional<clock::wall_time> running_since;
     std::string running_group; ///< the group that has been in flight longest
+
+    /// How many leases and parks begin more than five minutes in the future, among the 100 that end
+    /// last; see `database::repair_future_times`.
+    std::int64_t future_times = 0;
 };
 
 /// The events of one topic, and who reads them.

@@ -2,6 +2,7 @@
 
 #include "api/bulk.hpp"
 #include "api/inspection/diagnosis.hpp"
+#include "api/inspection/future_times.hpp"
 #include "api/inspection/listing.hpp"
 #include "backend/driver.hpp"
 #include "backend/worker_registry.hpp"
@@ -138,6 +139,8 @@ asio::awaitable<std::vector<finding>> run_checks(shared_driver driver, check_opt
     if (check.contents) {
         try {
             co_await complete(driver, &*check.contents);
+            const auto future_times = co_await find_future_times(driver, &*check.contents);
+            check.findings.insert(check.findings.end(), future_times.begin(), future_times.end());
         } catch (const error& failure) {
             const bool is_explained =
                 (failure.code() == errc::storage_failure || failure.code() == errc::damaged) &&
@@ -162,6 +165,13 @@ asio::awaitable<std::vector<finding>> run_checks(shared_driver driver, check_opt
     }
     sort_worst_first(check.findings);
     co_return std::move(check.findings);
+}
+
+asio::awaitable<std::size_t> inspect_and_repair_times(shared_driver driver)
+{
+    const inventory contents = co_await driver->inspect();
+    const std::size_t count = co_await repair_future_times(driver, &contents);
+    co_return count;
 }
 
 /// A restarted worker often has the name of the dead one, so the time of the claim counts too.
@@ -233,6 +243,12 @@ asio::awaitable<std::size_t> database::repair_queues() const
     return runtime::await_verb(owner_->driver()->engine(), [&] {
         return api::run_bulk(owner_->driver()->engine(), owner_->driver()->repair_queues());
     });
+}
+
+asio::awaitable<std::size_t> database::repair_future_times() const
+{
+    return runtime::await_verb(owner_->driver()->engine(),
+                               [&] { return api::inspect_and_repair_times(owner_->driver()); });
 }
 
 asio::awaitable<std::vector<worker_info>> database::workers() const

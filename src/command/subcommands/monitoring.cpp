@@ -53,7 +53,8 @@ void print_finding(const output& out, const finding& problem)
 }
 
 /// Repairs what can be repaired without a decision: groups that another program has left without
-/// their row, what is left of deleted jobs, and jobs that have expired or lost their last lease.
+/// their row, what is left of deleted jobs, times in the future, and jobs that have expired or lost
+/// their last lease.
 asio::awaitable<void> repair_all(session ctx, skein::database db)
 {
     const inventory snapshot = co_await db.inspect();
@@ -68,6 +69,11 @@ asio::awaitable<void> repair_all(session ctx, skein::database db)
     const std::size_t references = co_await db.repair_queues();
     if (!ctx.out.is_json() && references != 0) {
         ctx.out.print("repaired " + std::to_string(references) + " references to deleted jobs");
+    }
+    const std::size_t times = co_await db.repair_future_times();
+    if (!ctx.out.is_json() && times != 0) {
+        ctx.out.print("moved " + std::to_string(times) +
+                      " leases, delays and schedules from the future to now");
     }
     for (const auto& [name, counts] : snapshot.queues) {
         const std::optional<skein::queue> queue = listed_queue(db, name);

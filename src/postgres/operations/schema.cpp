@@ -25,6 +25,7 @@
 #include "postgres/sql/functions/queues/due_times.hpp"
 #include "postgres/sql/functions/queues/enqueue.hpp"
 #include "postgres/sql/functions/queues/finish.hpp"
+#include "postgres/sql/functions/queues/future_times.hpp"
 #include "postgres/sql/functions/queues/inspect.hpp"
 #include "postgres/sql/functions/queues/keys.hpp"
 #include "postgres/sql/functions/queues/leases.hpp"
@@ -161,6 +162,7 @@ const shared_module& queue_schema()
                        functions::turns::statements,
                        functions::usage::statements,
                        functions::waiting_lists::statements,
+                       functions::future_times::statements,
                        sql::functions::interface::enqueue::statements,
                        sql::functions::interface::leases::statements,
                        sql::functions::interface::settings::statements,

@@ -94,6 +94,7 @@ auto query_ages(const inventory& contents)
     parameters.now = runtime::to_seconds(contents.at);
     parameters.earliest = backend::credible_times(contents.at).earliest;
     parameters.limit = sampled_front_jobs;
+    parameters.examined = backend::sampled_future_times;
     return make_query(nullptr, sql::vitals::ages.unprepared(parameters));
 }
 
@@ -108,7 +109,8 @@ auto query_message_vitals(const std::string& prefix, const transport_counts& cou
                                               .latest = credible.latest,
                                               .limit = backend::sampled_payloads,
                                               .time_limit = backend::sampled_publish_times,
-                                              .lease_limit = backend::sampled_leases}));
+                                              .lease_limit = backend::sampled_leases,
+                                              .examined = backend::sampled_future_times}));
 }
 
 message_vitals to_message_vitals(const sql::vitals::messages_row& row,
@@ -125,6 +127,7 @@ message_vitals to_message_vitals(const sql::vitals::messages_row& row,
         vitals.running_since = runtime::from_epoch(*row.running_since);
     }
     vitals.running_group = row.running_group.value_or("");
+    vitals.future_times = row.future_times;
     return vitals;
 }
 
@@ -149,6 +152,7 @@ asio::awaitable<void> read_job_vitals(std::shared_ptr<server_engine> engine, inv
     const auto ages = co_await runtime::await_result(engine, ages_query);
     for (const auto& row : ages) {
         backend::add_ages(contents->queue_vitals[row.queue], row);
+        contents->queue_vitals[row.queue].future_times = row.future_times;
     }
 }
 

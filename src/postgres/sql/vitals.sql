@@ -120,9 +120,9 @@ FROM (SELECT job_id FROM skein_review_requests WHERE queue = q.name
     ORDER BY transaction_id {{limit}}) AS r
 
 -- name: ages(queues: text[], have_lapsed: bool[], have_suspended: bool[], now: int, earliest: int,
---     limit: int)
+--     limit: int, examined: int)
 --     -> many (queue: text, dead_since: int?, dropped_at: int?, paused_due_since: int?,
---     lapsed_since: int?, resumable_since: int?)
+--     lapsed_since: int?, resumable_since: int?, future_times: int)
 WITH signalled (queue, since) AS MATERIALIZED ({{signalled_jobs}})
 SELECT q.name AS queue,
     (SELECT j.ended_at FROM skein_jobs j
@@ -137,14 +137,15 @@ SELECT q.name AS queue,
         FROM ({{first_leases}}) AS lease) END AS lapsed_since,
     CASE WHEN q.has_suspended THEN least(
         (SELECT min(since) FROM signalled WHERE queue = q.name),
-        (SELECT min(since) FROM ({{unreviewed_waits}}) AS waits (since))) END AS resumable_since
+        (SELECT min(since) FROM ({{unreviewed_waits}}) AS waits (since))) END AS resumable_since,
+    (SELECT count(*) FROM _skein_future_jobs(q.name, :now, :examined)) AS future_times
 FROM unnest(:queues::text[], :have_lapsed::boolean[], :have_suspended::boolean[])
     AS q (name, has_lapsed, has_suspended);
 
 -- name: messages(oldest_seq: int?, now: real, earliest: int, latest: int, limit: int,
---     time_limit: int, lease_limit: int)
+--     time_limit: int, lease_limit: int, examined: int)
 --     -> one (messages: int, bytes: int, waiting_since: real?, running_since: real?,
---     running_group: text?)
+--     running_group: text?, future_times: int)
 -- Written for the default prefix. The message `:oldest_seq` is at least as old as any later one.
 -- Tables that only other programs have used lack two columns, whose names then refer to `missing`.
 SELECT sample.*,
@@ -153,7 +154,12 @@ SELECT sample.*,
         ORDER BY seq LIMIT (SELECT :time_limit::bigint)) AS m
     WHERE m.published_at BETWEEN :earliest::bigint AND :latest::bigint
     ORDER BY m.seq LIMIT 1) AS waiting_since,
-    running.*
+    running.*,
+    (SELECT count(*) FROM (
+        SELECT claimed_at, lock_expiry FROM harel_transport_groups
+        WHERE locked_by IS NOT NULL AND lock_expiry > :latest::bigint::float8
+        ORDER BY lock_expiry DESC LIMIT (SELECT :examined::bigint)) AS g
+    WHERE g.claimed_at > :latest::bigint::float8 AND g.claimed_at <= g.lock_expiry) AS future_times
 FROM (SELECT NULL::float8 AS published_at, NULL::float8 AS claimed_at) AS missing
 CROSS JOIN (SELECT {{totals}} FROM (
     SELECT octet_length(event) AS size FROM harel_transport_messages

@@ -4,6 +4,7 @@
 #include "core/error.hpp"
 #include "core/message.hpp"
 #include "runtime/time.hpp"
+#include "sqlite/sql/future_times.hpp"
 #include "sqlite/sql/queue/vitals.hpp"
 #include "sqlite/sql/transport/vitals.hpp"
 
@@ -86,6 +87,8 @@ job_vitals read_job_vitals(session& db, const std::string& name, const queue_cou
         vitals.most_lapses = lapsing->lapses;
         vitals.lapsing_job = lapsing->id;
     }
+    vitals.future_times = std::ssize(sql::future_times::list_jobs(
+        db, {.queue = name, .now = now, .examined = backend::sampled_future_times, .limit = -1}));
     return vitals;
 }
 
@@ -116,6 +119,9 @@ message_vitals read_message_vitals(session& db, const transport_counts& counts,
         vitals.running_since = runtime::from_epoch(running->claimed_at);
         vitals.running_group = std::move(running->group_id);
     }
+    vitals.future_times = std::ssize(sql::future_times::list_groups(
+        db,
+        {.now = runtime::to_epoch(now), .examined = backend::sampled_future_times, .limit = -1}));
     return vitals;
 }
 

@@ -103,6 +103,20 @@ TEST_F(Sleeps, KeepTheirEndThroughABootIn1970)
     EXPECT_EQ(work_after(1min), one_finished);
 }
 
+TEST_F(Sleeps, ThatBeganInTheFutureBeginAgainAfterARepair)
+{
+    const clock::wall_time true_time = db_.now() + std::chrono::years{60};
+    db_.clock().set_wall(true_time);
+    enqueue();
+    db_.clock().set_wall(true_time + std::chrono::days{365});
+    EXPECT_EQ(work(), one_suspended);
+    db_.clock().set_wall(true_time);
+    EXPECT_EQ(work_after(2h), nothing);
+    EXPECT_EQ(db_.run(db_.database().repair_future_times()), 1U);
+    EXPECT_EQ(work_after(59min), nothing);
+    EXPECT_EQ(work_after(1min), one_finished);
+}
+
 TEST_F(Sleeps, ThatBeganIn1970EndWhenTheClockIsSet)
 {
     enqueue();

@@ -8,6 +8,7 @@
 #include "postgres/operations/queue/inspect.hpp"
 #include "postgres/operations/queue/queue.hpp"
 #include "postgres/operations/schema.hpp"
+#include "postgres/sql/future_times.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -183,6 +184,15 @@ runtime::request<bool> server_queue::request_stop(std::int64_t id) const
 {
     return make_query(queue_schema(), sql::queue::control::request_stop(
                                           {.queue = name_, .id = id, .clock = clock_argument()}));
+}
+
+backend::bulk_step server_queue::repair_future_times() const
+{
+    return {.run_slice = [queue = self()](const backend::slice_range& /*range*/) {
+        return make_slice(queue_schema(),
+                          sql::future_times::repair_jobs.unprepared(
+                              {.queue = queue->name(), .clock = queue->clock_argument()}));
+    }};
 }
 
 /// A pause is a single row and changes no job, so one slice does it.

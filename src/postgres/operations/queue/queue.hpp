@@ -88,6 +88,7 @@ public:
                                         core::job_change changes) const override;
     runtime::request<bool> request_stop(std::int64_t id) const override;
     backend::bulk_operation set_paused(bool is_paused) const override;
+    backend::bulk_step repair_future_times() const override;
 
     // settings.cpp
     runtime::request<bool> replace_settings(queue_settings settings) const override;

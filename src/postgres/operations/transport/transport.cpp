@@ -7,6 +7,7 @@
 #include "postgres/operations/schema.hpp"
 #include "postgres/operations/workers.hpp"
 #include "postgres/sql/constants.hpp"
+#include "postgres/sql/future_times.hpp"
 #include "postgres/sql/transport.hpp"
 #include "runtime/time.hpp"
 
@@ -214,6 +215,15 @@ runtime::request<bool> server_transport::unpark(std::string group) const
 backend::bulk_operation server_transport::repair() const
 {
     return {repair_orphans_step(statements), repair_ghosts_step(statements)};
+}
+
+backend::bulk_step server_transport::repair_future_times() const
+{
+    const auto server = std::static_pointer_cast<server_engine>(engine());
+    return {.run_slice = [server, own = statements](const backend::slice_range& /*range*/) {
+        return make_slice(own->schema, prefixed_call(sql::future_times::repair_groups, own->prefix,
+                                                     {.clock = server->clock_argument()}));
+    }};
 }
 
 std::shared_ptr<const backend::worker_registry> server_transport::make_registry() const

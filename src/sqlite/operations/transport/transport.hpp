@@ -49,6 +49,7 @@ public:
     runtime::request<std::optional<core::claimed_message>> peek(std::string group) const override;
     runtime::request<bool> unpark(std::string group) const override;
     backend::bulk_operation repair() const override;
+    backend::bulk_step repair_future_times() const override;
     std::shared_ptr<const backend::queue> make_queue(std::string_view name) const override;
     std::shared_ptr<const backend::worker_registry> make_registry() const override;
 
