@@ -101,7 +101,6 @@ void sized(benchmark::internal::Benchmark* benchmark)
 
 BENCHMARK_CAPTURE(among, paused, paused_jobs)->Apply(sized);
 BENCHMARK_CAPTURE(among, blocked, blocked_jobs)->Apply(sized);
-BENCHMARK_CAPTURE(among, keys, paced_keys)->Apply(sized);
 BENCHMARK_CAPTURE(among, unique, unique_jobs)->Apply(sized);
 BENCHMARK(beside_others)->Apply(timed);
 

@@ -32,21 +32,6 @@ std::string add_blocked(const std::string& queue, const std::string& key)
            key + "', 2, 0, id FROM _honker_live WHERE worker_id = 'blocked' AND queue = " + name;
 }
 
-/// Each key has one job, and no permit for a day. The queue has all three settings.
-constexpr std::string_view add_paced_keys =
-    "WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT {count})"
-    " INSERT INTO _skein_key_settings (queue, key, permits, per, burst, arrival)"
-    " SELECT 'q', i, 1, 86400000000, 1, (unixepoch() + 86400) * 1000000 FROM n;"
-    " INSERT INTO _skein_job_limits (queue, key, slot_count, requested_limit, review_at)"
-    " SELECT queue, key, 0, 1, arrival FROM _skein_key_settings;"
-    " INSERT INTO _honker_live (queue, payload, state, run_at, worker_id)"
-    " SELECT queue, key, 'scheduled', 253402300797, 'paced' FROM _skein_key_settings;"
-    " INSERT INTO _skein_limited_jobs (id, queue, key, slot_state, priority, run_at)"
-    " SELECT id, queue, payload, 2, 0, id FROM _honker_live WHERE worker_id = 'paced';"
-    " INSERT INTO _skein_queue_settings (queue, concurrency, key_concurrency, permits, per, burst)"
-    " VALUES ('q', 100, 1, 1000000, 1000000, 1000);"
-    " INSERT OR IGNORE INTO _skein_queue_features (queue) VALUES ('q')";
-
 std::string add_unique(const std::string& queue)
 {
     const std::string name = "'" + queue + "'";
@@ -141,11 +126,6 @@ keyed_crowd paused_jobs()
 keyed_crowd blocked_jobs()
 {
     return {.statements = {blocked_here}, .own = {.concurrency = {.key = "own"}}};
-}
-
-keyed_crowd paced_keys()
-{
-    return {.statements = {add_paced_keys}, .own = {.concurrency = {.key = "own"}}};
 }
 
 keyed_crowd unique_jobs()

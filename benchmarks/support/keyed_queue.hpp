@@ -31,7 +31,6 @@ struct keyed_crowd {
 [[nodiscard]] keyed_crowd nobody_uses_anything();
 [[nodiscard]] keyed_crowd paused_jobs();
 [[nodiscard]] keyed_crowd blocked_jobs();
-[[nodiscard]] keyed_crowd paced_keys();
 [[nodiscard]] keyed_crowd unique_jobs();
 /// All of these, in other queues.
 [[nodiscard]] keyed_crowd another_queue_uses_all();

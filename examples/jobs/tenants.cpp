@@ -11,11 +11,12 @@ using namespace std::chrono_literals;
 /// Any process may change the limits at any time, and so may `skein configure` and the dashboard.
 asio::awaitable<void> set_limits(skein::queue exports)
 {
-    // Eight exports at once, and two for each tenant.
-    co_await exports.replace_settings({.concurrency = 8, .key_concurrency = 2});
+    // Eight exports at once, two for each tenant, and at most a hundred a second.
+    co_await exports.replace_settings(
+        {.concurrency = 8, .key_concurrency = 2, .rate = skein::paced(100, 1s, 10)});
 
-    // A tenant on trial gets one at a time, and ten an hour.
-    co_await exports.replace_settings("trial", {.concurrency = 1, .rate = skein::paced(10, 1h)});
+    // A tenant on trial gets one at a time.
+    co_await exports.replace_settings("trial", {.concurrency = 1});
 }
 
 asio::awaitable<void> enqueue(skein::queue exports)

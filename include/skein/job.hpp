@@ -66,9 +66,8 @@ class queue;
 /// step. All steps and waits:
 /// - are identified by their `step_kind` and their name, not by their order. A name may repeat, as
 ///   in a loop: the second call is the second step of that name;
-/// - mean that the job **has begun**, once one of them is stored. Such a job does not expire, is
-///   never dropped, needs no further permit, and is claimed before the jobs of its priority and
-///   concurrency key that have not begun. Its unique key acts as that of a running job;
+/// - mean that the job **has begun**, once one of them is stored. Such a job does not expire, and
+///   is never dropped. Its unique key acts as that of a running job;
 /// - reset the job's attempts and its backoff when they are newly stored;
 /// - stay stored through retries, through a change of the payload, and with a dead letter. They are
 ///   removed when the job ends otherwise, or with `job_change::starts_over`;

@@ -39,7 +39,7 @@ public:
 /// What can hold a job; see `job_state::held`.
 enum class hold_reason {
     pause,           ///< its queue is paused
-    concurrency_key, ///< its key is full or has no permit; see `enqueue_options::concurrency`
+    concurrency_key, ///< its key is full; see `enqueue_options::concurrency`
     rate_limit,      ///< it waits for a permit; see `throttled`
 };
 

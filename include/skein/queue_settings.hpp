@@ -33,7 +33,7 @@ struct queue_settings {
     std::optional<std::int64_t> key_concurrency = {};
 
     /// How many jobs of the queue are claimed in a period, across all workers. Each claim of a job
-    /// takes a permit, even if the job is then given back, until the job has stored a step. Time
+    /// takes a permit, even if the job is then given back, or resumes after a wait. Time
     /// that is lost by taking a permit late is not made up, so allow a burst if the rate is above
     /// about ten a second: `paced(100, 1s, 10)`.
     ///
@@ -94,16 +94,11 @@ struct queue_excess {
 };
 
 /// The settings of one concurrency key that the database stores; see `queue::replace_settings`.
-/// They stay when the key has no jobs.
+/// They stay when the key has no jobs. For a rate of each key, use `throttled`.
 struct key_settings {
     /// How many jobs with the key run at once; at least 1. Absent:
     /// `queue_settings::key_concurrency` applies.
     std::optional<std::int64_t> concurrency = {};
-
-    /// How many jobs with the key are claimed in a period; see `queue_settings::rate`. While the
-    /// key has no permit, its jobs are held, so they delay no other job. Only a claim of skein
-    /// releases them. Absent: only the queue's rate applies.
-    std::optional<paced> rate = {};
 
     friend bool operator==(const key_settings&, const key_settings&) = default;
 };

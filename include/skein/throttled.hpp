@@ -80,8 +80,7 @@ std::optional<std::string> limit_key_of(Key& key, Held& held, payload_part part)
         return std::nullopt;
     } else {
         static_assert(std::same_as<Held, job> || std::same_as<Held, message>,
-                      "a batch takes one permit for all of its jobs, so it has no key; store a "
-                      "rate for each concurrency key with queue::replace_settings");
+                      "a batch takes one permit for all of its jobs, so it has no key");
         static_assert(has_signature<Key>,
                       "the key of skein::throttled is a member of the payload (&T::host), or "
                       "a function whose parameter types are written out instead of auto");
@@ -180,7 +179,7 @@ namespace skein::inline v1_0 {
 /// `key`: a data member or member function of the handler's payload, or a plain function that takes
 /// the job, that payload, or both. It yields a string. It is copied, and may be called several
 /// times for one job, from several threads. If it throws, the job fails.
-/// `handler`: whatever `run` takes. Each attempt needs a permit, until the job has stored a step.
+/// `handler`: whatever `run` takes. Each call needs a permit, also when a job resumes after a wait.
 /// Returns: a handler for `run`, `testing::drain`, `handlers` or `around`.
 ///
 /// For a rate that operators can change while workers run, see `queue::replace_settings`.

@@ -307,8 +307,7 @@ struct job_lease final : lease {
           attempt(claimed.history.attempts_of(*fence.attempts)),
           max_attempts(claimed.history.max_attempts_of(claimed.max_attempts)),
           lapses(claimed.history.lapses), run_at(claimed.run_at), claimed_at(claimed.claimed_at),
-          visibility(lease_seconds), leased_until(claimed.claim_expires_at),
-          has_begun(claimed.has_begun)
+          visibility(lease_seconds), leased_until(claimed.claim_expires_at)
     {
         had_lapsed = claimed.had_lapsed;
     }
@@ -350,7 +349,6 @@ struct job_lease final : lease {
     const std::int64_t claimed_at;          ///< epoch seconds
     const std::int64_t visibility;          ///< seconds
     std::atomic<std::int64_t> leased_until; ///< epoch seconds
-    const bool has_begun;                   ///< whether it had a stored step when it was claimed
     pending_progress progress;
     std::shared_ptr<step_log> steps; ///< null until the holder calls a step or a wait
     /// Whether the holder has asked for the checkpoint, on which its position may now depend.

@@ -60,9 +60,7 @@ struct job_stake {
 /// when it starts over. A write that adds a step, also a wait that has not ended, makes the current
 /// claim the job's first attempt, and forgets its lapses.
 ///
-/// A job with a step **has begun**. It no longer expires, is never dropped, and takes no permit.
-/// Whenever it is due, it is claimed before the jobs of its priority that have not begun, and gets
-/// a slot of its concurrency key before them. But if its key has held it, it takes its turn.
+/// A job with a step **has begun**. It no longer expires, and is never dropped.
 /// For its unique key, it counts as running. Another payload keeps its steps, and makes it due if
 /// it is suspended.
 ///

@@ -46,7 +46,6 @@ struct claimed_job {
     bool had_lapsed = false;           ///< whether the claim took over a lapsed lease
     claim_metadata metadata = {};
     attempt_history history = {}; ///< includes the lapse that this claim has ended
-    bool has_begun = false;       ///< whether the job has a stored step
 
     /// The number of this attempt, as users see it.
     [[nodiscard]] std::int64_t attempt() const noexcept

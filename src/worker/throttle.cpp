@@ -88,9 +88,6 @@ asio::awaitable<void> take_permit(keyed_limit limit, std::chrono::microseconds p
 /// Other jobs do not wait in their slots, because the backlog of one key would occupy all slots.
 asio::awaitable<void> admit_job(keyed_limit limit, std::shared_ptr<backend::job_lease> lease)
 {
-    if (lease->has_begun) {
-        co_return;
-    }
     const auto lookup = lease->queue->standing_at_list(limit.name(), lease->fence);
     const core::list_standing standing =
         co_await runtime::await_request(lease->queue->engine(), lookup);
@@ -127,13 +124,12 @@ private:
 
 /// A batch waits in its slot. A waiting list would release one job for each permit, and so break
 /// the batch up.
-asio::awaitable<void> admit_batch(rate_limit limit, std::shared_ptr<backend::lease> first,
-                                  bool needs_permit)
+asio::awaitable<void> admit_batch(rate_limit limit, std::shared_ptr<backend::lease> first)
 {
     backend::handler_state& handler = first->handler;
     {
         const withdrawable_wait waiting(handler);
-        if (needs_permit && !*handler.is_worker_stopping) {
+        if (!*handler.is_worker_stopping) {
             co_await limit.take();
         }
     }
@@ -188,12 +184,7 @@ asio::awaitable<void> await_turn(const rate_limit& limit, const std::optional<st
                                  const batch_base& held)
 {
     const auto& first = backend::job_lease::of(batch_access::first_job(held));
-    const bool needs_permit =
-        std::ranges::any_of(batch_access::entries(held), [](const batch_entry& entry) {
-            const auto& lease = backend::job_lease::of(*entry.held);
-            return lease != nullptr && !lease->has_begun;
-        });
-    return worker::await_admission(worker::admit_batch(limit, first, needs_permit),
+    return worker::await_admission(worker::admit_batch(limit, first),
                                    backend::rate_limit::of(limit)->settings().name, first,
                                    first->queue->engine());
 }

@@ -12,19 +12,20 @@ TEST_F(CommandConfigure, ChangesOnlyTheSettingsThatAreGiven)
 {
     output_of("skein configure q --concurrency 8 --rate 100/s --burst 10;"
               "skein configure q --key-concurrency 2 --rate 5/2min;"
-              "skein configure q --concurrency-key a --rate 1/250ms; skein configure q "
+              "skein configure q --concurrency-key a --concurrency 1; skein configure q "
               "--concurrency-key b --concurrency 3");
     EXPECT_EQ(
         output_of("skein configure q --json"),
         R"({"queue":"q","concurrency":8,"key_concurrency":2,"rate":{"permits":5,"per_s":120.0,"burst":10}}
-{"queue":"q","concurrency_key":"a","rate":{"permits":1,"per_s":0.25,"burst":1}}
+{"queue":"q","concurrency_key":"a","concurrency":1}
 {"queue":"q","concurrency_key":"b","concurrency":3}
 )");
     EXPECT_EQ(output_of("skein configure q --concurrency none"),
               "concurrency:     none\n"
               "key concurrency: 2\n"
               "rate:            5 in 120 s, with a burst of 10\n");
-    EXPECT_EQ(output_of("skein configure q --concurrency-key a --rate none --json"),
+    EXPECT_EQ(run("skein configure q --concurrency-key a --rate 1/s").code, 2);
+    EXPECT_EQ(output_of("skein configure q --concurrency-key a --concurrency none --json"),
               "{\"queue\":\"q\",\"concurrency_key\":\"a\"}\n");
     EXPECT_THAT(output_of("skein ls"), HasSubstr("limited"));
 }

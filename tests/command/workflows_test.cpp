@@ -227,13 +227,13 @@ TEST_F(CommandWorkflows, AWaitForJobsShowsItsTimeLimitAndCanBeEnded)
     EXPECT_THAT(output_of("skein why 1"), HasSubstr("it has finished"));
 }
 
-TEST_F(CommandWorkflows, WhyIgnoresRateAndExpiryOnceAJobHasBegun)
+TEST_F(CommandWorkflows, WhyIgnoresExpiryOnceAJobHasBegun)
 {
     time_->set_wall(std::chrono::system_clock::now() - 24h - 10s);
     skein::sync_wait(db_.queue("orders").enqueue("1", {.expires_in = 1h}));
     drain_orders(await_approval);
     output_of("skein configure orders --rate 1/h; skein enqueue orders 2");
-    EXPECT_THAT(output_of("skein why 1"), AllOf(HasSubstr("it is next"), Not(HasSubstr("rate"))));
+    EXPECT_THAT(output_of("skein why 1"), AllOf(HasSubstr("it is next"), HasSubstr("has a rate")));
     EXPECT_THAT(output_of("skein why 2"), HasSubstr("has a rate"));
     EXPECT_THAT(run("skein check").text, Not(HasSubstr("24 h"))) << "a sleep is not a backlog";
 }

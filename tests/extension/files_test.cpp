@@ -252,8 +252,10 @@ protected:
     ReleasedFile()
     {
         std::ostringstream dump;
-        dump << std::ifstream(std::string(paths::stored_databases) + "/1.0.0-rc.1/sqlite.sql")
-                    .rdbuf();
+        for (const char* const name : {"sqlite.sql", "sqlite_preparation.sql"}) {
+            dump << std::ifstream(std::string(paths::stored_databases) + "/1.0.0-rc.1/" + name)
+                        .rdbuf();
+        }
         file_.sql(dump.str() + "DROP INDEX _skein_dead_by_time");
     }
 

@@ -86,7 +86,8 @@ protected:
     {
         const std::filesystem::path releases = skein::support::paths::stored_databases;
         std::ostringstream dump;
-        dump << std::ifstream(releases / "1.0.0-rc.1" / "sqlite.sql").rdbuf();
+        dump << std::ifstream(releases / "1.0.0-rc.1" / "sqlite.sql").rdbuf()
+             << std::ifstream(releases / "1.0.0-rc.1" / "sqlite_preparation.sql").rdbuf();
         query(dump.str());
     }
 

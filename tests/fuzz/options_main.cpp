@@ -69,7 +69,7 @@ void configure_queue(const database& db, choices& any)
             any.ConsumeBool() ? overflow_policy::refuse : overflow_policy::drop_oldest;
     }
     sync_wait(jobs.replace_settings(settings));
-    sync_wait(jobs.replace_settings(any.text, {any.limit(), any.maybe(any.pace())}));
+    sync_wait(jobs.replace_settings(any.text, {any.limit()}));
     sync_wait(jobs.usage());
 }
 

@@ -136,32 +136,6 @@ protected:
     int last_group_ = 100'000; ///< so that names, which order the table, sort as turns do
 };
 
-TEST_F(PostgresFlatness, JobThatHasBegunPassesRaisedWatermarksAndABacklogWithoutPermits)
-{
-    const enqueue_options keyed{.concurrency = {.key = "k", .limit = 100}};
-    enqueue(few + 200, keyed);
-    pass(jobs_, few);
-    sync_wait(jobs_.replace_settings("k", {.concurrency = 1}));
-    job held = sync_wait(jobs_.claim());
-    const std::int64_t id = held.id();
-    sync_wait(held.step("begin", [] {}));
-    enqueue(1, keyed);
-    EXPECT_FALSE(sync_wait(jobs_.try_claim())) << "it still occupies the slot";
-
-    sync_wait(jobs_.replace_settings("k", {.rate = paced(1, 24h)}));
-    sync_wait(jobs_.replace_settings({.rate = paced(1, 24h)}));
-    pass(jobs_, 1);
-    sync_wait(held.snooze(1ms));
-    const claim_cost before = cost_of(job_claim);
-    enqueue(5 * few, {.priority = 1});
-    enqueue(5 * few, {.priority = 1, .concurrency = keyed.concurrency});
-    clock_->advance(1s);
-    held = sync_wait(jobs_.try_claim()).value();
-    EXPECT_EQ(held.id(), id);
-    sync_wait(held.snooze(1ms));
-    EXPECT_LT(cost_of(job_claim).in_next_second, before.in_next_second + slack);
-}
-
 TEST_F(PostgresFlatness, CostOfJobsIsConstantBesideALongWriterOfOtherTables)
 {
     enqueue(few + many + 100);
@@ -311,7 +285,7 @@ TEST_F(PostgresFlatness, CostOfJobsIsConstantBesideManyKeysWithHeldAndReleasedJo
         for (int index = 0; index != count; ++index) {
             const std::string key = std::to_string(priority) + ' ' + std::to_string(index);
             if (index % 10 == 0) {
-                sync_wait(jobs_.replace_settings(key, {.rate = paced(1, 1h)}));
+                sync_wait(jobs_.replace_settings(key, {.concurrency = 1}));
             }
             added.insert(added.end(), 3,
                          new_job{"1", {.priority = priority, .concurrency = {.key = key}}});

@@ -166,10 +166,6 @@ FEATURES = {
     "one unique key": Feature([enqueue(1, unique_key="'k'"), enqueue(2), WORK], growth=10),
     "sleeps in the backlog of a key": Feature([work_twice(suspend("sleep", "'nap'", 0.5))],
                                               f"DO $$ BEGIN {enqueue(500, **KEY)}; END $$", growth=660),
-    "the rate of a key": Feature([enqueue(**KEY), WORK],
-                                 f"SELECT skein_replace_key_settings('q', 'k', {options(**RATE)})", growth=12),
-    "a key that waits for permits": Feature([WORK], f"""DO $$ BEGIN {enqueue(300, **KEY)}; END $$;
-        SELECT skein_replace_key_settings('q', 'k', {options(permits=5, per_s=1, burst=1)})""", growth=700),
     "waiting lists": Feature([enqueue(), work_twice(THROTTLE)], growth=310),
     "schedules": Feature(["PERFORM _skein_fire_schedule(NULL, name, version, '{0}', n) FROM skein_schedules",
                           enqueue(2), WORK], "SELECT skein_scheduler_add('s', 'q', '* * * * *', '1')", growth=200),

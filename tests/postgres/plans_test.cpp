@@ -29,9 +29,9 @@ FROM unnest('{2,2,2,2,5,1,3}'::int[]) WITH ORDINALITY AS s (state, n);
 INSERT INTO skein_job_limits VALUES ('q', 'tenant', 1, 5000), ('q', 'forgotten', 1, 900);
 INSERT INTO skein_jobs (queue, state, payload, priority, run_at, max_attempts, created_at, limit_key)
 SELECT 's', 3, '1', 0, 900, 3, 900, 'tenant' FROM generate_series(1, 3);
-INSERT INTO skein_job_limits (queue, key, slot_count, look_at, wakes_at) VALUES ('s', 'tenant', 5, 5000, 0);
+INSERT INTO skein_job_limits (queue, key, slot_count, look_at) VALUES ('s', 'tenant', 5, 5000);
 INSERT INTO skein_queue_settings VALUES ('s', 1, 5, 1, 1000000, 5);
-INSERT INTO skein_key_settings VALUES ('s', 'tenant', 5, 1, 1000000, 2);
+INSERT INTO skein_key_settings VALUES ('s', 'tenant', 5);
 INSERT INTO skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_attempts, created_at,
     worker, leased_until, hold_reason, is_in_workflow)
 SELECT n + 10, 'f', state, '1', 0, CASE state WHEN 1 THEN 5000 ELSE 900 END, 1, 3, 900,
@@ -70,12 +70,12 @@ INSERT INTO skein_jobs (id, queue, state, payload, priority, run_at, max_attempt
     limit_key)
 SELECT -(n * 6 + state) - 1000000, 's', state, '1', -1, 900, 3, 900, name
 FROM crowd, unnest('{0,3}'::int[]) AS state;
-INSERT INTO skein_job_limits (queue, key, slot_count, look_at, wakes_at)
-SELECT 's', name, 1, 5000, 5000000000 FROM crowd;
+INSERT INTO skein_job_limits (queue, key, slot_count, look_at)
+SELECT 's', name, 1, 5000 FROM crowd;
 INSERT INTO skein_sweeps SELECT name, 1000 FROM crowd;
 INSERT INTO skein_paused_queues SELECT name FROM crowd;
 INSERT INTO skein_queue_settings SELECT name, 1 FROM crowd;
-INSERT INTO skein_key_settings SELECT 's', name, 1, 1, 1000000, 1, 1000000000 FROM crowd;
+INSERT INTO skein_key_settings SELECT 's', name, 1 FROM crowd;
 INSERT INTO skein_job_keys SELECT 'q', name, 0, NULL, 5000 FROM crowd;
 INSERT INTO skein_job_results SELECT -n, '1', 0, 5000 FROM crowd;
 INSERT INTO skein_steps SELECT -n, 1, 'signal', name, 0 FROM crowd;
@@ -147,7 +147,7 @@ constexpr std::array other_calls{
     "_skein_end_wait(1000, 11)",
     "_skein_replace_signal(1000, 'go', '1', 60)",
     "_skein_suspend(1000, 11, 1, 1)",
-    "_skein_set_key_settings(1000, 's', 'tenant', 2, NULL, NULL, NULL)",
+    "_skein_set_key_settings(1000, 's', 'tenant', 2)",
     "_skein_remove_dead_letters('{5}')",
     "_skein_find_end(1000, 1)",
     "_skein_harel_claim(0, NULL, false, 1000, '{w}', '{300}', '{true}')",

@@ -61,12 +61,8 @@ TEST_F(PostgresSettings, LimitAQueueExactlyUnderConcurrentClaims)
 TEST_F(PostgresSettings, GiveEachPermitOnceUnderConcurrentClaims)
 {
     enqueue(40, {.concurrency = {.key = "k", .limit = 40}});
-    sync_wait(jobs_.replace_settings("k", {.rate = paced(1, 1h, 5)}));
-    EXPECT_EQ(claim_together(), 5U);
-
-    sync_wait(jobs_.replace_settings("k", {}));
     sync_wait(jobs_.replace_settings({.rate = paced(1, 1h, 7)}));
-    EXPECT_EQ(claim_together(), 5U + 7U);
+    EXPECT_EQ(claim_together(), 7U);
 }
 
 TEST_F(PostgresSettings, LetAnOpenTransactionKeepOnlyThePlacesOfItsJobs)
@@ -118,21 +114,6 @@ TEST_F(PostgresSettings, ApplyALowerLimitToTheJobsOfAClaimThatRollsBack)
 
     other_.sql("ROLLBACK");
     EXPECT_EQ(claim_together(), 1U);
-}
-
-TEST_F(PostgresSettings, LetAnOpenTransactionKeepOnlyThePermitsOfItsKey)
-{
-    enqueue(3, {.concurrency = {.key = "k", .limit = 9}});
-    sync_wait(jobs_.replace_settings("k", {.rate = paced(1, 1h, 3)}));
-    job running = sync_wait(jobs_.claim());
-    other_.sql("BEGIN; SELECT skein_claim('q', 'w')");
-
-    const std::int64_t plain = sync_wait(jobs_.enqueue("2")).id;
-    job overtaker = sync_wait(jobs_.claim());
-    EXPECT_EQ(overtaker.id(), plain);
-    EXPECT_TRUE(sync_wait(running.ack()));
-    other_.sql("COMMIT");
-    EXPECT_TRUE(sync_wait(jobs_.try_claim()));
 }
 
 TEST_F(PostgresSettings, ClaimInSqlObeysAKeyLimitThatWasJustLowered)

@@ -141,8 +141,8 @@ TEST_F(PostgresSharedCalls, ReportEachDeadLetterOnceInAnyOrderOfBusyAndEmptyQueu
 TEST_F(PostgresSharedCalls, KeepAChosenJobIfASignalArrivesWhileALaterQueueIsPrepared)
 {
     other_.sql(R"sql(
-        SELECT skein_replace_key_settings('p', 'k', '{"permits": 1, "per_s": 3600, "burst": 2}');
-        SELECT skein_enqueue_many('p', '[1, 2]', '{"concurrency_key": "k"}'))sql");
+        SELECT skein_enqueue('p', '1', '{"concurrency_key": "k", "priority": 1}');
+        SELECT skein_enqueue('p', '2', '{"concurrency_key": "k"}'))sql");
     other_.sql(R"sql(
         SELECT _skein_poll_wait(NULL, id, 'w', 1, 1, 'signal', 'go', 3600000000),
             skein_snooze(id, 'w', 1, '{"delay_s": 3600}'), _skein_suspend(NULL, id, 1, 1)

@@ -13,9 +13,13 @@ namespace skein::support {
 /// `schema` must need no quotes.
 inline void restore_rc_1(const std::string& server, const std::string& schema)
 {
-    std::ifstream file(std::filesystem::path(paths::stored_databases) / "1.0.0-rc.1/postgres.sql");
     std::string dump;
-    std::getline(file, dump, '\0');
+    for (const char* const name : {"postgres.sql", "postgres_preparation.sql"}) {
+        std::ifstream file(std::filesystem::path(paths::stored_databases) / "1.0.0-rc.1" / name);
+        std::string text;
+        std::getline(file, text, '\0');
+        dump += text;
+    }
     const std::string stored = "skein_stored";
     for (std::size_t at = dump.find(stored); at != std::string::npos;
          at = dump.find(stored, at + 1)) {

@@ -74,8 +74,7 @@ bool is_true(const stage& parts, const std::list<worker>& workers, const item_re
     case reason_kind::awaits_jobs:
         return may_wait && parts.book.flows.is_true(job, reason);
     case reason_kind::rate_limited:
-        return may_wait && !job.has_begun &&
-               (job.order.queue == throttled_queue || rules.has_rate(job.order));
+        return may_wait && (job.order.queue == throttled_queue || rules.has_rate(job.order));
     case reason_kind::paused:
         return may_wait && rules.is_paused(job.order);
     case reason_kind::key_full:

@@ -105,7 +105,7 @@ private:
     void check_suspects();
 
     world& world_;
-    turns turns_{world_, rules, flows};
+    turns turns_{world_, rules};
     std::map<std::string, item_record> items_;
     limits::job_map live_jobs_;
     std::map<std::string, const item_record*> suspects_; ///< those that may still be held

@@ -74,7 +74,9 @@ void limits::replace_settings(const std::string& queue, const queue_settings& se
     place.key_concurrency = settings.key_concurrency;
     place.highest_configured =
         std::max(place.highest_configured, settings.key_concurrency.value_or(1));
-    set_rate(place, settings.rate);
+    if (std::exchange(place.rate, settings.rate) != settings.rate) {
+        place.meter = {};
+    }
 }
 
 void limits::replace_settings(const std::string& key, const key_settings& settings)
@@ -82,15 +84,6 @@ void limits::replace_settings(const std::string& key, const key_settings& settin
     usage& place = usages_[key];
     place.concurrency = settings.concurrency;
     place.highest_configured = std::max(place.highest_configured, settings.concurrency.value_or(1));
-    set_rate(place, settings.rate);
-}
-
-void limits::set_rate(usage& place, const std::optional<paced>& rate)
-{
-    if (std::exchange(place.rate, rate) != rate) {
-        place.meter = {};
-        place.has_had_rate = true;
-    }
 }
 
 void limits::on_request(const job_order& order)
@@ -123,7 +116,8 @@ void limits::on_claimed(const item_record& job)
         }
         if (place.rate && job.has_begun) {
             world_.reach("a workflow resumes under a rate");
-        } else if (place.rate && !job.may_have_begun && !place.meter.use(*place.rate, world_)) {
+        }
+        if (place.rate && !place.meter.use(*place.rate, world_)) {
             world_.fail("the stored rate of " + name + " is exceeded", {name_of_job(job.id)});
         }
     };
@@ -183,12 +177,7 @@ bool limits::is_paused(const job_order& order) const
 
 bool limits::has_rate(const job_order& order) const
 {
-    return usage_of(order.queue).rate || usage_of(order.key).rate;
-}
-
-bool limits::has_key_had_rate(const job_order& order) const
-{
-    return usage_of(order.key).has_had_rate;
+    return usage_of(order.queue).rate.has_value();
 }
 
 bool limits::is_alone_in_key(const item_record& job) const
@@ -227,8 +216,7 @@ bool limits::may_queue_be_full(const job_order& order) const
 bool limits::may_key_hold(const item_record& job) const
 {
     const usage& key = usage_of(job.order.key);
-    return (key.rate && !job.has_begun) ||
-           count_others(key.live, job) >= key_limit(job.order).lowest;
+    return count_others(key.live, job) >= key_limit(job.order).lowest;
 }
 
 bool limits::is_key_full(const job_order& order) const
@@ -236,21 +224,11 @@ bool limits::is_key_full(const job_order& order) const
     return std::ssize(safely_leased(usage_of(order.key).held)) >= key_limit(order).highest;
 }
 
-bool limits::may_await_permit(const item_record& job) const
-{
-    const auto has_precedence = [&](const auto& numbered) {
-        return numbered.second->order.priority > job.order.priority;
-    };
-    return !job.has_begun || (usage_of(job.order.queue).rate &&
-                              std::ranges::any_of(usage_of(job.order.key).live, has_precedence));
-}
-
 bool limits::may_keep_back(const item_record& job) const
 {
     const usage& queue = usage_of(job.order.queue);
     const usage& key = usage_of(job.order.key);
-    return queue.is_paused ||
-           ((is_rate_busy(queue) || is_rate_busy(key)) && may_await_permit(job)) ||
+    return queue.is_paused || is_rate_busy(queue) ||
            (queue.concurrency && count_others(queue.held, job) >= *queue.concurrency) ||
            count_others(key.held, job) >= key_limit(job.order).lowest;
 }

@@ -61,17 +61,14 @@ public:
     [[nodiscard]] bool is_paused(const job_order& order) const;
     /// Whether a stored rate applies to such a job.
     [[nodiscard]] bool has_rate(const job_order& order) const;
-    [[nodiscard]] bool has_key_had_rate(const job_order& order) const;
     /// Whether the job has no key, or is the only live job of its key.
     [[nodiscard]] bool is_alone_in_key(const item_record& job) const;
     /// Returns how many live jobs of the queue have a key.
     [[nodiscard]] std::int64_t count_keyed_jobs(const std::string& queue) const;
-    /// A job that has begun needs no permit, but one of a higher priority may have its key's slot.
-    [[nodiscard]] bool may_await_permit(const item_record& job) const;
     /// Whether a pause, a limit or a stored rate may be what keeps the job from being claimed.
     [[nodiscard]] bool may_keep_back(const item_record& job) const;
     [[nodiscard]] bool may_queue_be_full(const job_order& order) const;
-    /// Whether the job's key has a rate, or enough other jobs to take all its slots.
+    /// Whether the job's key has enough other jobs to take all its slots.
     [[nodiscard]] bool may_key_hold(const item_record& job) const;
     /// Whether healthy processes hold as many jobs as the key allows.
     [[nodiscard]] bool is_key_full(const job_order& order) const;
@@ -88,8 +85,7 @@ private:
     struct usage {
         std::optional<std::int64_t> concurrency;
         std::optional<std::int64_t> key_concurrency; ///< of a queue
-        std::optional<paced> rate;
-        bool has_had_rate = false;
+        std::optional<paced> rate;                   ///< likewise
         bool is_paused = false;
         std::int64_t highest_asked = 1;      ///< by the producers of a key
         std::int64_t highest_configured = 1; ///< for a key, or for the keys of a queue
@@ -108,7 +104,6 @@ private:
     [[nodiscard]] const usage& usage_of(const std::string& name) const;
     [[nodiscard]] limit_range key_limit(const job_order& order) const;
     [[nodiscard]] bool is_rate_busy(const usage& place) const;
-    static void set_rate(usage& place, const std::optional<paced>& rate);
 
     world& world_;
     std::map<std::string, usage> usages_;

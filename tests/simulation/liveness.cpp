@@ -79,8 +79,7 @@ bool liveness::is_claimable(const item_record& job) const
     const limits& rules = stage_.book.rules;
     if (job.may_have_expired(clocks) || rules.may_keep_back(job) ||
         stage_.book.flows.may_await_jobs(job) ||
-        (job.order.queue == throttled_queue && !job.has_begun &&
-         rules.is_throttle_busy(stage_.plan.rate))) {
+        (job.order.queue == throttled_queue && rules.is_throttle_busy(stage_.plan.rate))) {
         return false;
     }
     if (job.has_safe_lease()) { // a worker has prefetched it
@@ -95,15 +94,14 @@ bool liveness::is_claimable(const item_record& job) const
 instant liveness::patience_with(const item_record& job) const
 {
     const world& clocks = stage_.surroundings;
-    if (job.order.queue == throttled_queue && !job.has_begun) {
+    if (job.order.queue == throttled_queue) {
         // A job that its key holds back has its turn in the waiting list, but uses no permit.
         const instant turn = instant{1'000} / stage_.plan.rate.permits;
         return patience + turn * stage_.book.rules.count_keyed_jobs(throttled_queue);
     }
-    const bool is_calm =
-        !clocks.is_disk_full() && !job.is_held && job.delay.is_over(clocks) &&
-        clocks.stepped_at() + patience < clocks.now() &&
-        !(stage_.book.rules.has_rate(job.order) && stage_.book.rules.may_await_permit(job));
+    const bool is_calm = !clocks.is_disk_full() && !job.is_held && job.delay.is_over(clocks) &&
+                         clocks.stepped_at() + patience < clocks.now() &&
+                         !stage_.book.rules.has_rate(job.order);
     return is_calm ? short_patience : patience;
 }
 

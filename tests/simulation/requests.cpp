@@ -147,22 +147,22 @@ asio::awaitable<void> replace_settings(stage parts, database db)
     const std::string name = choose_queue(parts);
     const queue target = db.queue(name);
     const std::optional<std::int64_t> limit = choose_limit();
-    const std::optional<paced> rate =
-        chance.one_in(3) ? std::optional(choose_rate(chance)) : std::nullopt;
-    const std::string change = " has the limit " + describe_limit(limit) + " and the rate " +
-                               (rate ? std::to_string(rate->permits) : "none");
+    const std::string change = " has the limit " + describe_limit(limit);
     if (chance.one_in(2)) {
         const std::string key = choose_key(parts, name);
-        const key_settings settings{limit, rate};
+        const key_settings settings{limit};
         co_await target.replace_settings(key, settings);
         chance.note("", key + change);
         parts.book.rules.replace_settings(key, settings);
     } else {
+        const std::optional<paced> rate =
+            chance.one_in(3) ? std::optional(choose_rate(chance)) : std::nullopt;
         queue_settings settings{limit, choose_limit(), rate};
         settings.keep_finished = chance.one_of<std::optional<duration>>({5s, std::nullopt});
         co_await target.replace_settings(settings);
-        chance.note("",
-                    name + change + ", and for keys " + describe_limit(settings.key_concurrency));
+        chance.note("", name + change + ", the rate " +
+                            (rate ? std::to_string(rate->permits) : "none") + ", and for keys " +
+                            describe_limit(settings.key_concurrency));
         parts.book.rules.replace_settings(name, settings);
     }
 }

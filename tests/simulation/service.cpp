@@ -129,7 +129,8 @@ call call_for(const stage& parts, worker& runner, const job& held, const Payload
     const item_record& record = parts.book.job(held.id());
     if (runner.rate && record.has_begun) {
         parts.surroundings.reach("a throttled workflow resumes");
-    } else if (runner.rate && !record.may_have_begun) {
+    }
+    if (runner.rate) {
         parts.book.rules.on_permit(*runner.rate, name_of_job(held.id()));
     }
     return {&runner, name_of_job(held.id()), payload.places, stop,

@@ -23,12 +23,6 @@ void turns::on_added(const item_record& job)
 
 void turns::on_claimed(const item_record& job)
 {
-    if (job.order.script != 0) {
-        workflows_.emplace(job.id, &job);
-    }
-    if (job.claims.size() == 1) {
-        newcomers_.push_back(&job);
-    }
     const auto followed = waiting_.find(job.id);
     if (followed != waiting_.end() && !job.order.key.empty()) {
         const std::size_t full_at = keys_[job.order.key].full_at;
@@ -42,50 +36,17 @@ void turns::on_claimed(const item_record& job)
 void turns::forget(const item_record& job)
 {
     waiting_.erase(job.id);
-    resumable_.erase(job.id);
     ready_.erase(job.id);
 }
 
 void turns::check()
 {
-    check_resumptions();
     for (const entry& released : std::exchange(released_, {})) {
         check_overtaking(released);
     }
     for (auto& [name, key] : keys_) {
         if (key.latest_job != nullptr && rules_.is_key_full(key.latest_job->order)) {
             key.full_at = world_.events();
-        }
-    }
-}
-
-bool turns::can_resume(const item_record& job) const
-{
-    return job.has_begun && !job.is_held && !job.may_be_suspect() && job.delay.is_over(world_) &&
-           !flows_.may_await_jobs(job);
-}
-
-/// Jobs to which their keys have given a slot take turns, whether or not they have begun.
-void turns::check_resumptions()
-{
-    for (const item_record* const newcomer : std::exchange(newcomers_, {})) {
-        const job_order& order = newcomer->order;
-        for (const auto& [id, job] : resumable_) {
-            if (can_resume(*job) && job->order.queue == order.queue &&
-                job->order.priority == order.priority &&
-                (job->order.key.empty() ||
-                 (job->order.key == order.key && rules_.has_one_slot(order)))) {
-                const std::string overtaker = name_of_job(newcomer->id);
-                world_.fail(name_of_job(id) + " has begun, but resumes after " + overtaker,
-                            {name_of_job(id), overtaker});
-            }
-        }
-    }
-    std::erase_if(workflows_, [](const auto& numbered) { return numbered.second->has_ended(); });
-    resumable_.clear();
-    for (const auto& [id, job] : workflows_) {
-        if (can_resume(*job)) {
-            resumable_.emplace(id, job);
         }
     }
 }
@@ -99,7 +60,7 @@ void turns::check_overtaking(const entry& released)
         }
         const job_order& other = ready.job->order;
         if (other.queue == order.queue && other.priority == order.priority &&
-            !ready.job->may_have_expired(world_) && !rules_.has_key_had_rate(other)) {
+            !ready.job->may_have_expired(world_)) {
             const std::string overtaker = name_of_job(released.job->id);
             world_.fail(name_of_job(id) + " is overtaken by " + overtaker,
                         {name_of_job(id), overtaker});

@@ -2,7 +2,6 @@
 
 #include "simulation/limits.hpp"
 #include "simulation/records.hpp"
-#include "simulation/workflow_ledger.hpp"
 #include "simulation/world.hpp"
 
 #include <cstddef>
@@ -18,14 +17,9 @@ namespace skein::simulation {
 ///
 /// It follows only the jobs that were due at once, until they are first claimed or changed. Its
 /// times are positions in the history, which also order the events of one tick.
-///
-/// It also checks that a workflow which is due resumes before the jobs that have not begun.
 class turns {
 public:
-    turns(world& surroundings, const limits& rules, const workflow_ledger& flows)
-        : world_(surroundings), rules_(rules), flows_(flows)
-    {
-    }
+    turns(world& surroundings, const limits& rules) : world_(surroundings), rules_(rules) {}
 
     /// Called for a new job, and for one that has come back.
     void on_added(const item_record& job);
@@ -47,15 +41,9 @@ private:
     };
 
     void check_overtaking(const entry& released);
-    void check_resumptions();
-    [[nodiscard]] bool can_resume(const item_record& job) const;
 
     world& world_;
     const limits& rules_;
-    const workflow_ledger& flows_;
-    limits::job_map workflows_;
-    limits::job_map resumable_; ///< those of them that could resume at the end of the last tick
-    job_list newcomers_;        ///< claimed for the first time in this tick
     std::map<std::int64_t, entry> waiting_;
     std::map<std::int64_t, entry> ready_; ///< those of them that have their key to themselves
     std::map<std::string, key_record> keys_;

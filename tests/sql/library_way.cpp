@@ -254,7 +254,7 @@ void add_settings(function_table& table, const skein::database& db)
         return single(sync_wait(db.queue(text(call[0])).replace_settings(settings)));
     };
     table["replace_key_settings"] = [&](json& call) {
-        const skein::key_settings settings{number(call[2]["concurrency"]), rate_of(call[2])};
+        const skein::key_settings settings{number(call[2]["concurrency"])};
         return single(sync_wait(db.queue(text(call[0])).replace_settings(text(call[1]), settings)));
     };
     table["settings"] = [&](json& call) {
@@ -268,7 +268,7 @@ void add_settings(function_table& table, const skein::database& db)
     };
     table["settings_of_key"] = [&](json& call) {
         const auto stored = sync_wait(db.queue(text(call[0])).settings(text(call[1])));
-        return json::array({limit_and_rate(stored.concurrency, stored.rate)});
+        return json::array({json::array({cell(stored.concurrency)})});
     };
 }
 

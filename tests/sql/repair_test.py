@@ -54,7 +54,7 @@ class Repair(Fixture):
         self.assertRegex(self.value("error FROM skein_result(?)", required), "was cancelled")
 
     def test_jobs_that_wait_for_a_reason_are_no_damage(self):
-        self.value("""skein_replace_key_settings('paced', 'k', '{"permits": 1, "per_s": 3600}')""")
+        self.value("""skein_replace_settings('paced', '{"permits": 1, "per_s": 3600}')""")
         self.enqueue("dependent", after=self.enqueue("paced", 3, concurrency_key="k")[:1])
         self.assertTrue(self.value("skein_ack(?, 'w', 1)", *self.claim("paced")))
         self.find_and_repair()

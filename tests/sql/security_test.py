@@ -161,7 +161,8 @@ class DefaultPrivileges(Roles):
         self.assertEqual(self.functions_of("public"), CONSTRUCTORS)
 
     def restore_rc_1(self):
-        dump = (ROOT / "tests/conformance/upgrade/1.0.0-rc.1/postgres.sql").read_text()
+        folder = ROOT / "tests/conformance/upgrade/1.0.0-rc.1"
+        dump = (folder / "postgres.sql").read_text() + (folder / "postgres_preparation.sql").read_text()
         self.admin.execute(f"DROP SCHEMA {SCHEMA}; ALTER ROLE {OWNER} SUPERUSER")
         self.log_in(OWNER).execute(re.sub(r"\bskein_stored\b", SCHEMA, dump))
         self.admin.execute(f"ALTER ROLE {OWNER} NOSUPERUSER; GRANT USAGE ON SCHEMA {SCHEMA} TO PUBLIC")

@@ -274,31 +274,28 @@ TEST_F(PostgresTransfer, KeepsTheRetentionOfAQueueWithoutOtherSettings)
 TEST_F(PostgresTransfer, KeepsSettingsAndReleasedJobs)
 {
     const queue_settings stored{.concurrency = 9, .key_concurrency = 1, .rate = paced(1, 1h, 9)};
-    const key_settings slow{.concurrency = 5, .rate = paced(1, 10h)};
+    const key_settings wide{.concurrency = 2};
     const clock::wall_time due{1'700'000'000s};
     const auto fill = [&](const database& db) {
         const queue jobs = db.queue("q");
         sync_wait(jobs.replace_settings(stored));
-        sync_wait(jobs.replace_settings("slow", slow));
-        for (const char* const key : {"slow", "slow", "a", "a", "a", "a", "a"}) {
+        sync_wait(jobs.replace_settings("wide", wide));
+        for (const char* const key : {"wide", "wide", "a", "a", "a", "a", "a"}) {
             sync_wait(jobs.enqueue("1", {.due = due, .concurrency = {.key = key, .limit = 3}}));
         }
-        sync_wait(jobs.ack_many(sync_wait(jobs.claim_many(9)))); // 1 and 3, which releases 4
+        sync_wait(jobs.ack_many(sync_wait(jobs.claim_many(9)))); // 1 to 3, which releases 4
     };
-    expect_both_ways(fill, [&](const auto& db, auto& time) {
+    expect_both_ways(fill, [&](const auto& db, auto& /*time*/) {
         const queue jobs = db.queue("q");
         EXPECT_EQ(sync_wait(jobs.settings()), stored);
-        EXPECT_EQ(sync_wait(jobs.settings("slow")), slow);
+        EXPECT_EQ(sync_wait(jobs.settings("wide")), wide);
         EXPECT_EQ(sync_wait(jobs.find(4))->run_at, due);
         const std::vector<job> released = sync_wait(jobs.claim_many(9));
-        ASSERT_EQ(released.size(), 1U) << "job 2 still waits for a permit";
+        ASSERT_EQ(released.size(), 1U);
         EXPECT_EQ(released.front().id(), 4);
         sync_wait(jobs.replace_settings({}));
         const std::vector<job> more = sync_wait(jobs.claim_many(9));
         EXPECT_EQ(more.size(), 2U) << "the producer's limit applies again";
-        sync_wait(jobs.cancel_many({.concurrency_key = "a"}));
-        time.advance(10h + 1s);
-        EXPECT_EQ(sync_wait(jobs.claim()).id(), 2);
     });
 }
 

@@ -296,14 +296,14 @@ TEST_P(TransferOfWorkflows, KeepsFailuresResultsLineageAndTheLimitOfAWaitForJobs
     sync_wait(held.release());
     sync_wait(before.results().save(2, "7", 1h));
     sync_wait(sync_wait(before.queue("children").claim()).ack());
-    sync_wait(before.queue("q").enqueue("5", {.concurrency = {.key = "k"}}));
+    sync_wait(before.queue("q").enqueue("5", {.priority = -1, .concurrency = {.key = "k"}}));
 
     const database db = move_everything();
     EXPECT_EQ(sync_wait(db.find_workflow(1)).steps.at(0).error, "run 1");
     workflow_clock_->advance(2h);
     sync_wait(db.queue("children").cancel(3));
     held = sync_wait(db.queue("q").claim());
-    ASSERT_EQ(held.id(), 1) << "it has begun, and so comes first";
+    ASSERT_EQ(held.id(), 1);
     EXPECT_EQ(go_to_wait(db, held).at(0).value().result, "7");
     EXPECT_EQ(runs, 1);
     sync_wait(held.ack());

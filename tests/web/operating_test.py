@@ -156,10 +156,10 @@ class Operator(Dashboard):
         self.do(page, **shown | {name: "" for name in shown if "shown_" + name in shown and name != "when_full"})
         self.assertEqual(self.settings(), {"queue": "q"})
 
-        theirs = self.settings("--concurrency-key=k", "--rate=9/min")
+        theirs = self.settings("--concurrency-key=k", "--concurrency=9")
         self.do(page, **key_form | {"key": "k", "concurrency": 3})
         self.assertEqual(self.settings("--concurrency-key=k"), theirs | {"concurrency": 3})
-        lifted = self.form(page + "&key=k", "configure key") | {"concurrency": "", "rate": ""}
+        lifted = self.form(page + "&key=k", "configure key") | {"concurrency": ""}
         self.assertIn("No key has settings", self.do(page, **lifted))
 
     def test_a_limit_that_drops_jobs_says_how_many_and_asks(self):

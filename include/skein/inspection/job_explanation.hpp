@@ -20,7 +20,7 @@ enum class reason_kind {
     sleeping,       ///< it is suspended in `job::sleep`
     awaits_signal,  ///< it is suspended in `job::wait_for`
     awaits_jobs,    ///< it waits for other jobs, in `job::wait_all` or by `enqueue_options::after`
-    rate_limited,   ///< it needs a permit: of its queue's or its key's rate, or under `throttled`
+    rate_limited,   ///< it needs a permit: of its queue's rate, or under `throttled`
     paused,         ///< its queue is paused
     key_full,       ///< other jobs occupy all places of its concurrency key
     queue_at_limit, ///< its queue runs as many jobs as `queue_settings::concurrency` allows
@@ -49,7 +49,7 @@ struct job_reason {
     /// `reason_kind::awaits_jobs`: the first ten jobs that have not ended. For `reason_kind::dead`:
     /// up to 100 dead letters that the job depends on, in the order in which to redrive them.
     std::vector<std::int64_t> blocking_jobs = {};
-    /// The concurrency key, if its limit or its rate is the reason.
+    /// The concurrency key, if its limit is the reason.
     std::optional<std::string> concurrency_key = {};
     /// For `reason_kind::dead`: whether a job that it requires is gone, so that a redrive would
     /// only make it die again.

@@ -35,15 +35,6 @@ backend::rate_limit_settings checked_algorithm(const Algorithm& options)
     return settings;
 }
 
-template <class Settings>
-void require_limit_and_rate(const Settings& settings)
-{
-    require_positive("concurrency", settings.concurrency.value_or(1));
-    if (settings.rate) {
-        checked_algorithm(*settings.rate);
-    }
-}
-
 } // namespace
 
 backend::rate_limit_settings checked_rate_limit(std::string_view name,
@@ -57,7 +48,10 @@ backend::rate_limit_settings checked_rate_limit(std::string_view name,
 
 void require_settings(const queue_settings& settings)
 {
-    require_limit_and_rate(settings);
+    require_positive("concurrency", settings.concurrency.value_or(1));
+    if (settings.rate) {
+        checked_algorithm(*settings.rate);
+    }
     require_positive("key_concurrency", settings.key_concurrency.value_or(1));
     require_positive("max_jobs", settings.max_jobs.value_or(1));
     require_positive("max_bytes", settings.max_bytes.value_or(1));
@@ -73,7 +67,7 @@ void require_settings(const queue_settings& settings)
 
 void require_settings(const key_settings& settings)
 {
-    require_limit_and_rate(settings);
+    require_positive("concurrency", settings.concurrency.value_or(1));
 }
 
 } // namespace skein::arguments

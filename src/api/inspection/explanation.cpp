@@ -35,16 +35,9 @@ struct job_surroundings {
     core::job_standing standing;
     std::vector<job_info> key_holders;
     queue_settings settings;
-    std::optional<paced> key_rate;
     std::size_t running_jobs = 0;
     workflow_info workflow;
 };
-
-/// A job that has begun does not expire, and needs no permit.
-bool has_begun(const workflow_info& workflow)
-{
-    return !workflow.steps.empty();
-}
 
 std::string excerpt_of(const std::string& error)
 {
@@ -146,7 +139,7 @@ std::optional<job_reason> reason_for_state(const job_info& job, const workflow_i
     }
     // An expiry time from a clock that was not set yet does not count.
     const bool has_expired =
-        !has_begun(workflow) && job.expires_at && *job.expires_at <= now &&
+        workflow.steps.empty() && job.expires_at && *job.expires_at <= now &&
         !core::is_untrue_time(runtime::to_seconds(*job.expires_at), runtime::to_seconds(now));
     if (has_expired || job.attempts >= job.max_attempts) {
         return job_reason{reason_kind::expired,
@@ -217,20 +210,8 @@ std::string describe_key_holder(const job_info& holder, const job_surroundings& 
     return name + " on " + in_quotes(*holder.worker) + " (" + state + ')';
 }
 
-job_reason reason_for_key_rate(const std::string& key, const paced& rate)
-{
-    return {reason_kind::rate_limited,
-            "its concurrency key " + in_quotes(key) + " has a rate of " + text::rate_in_words(rate),
-            "wait, or configure a higher rate for the key",
-            {},
-            key};
-}
-
 job_reason reason_for_key(const std::string& key, const job_surroundings& facts)
 {
-    if (facts.key_rate && std::ssize(facts.key_holders) < facts.standing.key_slots) {
-        return reason_for_key_rate(key, *facts.key_rate);
-    }
     job_reason reason{
         reason_kind::key_full,
         "its concurrency key " + in_quotes(key) + " is full, with a limit of " +
@@ -264,10 +245,6 @@ void add_queue_settings(const job_info& job, const job_surroundings& facts,
         reasons.push_back({reason_kind::rate_limited,
                            queue + " has a rate of " + text::rate_in_words(*facts.settings.rate),
                            "wait, or configure a higher rate"});
-    }
-    // On SQLite, only the next claim finds that the key has no permit.
-    if (facts.key_rate && facts.standing.concurrency_key) {
-        reasons.push_back(reason_for_key_rate(*facts.standing.concurrency_key, *facts.key_rate));
     }
 }
 
@@ -415,9 +392,6 @@ asio::awaitable<job_surroundings> read_surroundings(std::shared_ptr<const backen
     facts.standing = co_await runtime::await_request(driver->engine(), standing);
     if (facts.standing.concurrency_key) {
         facts.key_holders = co_await read_key_holders(queue, facts.standing);
-        const auto find_own = queue->find_key_settings(*facts.standing.concurrency_key);
-        const key_settings own = co_await runtime::await_request(driver->engine(), find_own);
-        facts.key_rate = own.rate;
     }
     const auto find_settings = queue->find_settings();
     facts.settings = co_await runtime::await_request(driver->engine(), find_settings);
@@ -458,10 +432,6 @@ asio::awaitable<job_explanation> explain(std::shared_ptr<const backend::driver> 
     }
     job_surroundings facts = co_await read_surroundings(driver, &job);
     facts.now = now;
-    if (has_begun(workflow)) {
-        facts.settings.rate.reset();
-        facts.key_rate.reset();
-    }
     facts.workflow = std::move(workflow);
     facts.workers = workers;
     facts.capacity = text::queue_capacity(workers, job.queue);

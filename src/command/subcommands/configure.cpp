@@ -139,13 +139,10 @@ CLI::Option& add_setting(CLI::App& command, const std::string& name, const std::
     return add_parsed(command, name, type + "|none", read, description);
 }
 
-/// Applies the options that queues and keys have in common. The burst is a setting of its own
-/// here, so a new rate keeps it.
-template <class Settings>
-void apply_limit_and_rate(const configure_arguments& args, Settings& settings)
+/// The burst is a setting of its own here, so a new rate keeps it.
+void apply_rate(const configure_arguments& args, queue_settings& settings)
 {
     const std::int64_t old_burst = settings.rate ? settings.rate->burst : 1;
-    args.concurrency.apply_to(settings.concurrency);
     args.rate.apply_to(settings.rate);
     if (settings.rate) {
         settings.rate->burst = args.burst.value_or(old_burst);
@@ -245,16 +242,15 @@ void print_settings(const output& out, const std::string& queue, const queue_set
 void print_keys(const output& out, const std::string& queue,
                 const std::vector<configured_key>& keys)
 {
-    table rows({{"KEY"}, {"CONCURRENCY", true}, {"RATE"}});
+    table rows({{"KEY"}, {"CONCURRENCY", true}});
     for (const auto& [key, settings] : keys) {
         if (out.is_json()) {
             out.print(json_object()
                           .add("queue", queue)
                           .add("concurrency_key", key)
-                          .add("concurrency", settings.concurrency)
-                          .add("rate", rate_object(settings.rate)));
+                          .add("concurrency", settings.concurrency));
         } else {
-            rows.add({key, setting_text(settings.concurrency), setting_text(settings.rate)});
+            rows.add({key, setting_text(settings.concurrency)});
         }
     }
     if (!rows.empty()) {
@@ -280,7 +276,7 @@ asio::awaitable<void> configure_key(output out, skein::queue queue, configure_ar
     const std::string key = args.key.value_or("");
     key_settings settings = co_await queue.settings(key);
     if (args.has_changes()) {
-        apply_limit_and_rate(args, settings);
+        args.concurrency.apply_to(settings.concurrency);
         co_await queue.replace_settings(key, settings);
     }
     print_keys(out, args.queue, {configured_key{key, settings}});
@@ -293,7 +289,8 @@ asio::awaitable<queue_settings> change_settings(skein::queue queue, configure_ar
     queue_excess accepted{};
     while (true) {
         queue_settings settings = co_await queue.settings();
-        apply_limit_and_rate(args, settings);
+        args.concurrency.apply_to(settings.concurrency);
+        apply_rate(args, settings);
         args.key_concurrency.apply_to(settings.key_concurrency);
         apply_capacity(args, settings);
         args.keep_finished.apply_to(settings.keep_finished);
@@ -380,11 +377,13 @@ void add_configure(const command_group& program)
                 "How many jobs run at once for each key that has no limit of its own")
         .excludes(key);
     add_setting(command, "--rate", "RATE", args->rate, parse_rate,
-                "How many jobs are claimed in a period: 100/s, 5/2min");
+                "How many jobs are claimed in a period: 100/s, 5/2min")
+        .excludes(key);
     command
         .add_option("--burst", args->burst,
                     "How many permits of the rate can be saved up (default: 1)")
-        ->type_name("COUNT");
+        ->type_name("COUNT")
+        ->excludes(key);
     add_capacity_options(command, *args, key);
     add_setting(command, "--keep-finished", "DURATION", args->keep_finished, parse_retention,
                 "How long finished jobs stay listed: 1h, 7d")

@@ -6,6 +6,7 @@
 #include "extension/functions/functions.hpp"
 #include "extension/host.hpp"
 #include "extension/interface/arguments.hpp"
+#include "sqlite/sql/queue/settings.hpp"
 #include "sqlite/store/locks.hpp"
 #include "sqlite/store/queue/capacity.hpp"
 #include "sqlite/store/queue/settings.hpp"
@@ -131,7 +132,7 @@ constexpr std::array queue_setting_names{"concurrency",    "permits",         "p
                                          "burst",          "key_concurrency", "max_jobs",
                                          "max_bytes",      "when_full",       "max_dead_letters",
                                          "keep_finished_s"};
-constexpr std::array key_setting_names{"concurrency", "permits", "per_s", "burst"};
+constexpr std::array key_setting_names{"concurrency"};
 
 void replace_settings(function_call& call)
 {
@@ -157,14 +158,11 @@ void replace_key_settings(function_call& call)
 {
     const std::string_view queue = checked_name("queue", call.text(0));
     const std::string_view key = checked_name("key", call.text(1));
-    const store::stored_settings settings = settings_of({call, 2, key_setting_names});
-    call.result(call.host().atomically_anywhere([&] {
-        return store::set_key_settings(call.host().tables(), queue, key, settings,
-                                       call.exact_now());
-    }));
+    const auto limit = json_options(call, 2, key_setting_names).number_or_null("concurrency", 1);
+    call.result(call.host().atomically_anywhere(
+        [&] { return store::set_key_limit(call.host().tables(), queue, key, limit); }));
 }
 
-/// The columns that a queue and a key have in common.
 std::vector<column_value> limit_and_rate(const store::stored_settings& settings)
 {
     if (!settings.rate) {
@@ -193,7 +191,8 @@ result_rows read_key_settings(function_call& call)
 {
     const std::string_view queue = checked_name("queue", call.text(0));
     const std::string_view key = checked_name("key", call.text(1));
-    return {limit_and_rate(store::find_key_settings(call.host().tables_to_read(), queue, key))};
+    return {{nullable(sqlite::sql::queue::settings::find_key_limit(call.host().tables_to_read(),
+                                                                   {.queue = queue, .key = key}))}};
 }
 
 } // namespace

@@ -16,7 +16,6 @@
 #include "postgres/sql/functions/logs/events.hpp"
 #include "postgres/sql/functions/logs/notifications.hpp"
 #include "postgres/sql/functions/queues/admission.hpp"
-#include "postgres/sql/functions/queues/begun_jobs.hpp"
 #include "postgres/sql/functions/queues/capacity.hpp"
 #include "postgres/sql/functions/queues/claim.hpp"
 #include "postgres/sql/functions/queues/control.hpp"
@@ -133,7 +132,6 @@ const shared_module& queue_schema()
          // A function in the language SQL must come after those that it calls.
          .functions = {functions::newest_rows::statements,
                        functions::admission::statements,
-                       functions::begun_jobs::statements,
                        functions::capacity::statements,
                        functions::claim::statements,
                        functions::control::statements,

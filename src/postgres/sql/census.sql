@@ -50,10 +50,9 @@ WITH RECURSIVE levels (level) AS (
     FROM levels WHERE level IS NOT NULL
 )
 SELECT min((SELECT j.run_at FROM {{pending_jobs}}
-    AND _skein_ready_position(j) BETWEEN ARRAY[level, start] AND ARRAY[level, NULL]
+    AND _skein_ready_position(j) BETWEEN ARRAY[level] AND ARRAY[level, NULL]
     ORDER BY _skein_ready_position(j) LIMIT 1))
-FROM (SELECT level FROM levels LIMIT :priorities) AS lowest,
-    (VALUES (_skein_min_bigint()), (0)) AS with_and_without_begun_jobs (start)
+FROM (SELECT level FROM levels LIMIT :priorities) AS lowest
 
 -- name: count_jobs(names: text[], parts: text[], now: int, exact_now: int, limit: int,
 --     priorities: int) -> many (count: int, skipped: int, earliest: int?, due_at: int?)

@@ -20,3 +20,11 @@ WHERE m.group_id = main.harel_transport_groups.group_id ORDER BY seq LIMIT 1;
 -- text: no_sequences
 -- Stands in for SQLite's table `sqlite_sequence`.
 SELECT NULL AS name, NULL AS seq WHERE 0;
+
+-- text: advise_on_rc_1_settings
+-- Says what to do about a setting of 1.0.0-rc.1 that no longer exists.
+SELECT printf('keys no longer have stored rates; pace their jobs with skein::throttled, and first'
+    || ' run `skein configure %s --concurrency-key %s --rate none` with skein 1.0.0-rc.1, and'
+    || ' likewise for any other such key', quote(queue), quote(key))
+FROM _skein_key_settings WHERE permits IS NOT NULL
+LIMIT 1;

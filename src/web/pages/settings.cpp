@@ -143,12 +143,11 @@ queue_settings with_edits(queue_settings settings, const form& fields)
 
 key_settings with_edits(key_settings settings, const form& fields)
 {
-    expect_fields(fields, {"key", "concurrency", "rate", "burst"});
+    expect_fields(fields, {"key", "concurrency"});
     if (fields.values("key").empty()) {
         throw error(errc::invalid_argument, "key: it is missing");
     }
     edit_limit(fields, "concurrency", settings.concurrency);
-    edit_rate(fields, settings.rate);
     return settings;
 }
 
@@ -186,13 +185,12 @@ markup key_table(const page_context& ctx, const list_page<configured_key>& keys)
     markup rows;
     for (const auto& [key, settings] : keys) {
         const form change{{"name", query["name"]}, {"after", query["after"]}, {"key", key}};
-        rows += html(R"(<tr><th scope="row">{}</th><td class="n">{}</td><td>{}</td>)"
+        rows += html(R"(<tr><th scope="row">{}</th><td class="n">{}</td>)"
                      R"(<td class="do">{}</td></tr>)",
-                     preview(key), setting_text(settings.concurrency), setting_text(settings.rate),
+                     preview(key), setting_text(settings.concurrency),
                      ctx.may_change() ? link(url("settings", change), "Change") : markup());
     }
-    markup content =
-        table("Keys", {{"Key"}, {"Concurrency", "n"}, {"Rate"}, {"Change", "do"}}, rows);
+    markup content = table("Keys", {{"Key"}, {"Concurrency", "n"}, {"Change", "do"}}, rows);
     if (keys.next) {
         content += html(R"(<p class="pages">{}</p>)",
                         link(url("settings", query.with("after", *keys.next)), "Next page"));
@@ -212,7 +210,6 @@ markup key_form(const page_context& ctx, const std::optional<configured_key>& ch
                       preview(chosen->key), text::percent_encoded(chosen->key))
                : html(R"(<label>Key <input name="key" required></label>)");
     fields += limit_field("concurrency", "Concurrency", settings.concurrency);
-    fields += rate_fields(settings.rate);
     return settings_form(ctx, fields, button("do", "configure key", "Save the key"));
 }
 

@@ -127,15 +127,15 @@ TEST_F(ExplainJob, NamesTheRateLimit)
 TEST_F(ExplainJob, NamesTheStoredSettingsThatDelayIt)
 {
     db_.run(queue_.replace_settings({.concurrency = 1, .key_concurrency = 2}));
-    db_.run(queue_.replace_settings("slow", {.rate = paced(1, 1h)}));
+    db_.run(queue_.replace_settings("slow", {.concurrency = 1}));
     for (const char* const key : {"slow", "slow", "other", "other", "other"}) {
         enqueue("1", {.concurrency = {.key = key}});
     }
     job first = claim();
     EXPECT_EQ(kinds(3), "no_worker queue_at_limit queued");
     EXPECT_THAT(reasons(5).at(0).what, HasSubstr("\"other\" is full, with a limit of 2"));
-    EXPECT_EQ(kinds(2), "rate_limited no_worker");
-    EXPECT_EQ(reasons(2).at(0).what, "its concurrency key \"slow\" has a rate of 1 in 3600 s");
+    EXPECT_EQ(kinds(2), "key_full no_worker");
+    EXPECT_THAT(reasons(2).at(0).what, HasSubstr("\"slow\" is full, with a limit of 1"));
     db_.run(first.ack());
     EXPECT_EQ(kinds(3), "no_worker queued");
     db_.run(queue_.replace_settings({.rate = paced(1, 1h)}));

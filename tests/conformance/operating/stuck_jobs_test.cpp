@@ -199,23 +199,21 @@ std::vector<reason_kind> reasons_except_disk_full()
 INSTANTIATE_TEST_SUITE_P(Each, StuckReason, ::testing::ValuesIn(reasons_except_disk_full()),
                          [](const auto& row) { return to_string(row.param); });
 
-TEST_F(StuckJob, IsFoundWithoutAWorkerAmongOtherKeysAndSuspendedJobs)
+TEST_F(StuckJob, IsFoundAmongOtherKeysAndSuspendedJobs)
 {
-    conformance::let_worker_come_and_go(db_, queue_);
     const job_ids later{enqueue_other({.due = 1000h})};
     for (int count = 0; count != 20; ++count) {
         enqueue("0", {.after = later});
     }
+    std::vector<job> running;
     for (const char* const key : {"m", "a", "z"}) {
         db_.advance(1min);
-        db_.run(queue_.replace_settings(key, {.rate = paced(1, 1h)}));
         enqueue_two({.concurrency = {.key = key}});
-        serve();
+        running.push_back(claim({.visibility = 1h}));
     }
     EXPECT_EQ(warnings_after(7min), "");
     EXPECT_THAT(warnings_after(10min),
-                ContainsRegex("no_worker.*19 min\n"
-                              "limited_backlog.*19 min behind the concurrency key \"m\""));
+                ContainsRegex("limited_backlog.*19 min behind the concurrency key \"m\""));
 }
 
 TEST_F(StuckJob, ExcludesTimedWaitsAndTheirDependents)

@@ -53,7 +53,7 @@ TEST_F(StoredSettings, AreEmptyAtFirstAndReadingThemCreatesNoTables)
 TEST_F(StoredSettings, AreSetReadAndLiftedForAllProcesses)
 {
     const queue_settings all{.concurrency = 8, .key_concurrency = 2, .rate = paced(3, 250ms, 5)};
-    const key_settings own{.rate = paced(1, 1h)};
+    const key_settings own{.concurrency = 3};
     EXPECT_TRUE(replace_settings(all));
     EXPECT_FALSE(replace_settings(all));
     EXPECT_TRUE(replace_settings("a", own));
@@ -97,8 +97,8 @@ TEST_F(StoredSettings, MustBePositive)
     expect_refused("key_concurrency", [&] { replace_settings({.key_concurrency = -1}); });
     expect_refused("permits", [&] { replace_settings({.rate = paced(0, 1s)}); });
     expect_refused("concurrency", [&] { replace_settings("a", {.concurrency = 0}); });
-    expect_refused("per", [&] { replace_settings("a", {.rate = paced(1, 0s)}); });
-    expect_refused("burst", [&] { replace_settings("a", {.rate = paced(1, 1s, 0)}); });
+    expect_refused("per", [&] { replace_settings({.rate = paced(1, 0s)}); });
+    expect_refused("burst", [&] { replace_settings({.rate = paced(1, 1s, 0)}); });
     expect_refused("key", [&] { replace_settings(long_key, {.concurrency = 1}); });
     expect_refused("limit", [&] { return queue_.configured_keys({.limit = 0}); });
 }
@@ -349,70 +349,17 @@ TEST_F(QueueRate, KeepsItsBucketUnlessItChanges)
     EXPECT_TRUE(waiting.is_done());
 }
 
-class KeyRate : public settings_fixture {};
-
-TEST_F(KeyRate, HoldsOnlyTheJobsOfItsKey)
-{
-    replace_settings("a", {.concurrency = 9, .rate = paced(1, 10s, 2)});
-    add("a", 5);
-    add("b", 1);
-    add_plain(1);
-    EXPECT_EQ(take_all(), 4U);
-    EXPECT_EQ(counts().held, 3U);
-    db_.advance(9s);
-    EXPECT_EQ(take(), "");
-    db_.advance(1s);
-    EXPECT_EQ(served(), "a3");
-}
-
-TEST_F(KeyRate, WakesAWaitingClaimWithTheNextPermit)
-{
-    replace_settings("a", {.rate = paced(1, 250ms)});
-    add("a", 2);
-    EXPECT_EQ(served(), "a1");
-    auto waiting = db_.launch(queue_.claim());
-    db_.advance(240ms);
-    EXPECT_FALSE(waiting.is_done());
-    db_.advance(20ms);
-    EXPECT_TRUE(waiting.is_done());
-}
-
-TEST_F(KeyRate, GoesOnAfterTheClockIsSetBack)
+TEST_F(QueueRate, GoesOnAfterTheClockIsSetBack)
 {
     const clock::wall_time true_time = db_.now();
     db_.clock().set_wall(true_time + std::chrono::years{1});
-    replace_settings("a", {.rate = paced(1, 10s)});
+    replace_settings({.rate = paced(1, 10s)});
     add("a", 3);
     EXPECT_EQ(served(), "a1");
     db_.clock().set_wall(true_time);
     EXPECT_EQ(served(), "");
     db_.advance(10s);
     EXPECT_EQ(served(), "a2");
-}
-
-TEST_F(KeyRate, BooksNoPermitsForABacklogThatIsCancelled)
-{
-    replace_settings("a", {.rate = paced(1, 10s)});
-    add("a", 100);
-    EXPECT_EQ(served(), "a1");
-    EXPECT_EQ(db_.run(queue_.cancel_many({.concurrency_key = "a"})), 99U);
-    add("a", 1);
-    EXPECT_EQ(served(), "") << "the key has had no jobs, but its bucket is still empty";
-    db_.advance(10s);
-    EXPECT_EQ(served(), "a101");
-}
-
-TEST_F(KeyRate, KeepsItsBucketUnlessItChanges)
-{
-    add("a", 5, 9);
-    replace_settings("a", {.rate = paced(1, 1h)});
-    EXPECT_EQ(served(), "a1");
-    replace_settings("a", {.concurrency = 5, .rate = paced(1, 1h)});
-    EXPECT_EQ(served(), "");
-    replace_settings("a", {.rate = paced(1, 1h, 2)});
-    EXPECT_EQ(served(), "a2 a3");
-    replace_settings("a", {});
-    EXPECT_EQ(served(), "a4 a5");
 }
 
 } // namespace

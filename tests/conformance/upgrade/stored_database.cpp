@@ -20,15 +20,19 @@ namespace skein::conformance {
 
 namespace {
 
-std::string read_dump(std::string_view release, const char* name)
+/// The dump of an engine, followed by what a user must do before the upgrade.
+std::string read_dump(std::string_view release, const std::string& engine)
 {
-    const auto path = std::filesystem::path(support::paths::stored_databases) / release / name;
-    const std::ifstream file(path);
-    if (!file) {
-        throw std::runtime_error(path.string() + " cannot be read");
-    }
     std::ostringstream dump;
-    dump << file.rdbuf();
+    for (const char* const ending : {".sql", "_preparation.sql"}) {
+        const auto path =
+            std::filesystem::path(support::paths::stored_databases) / release / (engine + ending);
+        const std::ifstream file(path);
+        if (!file) {
+            throw std::runtime_error(path.string() + " cannot be read");
+        }
+        dump << file.rdbuf();
+    }
     return dump.str();
 }
 
@@ -64,7 +68,7 @@ class stored_file final : public stored_database {
 public:
     [[nodiscard]] support::test_storage storage() const override { return storage_; }
 
-    void restore(std::string_view release) override { sql(read_dump(release, "sqlite.sql")); }
+    void restore(std::string_view release) override { sql(read_dump(release, "sqlite")); }
 
     void change(const std::string& statements) override { sql(statements); }
 
@@ -141,7 +145,7 @@ public:
     void restore(std::string_view release) override
     {
         // The names of some functions begin with the name of the dump's schema.
-        sql(replaced_in(replaced_in(read_dump(release, "postgres.sql"), "skein_stored", name_),
+        sql(replaced_in(replaced_in(read_dump(release, "postgres"), "skein_stored", name_),
                         name_ + "_", "skein_stored_"));
     }
 

@@ -88,6 +88,33 @@ TEST(DatabaseBeforeRc1, IsRefusedWithoutAChange)
     EXPECT_EQ(stored->rows(), rows);
 }
 
+/// Expects that a database of 1.0.0-rc.1 with this change of a table is refused and stays as it is.
+void expect_refused_settings(const std::string& change, const char* advice)
+{
+    const std::unique_ptr<stored_database> stored = make_empty_database();
+    stored->restore("1.0.0-rc.1");
+    stored->change((support::tested_engine() == engine_kind::sqlite ? "UPDATE _" : "UPDATE ") +
+                   change);
+    const std::vector<std::string> schema = stored->schema();
+    const std::vector<std::string> rows = stored->rows();
+    support::manual_database db(stored->storage(), support::manual_database::quick());
+    const queue jobs = db.database().queue("waiting");
+    const transport messages = db.database().transport();
+
+    support::expect_refused(errc::storage_failure, advice, [&] { db.run(jobs.enqueue("1")); });
+    support::expect_refused(errc::storage_failure, advice, [&] { db.run(jobs.claim()); });
+    support::expect_refused(errc::storage_failure, advice,
+                            [&] { db.run(messages.publish("g", "1")); });
+    EXPECT_EQ(stored->schema(), schema);
+    EXPECT_EQ(stored->rows(), rows);
+}
+
+TEST(DatabaseOfRc1, IsRefusedWithoutAChangeIfAKeyHasARate)
+{
+    expect_refused_settings("skein_key_settings SET permits = 9, per = 1000000, burst = 1",
+                            "`skein configure 'configured' --concurrency-key 'k' --rate none`");
+}
+
 asio::awaitable<void> do_nothing(job& /*held*/)
 {
     co_return;

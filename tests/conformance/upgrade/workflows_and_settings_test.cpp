@@ -43,11 +43,9 @@ TEST_P(StoredWorkflowsAndSettings, SuspendedJobsContinueAfterTheirStoredSteps)
 TEST_P(StoredWorkflowsAndSettings, SuspendedJobsHaveBegunAndKnowTheirChildren)
 {
     const queue orders = database_.queue("orders");
-    db_.run(orders.replace_settings({.rate = paced(1, 24h)}));
     db_.run(orders.enqueue("1"));
-    db_.run(orders.enqueue("2"));
     db_.advance(1h);
-    EXPECT_THAT(serve("orders"), ElementsAre(R"("sleep")", "1"));
+    EXPECT_THAT(serve("orders"), ElementsAre("1", R"("sleep")"));
 
     const std::int64_t child = db_.run(database_.queue("parts").list()).at(0).id;
     const std::int64_t parent = db_.run(database_.find_workflow(child)).parent.value();

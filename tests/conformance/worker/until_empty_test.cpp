@@ -35,19 +35,15 @@ protected:
     }
 };
 
-TEST_F(UntilEmpty, WaitsForThePermitsOfTheQueueOrAKey)
+TEST_F(UntilEmpty, WaitsForThePermitsOfTheQueue)
 {
-    for (const bool is_of_key : {false, true}) {
-        db_.run(queue_.replace_settings({}));
-        db_.run(is_of_key ? queue_.replace_settings("k", {.rate = paced(1, 10s)})
-                          : queue_.replace_settings({.rate = paced(1, 10s)}));
-        add_two_jobs();
-        auto work = start_work();
-        db_.advance(5s);
-        EXPECT_FALSE(work.is_done());
-        db_.advance(5s);
-        expect_end(work, 2);
-    }
+    db_.run(queue_.replace_settings({.rate = paced(1, 10s)}));
+    add_two_jobs();
+    auto work = start_work();
+    db_.advance(5s);
+    EXPECT_FALSE(work.is_done());
+    db_.advance(5s);
+    expect_end(work, 2);
 }
 
 TEST_F(UntilEmpty, WaitsForThePermitOfAJobWhoseLeaseHasLapsed)

@@ -1,8 +1,10 @@
-// A job with a stored step has begun: what decides whether work may start no longer applies to it.
+// A job with a stored step has begun: it no longer expires and is not dropped, but has no other
+// privilege.
 
 #include "conformance/workflow/workflow_fixture.hpp"
 
 #include <skein/scheduler.hpp>
+#include <skein/throttled.hpp>
 
 #include <array>
 #include <string>
@@ -13,7 +15,6 @@ namespace {
 using namespace std::chrono_literals;
 using namespace skein;
 using ::testing::ElementsAre;
-using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
 class BegunJob : public conformance::workflow_fixture {
@@ -100,60 +101,48 @@ protected:
         }
     }
 
-    /// The rate must allow one job an hour.
-    void expect_resume_without_permit()
-    {
-        const std::int64_t id = interrupt({.concurrency = {.key = "tenant", .limit = 2}});
-        const std::int64_t urgent =
-            enqueue("2", {.priority = 5, .concurrency = {.key = "tenant", .limit = 2}});
-        auto waiting = db_.launch(queue_.claim());
-        EXPECT_FALSE(waiting.is_done());
-        resume();
-        db_.settle();
-        ASSERT_TRUE(waiting.is_done());
-        taken_.push_back(waiting.result());
-        EXPECT_EQ(taken_.back().id(), id);
-        finish_taken();
-        EXPECT_THAT(take(), IsEmpty());
-        db_.advance(1h - 10s);
-        EXPECT_THAT(take(), ElementsAre(urgent));
-    }
-
     std::int64_t id_ = 0;
 };
 
-TEST_P(InterruptedJob, DoesNotExpireAndGoesFirstInItsPriority)
+TEST_P(InterruptedJob, DoesNotExpireAndResumesInTheOrdinaryOrder)
 {
     const std::int64_t id = interrupt({.expires_in = 5s});
     const std::int64_t fresh = enqueue("2", {.due = db_.now() - 1h});
     const std::int64_t urgent = enqueue("3", {.priority = 1});
     resume();
-    EXPECT_THAT(take(), ElementsAre(urgent, id, fresh));
+    const std::int64_t later = enqueue();
+    EXPECT_THAT(take(), ElementsAre(urgent, fresh, id, later));
 }
 
-TEST_P(InterruptedJob, GetsTheNextSlotOfItsKeyAndTakesItsTurn)
+TEST_P(InterruptedJob, WaitsForOlderJobsOfItsKeyAndTakesItsTurn)
 {
     const std::int64_t id = interrupt({.concurrency = tenant});
     const std::int64_t running = enqueue("2", {.concurrency = tenant});
     EXPECT_THAT(take(), ElementsAre(running));
-    enqueue("3", {.due = db_.now() - 1h, .concurrency = tenant});
+    const std::int64_t older = enqueue("3", {.due = db_.now() - 1h, .concurrency = tenant});
     resume();
     EXPECT_THAT(take(), IsEmpty());
+    finish_taken();
+    EXPECT_THAT(take(), ElementsAre(older));
     const std::int64_t keyless = enqueue();
     finish_taken();
     EXPECT_THAT(take(), ElementsAre(keyless, id));
 }
 
-TEST_P(InterruptedJob, NeedsNoPermitOfItsQueue)
+TEST_P(InterruptedJob, TakesAPermitOfItsQueue)
 {
     db_.run(queue_.replace_settings({.rate = paced(1, 1h)}));
-    expect_resume_without_permit();
-}
-
-TEST_P(InterruptedJob, NeedsNoPermitOfItsKey)
-{
-    db_.run(queue_.replace_settings("tenant", {.concurrency = 1, .rate = paced(1, 1h)}));
-    expect_resume_without_permit();
+    const std::int64_t id = interrupt();
+    auto waiting = db_.launch(queue_.claim());
+    resume();
+    db_.advance(1h - 11s);
+    EXPECT_FALSE(waiting.is_done());
+    db_.advance(1s);
+    ASSERT_TRUE(waiting.is_done());
+    taken_.push_back(waiting.result());
+    EXPECT_EQ(taken_.back().id(), id);
+    enqueue();
+    EXPECT_THAT(take(), IsEmpty());
 }
 
 TEST_P(InterruptedJob, AbsorbsNoRequestAndIsNotDropped)
@@ -241,66 +230,57 @@ TEST_F(BegunJob, OutranksEveryNewJobUnderACapacityThatComesLater)
     EXPECT_TRUE(is_live(id));
 }
 
-TEST_F(BegunJob, SharesAClaimWithTheJobsThatHavePermits)
+TEST_F(BegunJob, TakesAPermitOfThrottledWhenItResumes)
 {
-    const std::int64_t first = put_to_sleep(begin({.priority = 2}));
-    const std::int64_t last = put_to_sleep(begin());
-    db_.run(queue_.replace_settings({.rate = paced(1, 1h)}));
-    const std::int64_t fresh = enqueue("2", {.priority = 1});
-    enqueue("3", {.priority = 1});
-    db_.advance(10s);
-    EXPECT_THAT(take(), ElementsAre(first, fresh, last));
+    std::size_t calls = 0;
+    const auto wait_and_call = [&calls](job& held) -> asio::awaitable<void> {
+        auto wait = held.wait_for("go", forever);
+        co_await std::move(wait);
+        ++calls;
+    };
+    const auto handler = throttled(db_.database().rate_limit("api", paced(1, 1s)), wait_and_call);
+    db_.run(queue_.enqueue_many(std::vector<std::string>(60, "1")));
+    auto worker = db_.launch(skein::run(queue_, handler, {.concurrency = 10}));
+    db_.pass(70s, 1s);
+    EXPECT_EQ(db_.run(queue_.counts()).suspended, 60U);
+    EXPECT_TRUE(signal("go"));
+    db_.pass(10s, 1s);
+    EXPECT_THAT(calls, ::testing::AllOf(::testing::Gt(0U), ::testing::Le(11U)));
+    db_.pass(2min, 1s);
+    EXPECT_EQ(calls, 60U);
+    worker.cancel();
+    db_.settle();
 }
 
-TEST_F(BegunJob, TakesTurnsWithOtherKeysWithOrWithoutPermits)
+TEST_F(BegunJob, ThatPollsStarvesNoNewJob)
 {
-    job_ids big;
-    while (big.size() != 4) {
-        big.push_back(put_to_sleep(begin({.concurrency = tenant})));
+    for (int count = 0; count != 60; ++count) {
+        put_to_sleep(begin(), 1s);
     }
-    const std::int64_t small_begun = put_to_sleep(begin({.concurrency = {.key = "small"}}));
-    const std::int64_t small_fresh = enqueue("2", {.concurrency = {.key = "other"}});
-    enqueue("3", {.concurrency = {.key = "other"}});
-    db_.run(queue_.replace_settings({.rate = paced(1, 1h)}));
-    db_.advance(10s);
-    for (const std::int64_t id : {big[0], small_begun, small_fresh, big[1], big[2], big[3]}) {
-        EXPECT_THAT(take(1), ElementsAre(id));
-        finish_taken();
+    db_.advance(1s);
+    const std::int64_t awaited = enqueue("2");
+    for (int round = 0; round != 6; ++round) {
+        for (job& held : db_.run(queue_.claim_many(10))) {
+            EXPECT_TRUE(db_.run(held.snooze(1s)));
+        }
+        db_.advance(1s);
     }
-    EXPECT_THAT(take(), IsEmpty());
+    EXPECT_THAT(take(1), ElementsAre(awaited));
 }
 
 // There are enough jobs to raise the low watermark of the key on a server.
-TEST_F(BegunJob, LeavesItsKeyToAnOlderNewJobAfterManyHaveResumed)
+TEST_F(BegunJob, IsTakenOverAfterALapseThoughItsLifetimeIsOver)
 {
-    job_ids ids;
-    while (ids.size() != 80) {
-        ids.push_back(put_to_sleep(begin({.concurrency = tenant})));
-    }
-    ids.push_back(enqueue("2", {.concurrency = tenant}));
-    db_.advance(10s);
-    for (const std::int64_t id : ids) {
-        ASSERT_THAT(take(), ElementsAre(id));
-        finish_taken();
-    }
-}
-
-TEST_F(BegunJob, IsTakenOverWithoutAPermitAfterALapse)
-{
-    db_.run(queue_.replace_settings({.rate = paced(1, 24h)}));
-    db_.run(queue_.replace_settings("tenant", {.rate = paced(1, 24h)}));
     const job lost = begin({.expires_in = 5s, .concurrency = tenant});
-    enqueue("2", {.due = db_.now() - 1h, .concurrency = tenant});
     db_.advance(1h);
     EXPECT_THAT(take(), ElementsAre(lost.id()));
 }
 
 TEST_F(BegunJob, ObeysPausesAndTheConcurrencyOfItsQueue)
 {
-    db_.run(queue_.replace_settings({.concurrency = 1, .rate = paced(1, 1h, 2)}));
+    db_.run(queue_.replace_settings({.concurrency = 1}));
     const std::int64_t first = put_to_sleep(begin());
     const std::int64_t second = put_to_sleep(begin());
-    enqueue();
     EXPECT_EQ(db_.run(queue_.next_due()), db_.now() + 10s);
     db_.run(queue_.pause());
     db_.advance(10s);
@@ -310,19 +290,6 @@ TEST_F(BegunJob, ObeysPausesAndTheConcurrencyOfItsQueue)
     EXPECT_THAT(take(), IsEmpty());
     finish_taken();
     EXPECT_THAT(take(), ElementsAre(second));
-}
-
-TEST_F(BegunJob, IsExplainedInTheOrderOfClaims)
-{
-    const std::int64_t first = put_to_sleep(begin());
-    const std::int64_t second = put_to_sleep(begin());
-    const std::int64_t fresh = enqueue();
-    db_.advance(10s);
-    const auto ahead_of = [&](std::int64_t id) { return reason_of(id, reason_kind::queued); };
-    EXPECT_THAT(ahead_of(second), HasSubstr("1 job is ahead"));
-    EXPECT_THAT(ahead_of(fresh), HasSubstr("2 jobs are ahead"));
-    EXPECT_THAT(take(1), ElementsAre(first));
-    EXPECT_THAT(ahead_of(fresh), HasSubstr("1 job is ahead"));
 }
 
 } // namespace

@@ -50,7 +50,7 @@ UNION ALL SELECT 'has a turn that it does not await, or the reverse: ' || id FRO
 WHERE has_turn <> awaits_turn
 UNION ALL SELECT 'is blocked out of turn, or not in its turn: ' || id FROM (
     SELECT id, state, is_blocked, slot_count, row_number() OVER (PARTITION BY queue, key
-        ORDER BY state = 'pending', priority DESC, has_begun DESC, run_at, id) AS turn
+        ORDER BY state = 'pending', priority DESC, run_at, id) AS turn
     FROM real_jobs LEFT JOIN _skein_job_limits USING (queue, key)
     WHERE key IS NOT NULL AND state <> 'scheduled')
 WHERE is_blocked IS NOT (state = 'pending' AND turn > slot_count) OR slot_count IS NULL
@@ -58,7 +58,6 @@ UNION ALL SELECT 'has begun, but has no true copy: ' || id FROM real_jobs
 WHERE has_begun AND id NOT IN (SELECT id FROM _skein_begun_jobs NATURAL JOIN _honker_live)
 UNION ALL SELECT 'is marked wrongly as begun or not begun: ' || id FROM (
     SELECT id, 1 AS mark FROM _skein_begun_jobs
-    UNION ALL SELECT id, has_begun FROM _skein_limited_jobs
     UNION ALL SELECT id, has_begun FROM _skein_earlier_unique_jobs)
 WHERE mark <> (id IN (SELECT id FROM real_jobs WHERE has_begun))
 UNION ALL SELECT 'is still a candidate: ' || id FROM _skein_limited_jobs WHERE slot_state = 3

@@ -290,10 +290,10 @@ bool keyed_jobs_program::replace_settings(std::string_view queue, const stored_s
     return write([&] { return set_queue_settings(db_, queue, settings, now); });
 }
 
-bool keyed_jobs_program::replace_settings(std::string_view queue, std::string_view key,
-                                          const stored_settings& settings, std::int64_t now)
+bool keyed_jobs_program::set_key_limit(std::string_view queue, std::string_view key,
+                                       std::int64_t limit)
 {
-    return write([&] { return set_key_settings(db_, queue, key, settings, now); });
+    return write([&] { return sqlite::store::set_key_limit(db_, queue, key, limit); });
 }
 
 bool keyed_jobs_program::hold(const core::job_fence& fence, const core::permit_wait& wait,

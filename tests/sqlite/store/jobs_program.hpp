@@ -95,8 +95,7 @@ public:
     bool snooze(const core::job_fence& fence, std::int64_t delay, std::int64_t now);
     bool replace_settings(std::string_view queue, const stored_settings& settings,
                           std::int64_t now);
-    bool replace_settings(std::string_view queue, std::string_view key,
-                          const stored_settings& settings, std::int64_t now);
+    bool set_key_limit(std::string_view queue, std::string_view key, std::int64_t limit);
     bool hold(const core::job_fence& fence, const core::permit_wait& wait, std::int64_t now);
     bool pause(std::string_view queue);
     bool resume(std::string_view queue);

@@ -137,13 +137,12 @@ const keyed_crowd keyed_crowds[] = {
          program.claim("q", "holder", 100'000, count, now);
      }},
     {"AwaitingTheirTurns", pass_a_job_of_each_key},
-    {"HeldByTheRatesOfTheirKeys",
+    {"UnderSettingsOfTheirKeys",
      [](keyed_jobs_program& program, int count) {
          program.replace_settings(
              "q", {.concurrency = 50'000, .key_concurrency = 1, .rate = pace{1, 1, 50'000}}, now);
          for (int index = 0; index < count; ++index) {
-             program.replace_settings("q", "crowd " + std::to_string(index),
-                                      {.rate = pace{1, 3'600'000'000, 1}}, now);
+             program.set_key_limit("q", "crowd " + std::to_string(index), 1);
          }
          pass_a_job_of_each_key(program, count);
      }},
@@ -151,11 +150,10 @@ const keyed_crowd keyed_crowds[] = {
      [](keyed_jobs_program& program, int count) {
          add_begun(program, count, {.unique = unique_key{"own", false}});
      }},
-    {"BegunUnderRates",
+    {"BegunUnderARate",
      [](keyed_jobs_program& program, int count) {
          add_begun(program, count, full);
          program.replace_settings("q", {.rate = pace{1, 1, 50'000}}, now);
-         program.replace_settings("q", "full", {.rate = pace{1, 3'600'000'000, 1}}, now);
      }},
     {"InWaitingLists", fill_waiting_lists},
     {"LimitedAndDelayed",

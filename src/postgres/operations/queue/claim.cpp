@@ -209,8 +209,7 @@ private:
                                   .run_at = row.run_at,
                                   .had_lapsed = row.had_lapsed,
                                   .metadata = {std::move(row.headers), std::move(row.checkpoint)},
-                                  .history = {row.uncounted, row.lapses},
-                                  .has_begun = row.has_begun};
+                                  .history = {row.uncounted, row.lapses}};
         const std::int64_t length =
             request_.visibility.value_or(queue.settings().lease_length(request_.has_heartbeats));
         auto lease = std::make_shared<backend::job_lease>(queue.self(), std::move(claimed), length);
@@ -311,8 +310,7 @@ server_queue::attach(core::job_fence fence) const
                                   .claim_expires_at = row->leased_until,
                                   .run_at = row->run_at,
                                   .metadata = {std::move(row->headers), std::move(row->checkpoint)},
-                                  .history = {.uncounted = row->uncounted},
-                                  .has_begun = row->has_begun};
+                                  .history = {.uncounted = row->uncounted}};
         return std::make_shared<backend::job_lease>(owner, std::move(claimed),
                                                     owner->settings().lease_length());
     };

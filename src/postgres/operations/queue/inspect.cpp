@@ -196,17 +196,10 @@ auto find_call(const server_queue& queue, std::int64_t id)
 /// The first time at which a job is due, and the settings of its key and its queue admit it.
 std::optional<clock::wall_time> to_next_due(std::optional<sql::queue::forecast::next_due_row> row)
 {
-    if (!row || (!row->second && !row->key_permit_at)) {
+    if (!row || !row->second) {
         return std::nullopt;
     }
-    clock::wall_time due = clock::wall_time::max();
-    if (row->second) {
-        due = shown_due_time(*row->second, row->due_at, row->exact_now);
-    }
-    if (row->key_permit_at) {
-        due = std::min(
-            due, shown_due_time(0, std::max(*row->key_permit_at, row->exact_now), row->exact_now));
-    }
+    clock::wall_time due = shown_due_time(*row->second, row->due_at, row->exact_now);
     if (row->queue_permit_at) {
         due = std::max(due, runtime::from_microseconds(*row->queue_permit_at));
     }

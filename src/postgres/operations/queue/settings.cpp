@@ -13,17 +13,13 @@
 
 namespace skein::postgres {
 
-namespace {
-
 namespace settings_sql = sql::queue::settings;
 
-/// Sets the arguments that `set_for_queue` and `set_for_key` have in common.
-template <class Parameters, class Settings>
-Parameters common_arguments(const server_queue& queue, const Settings& settings)
+runtime::request<bool> server_queue::replace_settings(queue_settings settings) const
 {
-    Parameters arguments{};
-    arguments.clock = queue.clock_argument();
-    arguments.queue = queue.name();
+    settings_sql::set_for_queue_parameters arguments{};
+    arguments.clock = clock_argument();
+    arguments.queue = name_;
     arguments.concurrency = settings.concurrency;
     if (settings.rate) {
         const core::pace rate = backend::stored_pace(*settings.rate);
@@ -31,28 +27,6 @@ Parameters common_arguments(const server_queue& queue, const Settings& settings)
         arguments.per = rate.per;
         arguments.burst = rate.burst;
     }
-    return arguments;
-}
-
-template <class Row>
-std::optional<paced> rate_in(const Row& row)
-{
-    if (!row.permits) {
-        return std::nullopt;
-    }
-    return backend::public_pace({*row.permits, row.per, row.burst});
-}
-
-key_settings to_key_settings(const settings_sql::key_row& row)
-{
-    return {.concurrency = row.concurrency, .rate = rate_in(row)};
-}
-
-} // namespace
-
-runtime::request<bool> server_queue::replace_settings(queue_settings settings) const
-{
-    auto arguments = common_arguments<settings_sql::set_for_queue_parameters>(*this, settings);
     arguments.key_concurrency = settings.key_concurrency;
     arguments.max_jobs = settings.max_jobs;
     arguments.max_bytes = settings.max_bytes;
@@ -67,9 +41,11 @@ runtime::request<bool> server_queue::replace_settings(queue_settings settings) c
 runtime::request<bool> server_queue::replace_key_settings(std::string key,
                                                           key_settings settings) const
 {
-    auto arguments = common_arguments<settings_sql::set_for_key_parameters>(*this, settings);
-    arguments.key = key;
-    return make_query(queue_schema(), settings_sql::set_for_key(arguments));
+    return make_query(queue_schema(),
+                      settings_sql::set_for_key({.clock = clock_argument(),
+                                                 .queue = name_,
+                                                 .key = key,
+                                                 .concurrency = settings.concurrency}));
 }
 
 runtime::request<queue_settings> server_queue::find_settings() const
@@ -77,7 +53,10 @@ runtime::request<queue_settings> server_queue::find_settings() const
     const auto to_settings = [](const std::optional<settings_sql::find_for_queue_row>& row) {
         queue_settings settings;
         if (row) {
-            settings = {row->concurrency, row->key_concurrency, rate_in(*row)};
+            settings = {row->concurrency, row->key_concurrency};
+            if (row->permits) {
+                settings.rate = backend::public_pace({*row->permits, row->per, row->burst});
+            }
             backend::set_capacity(settings, core::capacity_in(*row));
             if (row->keep_finished) {
                 settings.keep_finished = std::chrono::seconds(*row->keep_finished);
@@ -92,7 +71,7 @@ runtime::request<key_settings> server_queue::find_key_settings(std::string key) 
 {
     return make_read(queue_schema(), settings_sql::find_for_key({.queue = name_, .key = key}),
                      [](const std::optional<settings_sql::key_row>& row) {
-                         return row ? to_key_settings(*row) : key_settings();
+                         return row ? key_settings{row->concurrency} : key_settings();
                      });
 }
 
@@ -106,7 +85,7 @@ server_queue::configured_keys(std::optional<std::string> after, std::int64_t lim
                 page.next = page.back().key;
                 break;
             }
-            page.push_back({row.key, to_key_settings(row)});
+            page.push_back({row.key, {row.concurrency}});
         }
         return page;
     };

@@ -48,15 +48,12 @@ SELECT c.*, {{exact_times}} FROM (
 --
 -- `s` is the row of `subject`.
 
--- fragment: place_when_due
-ARRAY[~j.priority, _skein_sort_time(j.has_begun, j.run_at), j.id]
-
 -- fragment: subject
 -- The job that was asked about. `place` sorts in the order of claims.
 SELECT j.queue, j.state, j.limit_key,
     j.queue IN (SELECT queue FROM skein_paused_queues) AS is_paused,
     CASE WHEN j.state = _skein_pending() THEN _skein_ready_position(j)
-        ELSE {{place_when_due}} END AS place
+        ELSE _skein_key_position(j) END AS place
 FROM skein_jobs j WHERE j.id = :id OFFSET 0
 
 -- fragment: pending_ahead
@@ -68,7 +65,7 @@ SELECT count(*) FILTER (WHERE is_ahead) AS ahead FROM (
 -- fragment: due_ahead
 -- Scheduled jobs are not in the order of claims, so an unchecked one may also be ahead.
 SELECT count(*) FILTER (WHERE is_ahead) AS ahead, count(*) AS checked FROM (
-    SELECT {{has_fallen_due}} AND {{place_when_due}} < s.place AS is_ahead
+    SELECT {{has_fallen_due}} AND _skein_key_position(j) < s.place AS is_ahead
     FROM skein_jobs j
     WHERE NOT s.is_paused AND j.queue = s.queue AND j.state = _skein_scheduled()
         AND j.run_at <= (SELECT _skein_now(:clock) + 1)

@@ -23,22 +23,9 @@ FROM _skein_now(:clock) AS now, skein_shown_jobs j,
         WHEN j.state = _skein_pending() THEN now ELSE j.run_at END) AS free (free_at)
 WHERE j.queue = :queue AND j.state < _skein_finished() GROUP BY now
 
--- fragment: key_permit_at
--- The microsecond at which a key gets the permit for which its jobs are held.
-SELECT min(l.wakes_at) FROM skein_job_limits l
-WHERE l.queue COLLATE "POSIX" = :queue AND l.wakes_at IS NOT NULL AND NOT EXISTS ({{pause}})
-
--- fragment: first_resumption
--- The microsecond at which the first job that has begun is claimable.
-SELECT min(CASE j.state WHEN _skein_pending() THEN 0
-    WHEN _skein_scheduled() THEN coalesce(j.due_at, j.run_at * 1e6)
-    WHEN _skein_processing() THEN _skein_lease_end(j.id, j.attempts, j.leased_until) * 1e6 + 1e6
-    END)
-FROM skein_jobs j WHERE j.queue = :queue AND j.has_begun AND j.attempts < j.max_attempts
-
 -- fragment: queue_permit_at
--- If the queue has no permit now: the microsecond of its next one, or of a job that needs none.
-SELECT least(b.next_permit_at, ({{first_resumption}}))::bigint
+-- If the queue has no permit now: the microsecond of its next one.
+SELECT b.next_permit_at
 FROM skein_queue_settings s, _skein_bucket(s.arrival, s.spacing, s.burst, exact.now) AS b
 WHERE s.queue = :queue AND b.permits = 0
 
@@ -50,11 +37,11 @@ WHERE s.queue = :queue AND s.concurrency IS NOT NULL AND j.queue = :queue
 HAVING count(*) >= min(s.concurrency)
 
 -- name: next_due(queue: text, clock: real?)
---     -> one (second: int?, due_at: int?, exact_now: int, key_permit_at: int?,
---     queue_permit_at: int?, place_at: int?)
+--     -> one (second: int?, due_at: int?, exact_now: int, queue_permit_at: int?,
+--     place_at: int?)
 SELECT greatest(job.second, job.now) AS second,
     CASE WHEN job.second > job.now THEN _skein_first_due_at(:queue, job.second) END AS due_at,
-    exact.now AS exact_now, ({{key_permit_at}}) AS key_permit_at,
-    ({{queue_permit_at}}) AS queue_permit_at, ({{place_at}}) AS place_at
+    exact.now AS exact_now, ({{queue_permit_at}}) AS queue_permit_at,
+    ({{place_at}}) AS place_at
 FROM _skein_exact_now(:clock) AS exact (now)
     LEFT JOIN ({{first_claimable}}) AS job ON job.second IS NOT NULL;

@@ -10,9 +10,8 @@ SELECT 1 WHERE greatest(
         :burst, :keep_finished),
     _skein_set_capacity(:queue, :max_jobs, :max_bytes, :when_full, :max_dead_letters));
 
--- name: set_for_key(clock: real?, queue: text, key: text, concurrency: int?, permits: int?,
---     per: int?, burst: int?) -> exists
-SELECT 1 WHERE _skein_set_key_settings(:clock, :queue, :key, :concurrency, :permits, :per, :burst);
+-- name: set_for_key(clock: real?, queue: text, key: text, concurrency: int?) -> exists
+SELECT 1 WHERE _skein_set_key_settings(:clock, :queue, :key, :concurrency);
 
 -- name: find_for_queue(queue: text)
 --     -> one (concurrency: int?, key_concurrency: int?, permits: int?, per: int, burst: int,
@@ -24,14 +23,14 @@ FROM (SELECT) AS one_row
 LEFT JOIN skein_queue_settings s ON s.queue = :queue LEFT JOIN skein_capacities c
     ON c.queue = :queue;
 
--- row: key_row(key: text, concurrency: int?, permits: int?, per: int, burst: int)
+-- row: key_row(key: text, concurrency: int?)
 
 -- name: find_for_key(queue: text, key: text) -> one key_row
-SELECT key, concurrency, permits, per, burst FROM skein_key_settings
+SELECT key, concurrency FROM skein_key_settings
 WHERE queue = :queue AND key = :key;
 
 -- name: list_keys(queue: text, after: text?, limit: int) -> many key_row
-SELECT key, concurrency, permits, per, burst FROM skein_key_settings
+SELECT key, concurrency FROM skein_key_settings
 WHERE queue COLLATE "C" = :queue AND key COLLATE "C" >= coalesce(:after::text, '')
     AND key IS DISTINCT FROM :after
 ORDER BY key COLLATE "C" LIMIT :limit;

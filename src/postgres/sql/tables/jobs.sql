@@ -90,7 +90,7 @@ CREATE TABLE IF NOT EXISTS skein_jobs (
     -- the tables of workflows.sql.
     is_in_workflow BOOLEAN NOT NULL DEFAULT false,
 
-    has_begun BOOLEAN NOT NULL DEFAULT false, -- see functions/queues/begun_jobs.sql
+    has_begun BOOLEAN NOT NULL DEFAULT false, -- whether it has a stored step
     checkpoint_step BIGINT, -- the number of the step that precedes its checkpoint, or 0
 
     -- The last grace period of its lease; see runtime/lease_grace.hpp.
@@ -103,18 +103,10 @@ CREATE TABLE IF NOT EXISTS skein_jobs (
 COMMENT ON TABLE skein_jobs IS
     'Internal: live jobs, finished jobs and dead letters. Change them only through skein.';
 
--- The time by which a job sorts within its priority. The time of a job that has begun is moved far
--- into the past, so that one index scan yields all jobs in claim order. Indexes store the result,
--- so it must never change.
-CREATE OR REPLACE FUNCTION _skein_sort_time(has_begun BOOLEAN, second BIGINT) RETURNS BIGINT
-LANGUAGE sql IMMUTABLE PARALLEL SAFE AS $$
-    SELECT CASE WHEN has_begun THEN greatest(second, 0) - 9223372036854775807 ELSE second END
-$$;
-
 -- Each state has its own partial index, so that a claim reads only jobs that it can take. This one
 -- has `_skein_ready_position` as one value, so that a scan can begin and end at any position.
 CREATE INDEX IF NOT EXISTS skein_jobs_ready
-ON skein_jobs (queue, (ARRAY[~priority, coalesce(released_at, _skein_sort_time(has_begun, run_at)),
+ON skein_jobs (queue, (ARRAY[~priority, coalesce(released_at, run_at),
     coalesce(release_number, id)]))
 WHERE state = _skein_pending();
 
@@ -131,8 +123,7 @@ CREATE INDEX IF NOT EXISTS skein_jobs_unique ON skein_jobs (queue, unique_key, i
 WHERE state < _skein_finished() AND unique_key IS NOT NULL;
 
 CREATE INDEX IF NOT EXISTS skein_jobs_limited
-ON skein_jobs (queue, limit_key, state,
-    (ARRAY[~priority, _skein_sort_time(has_begun AND worker IS NULL, run_at), id]))
+ON skein_jobs (queue, limit_key, state, (ARRAY[~priority, run_at, id]))
 WHERE limit_key IS NOT NULL;
 
 CREATE INDEX IF NOT EXISTS skein_jobs_ended ON skein_jobs (queue, state, ended_at, id)
@@ -158,16 +149,6 @@ WHERE (state = _skein_scheduled()) IS TRUE AND due_at IS NOT NULL;
 CREATE INDEX IF NOT EXISTS skein_jobs_waiting
 ON skein_jobs (queue COLLATE "C", hold_reason, hold_subject, hold_place, id)
 WHERE state = _skein_waiting();
-
--- These two find the due jobs that need no permit, behind any number of jobs that wait for one.
-CREATE INDEX IF NOT EXISTS skein_jobs_begun
-ON skein_jobs (queue, priority DESC, coalesce(released_at, _skein_sort_time(has_begun, run_at)),
-    coalesce(release_number, id))
-WHERE (has_begun AND state = _skein_pending()) IS TRUE;
-
-CREATE INDEX IF NOT EXISTS skein_jobs_begun_by_key
-ON skein_jobs (queue, (limit_key || ''), priority DESC, run_at, id)
-WHERE (has_begun AND limit_key IS NOT NULL AND state IN (_skein_pending(), _skein_held())) IS TRUE;
 
 -- Lists and counts the jobs that users see as held.
 CREATE INDEX IF NOT EXISTS skein_jobs_held_by_id ON skein_jobs (queue, (id + 0))
@@ -205,7 +186,7 @@ BEGIN
 
         -- What the chores have found.
         is_paused BOOLEAN,
-        is_paced BOOLEAN, -- whether the queue or one of its keys has a rate
+        is_paced BOOLEAN, -- whether the claim must take permits
         has_swept BOOLEAN,
         is_unfinished BOOLEAN, -- whether a chore has stopped at the end of a slice
         retry_at BIGINT, -- the microsecond at which a job that was refused may be taken

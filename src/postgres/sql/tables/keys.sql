@@ -27,9 +27,6 @@ CREATE TABLE IF NOT EXISTS skein_job_limits (
     look_at BIGINT NOT NULL, -- as in `skein_job_keys`
     -- A low watermark: where the scans for the key's due jobs begin; see `_skein_jobs_of_key`.
     first BIGINT[] NOT NULL DEFAULT '{-9223372036854775808,-9223372036854775808,0}',
-    -- The epoch microsecond of the next permit, if a held job waits for it. A time that is too
-    -- early does no harm, because the next claim corrects it.
-    wakes_at BIGINT,
     -- The new jobs for which a key with a high limit has reserved slots, and its limit then.
     reserved_ids INT8RANGE,
     max_holders BIGINT,
@@ -39,9 +36,6 @@ CREATE TABLE IF NOT EXISTS skein_job_limits (
 COMMENT ON TABLE skein_job_limits IS 'Internal: the concurrency keys that are in use.';
 
 CREATE INDEX IF NOT EXISTS skein_job_limits_due ON skein_job_limits (queue COLLATE "C", look_at);
-
-CREATE INDEX IF NOT EXISTS skein_job_limits_waking
-ON skein_job_limits (queue COLLATE "POSIX", wakes_at) WHERE wakes_at IS NOT NULL;
 
 CREATE TABLE IF NOT EXISTS skein_slot_requests (
     id UUID PRIMARY KEY DEFAULT gen_random_uuid(),

@@ -28,33 +28,18 @@ CREATE TABLE IF NOT EXISTS skein_queue_settings (
 
 COMMENT ON TABLE skein_queue_settings IS 'Internal: the settings of queues. Call skein_settings.';
 
--- The columns are those of `skein_queue_settings`.
 CREATE TABLE IF NOT EXISTS skein_key_settings (
     queue TEXT,
     key TEXT,
     concurrency BIGINT,
-    permits BIGINT,
-    per BIGINT,
-    burst BIGINT,
-    arrival BIGINT,
-    spacing BIGINT GENERATED ALWAYS AS (least((per - 1) / permits + 1,
-        4611686018427387903 / burst + (burst > 4611686018427387903)::int)) STORED,
-    -- The second of `arrival - spacing * burst`, when the bucket was empty. With an index on the
-    -- exact time, each permit would check the key against its dead versions.
-    empty_second BIGINT GENERATED ALWAYS AS ((arrival - burst * least((per - 1) / permits + 1,
-        4611686018427387903 / burst + (burst > 4611686018427387903)::int)) / 1000000) STORED,
     PRIMARY KEY (queue, key)
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
 
 COMMENT ON TABLE skein_key_settings IS 'Internal: the settings of concurrency keys.';
 
--- The collations keep a plan from using these two indexes instead of the primary key.
+-- The collations keep a plan from using this index instead of the primary key.
 CREATE INDEX IF NOT EXISTS skein_key_settings_by_bytes
 ON skein_key_settings (queue COLLATE "C", key COLLATE "C");
-
--- The keys that have a rate, by the time at which their bucket was empty.
-CREATE INDEX IF NOT EXISTS skein_key_settings_paced
-ON skein_key_settings (queue COLLATE "POSIX", empty_second) WHERE permits IS NOT NULL;
 
 -- See functions/queues/places.sql.
 CREATE TABLE IF NOT EXISTS skein_place_watermarks (

@@ -5,6 +5,24 @@
 -- that is missing. So this file has only what they cannot do. No statement has an effect on a
 -- schema that is empty or current.
 
+-- Refuses the settings that no longer exist, and says what to do.
+DO $$
+DECLARE
+    advice TEXT;
+BEGIN
+    IF NOT EXISTS (SELECT FROM skein_parts WHERE name = 'queues' AND version = 100) THEN
+        RETURN;
+    END IF;
+    SELECT format('keys no longer have stored rates; pace their jobs with skein::throttled, and'
+        ' first run `skein configure %L --concurrency-key %L --rate none` with skein 1.0.0-rc.1,'
+        ' and likewise for any other such key', queue, key)
+    FROM skein_key_settings WHERE permits IS NOT NULL
+    LIMIT 1 INTO advice;
+    IF FOUND THEN
+        RAISE 'cannot upgrade: %', advice;
+    END IF;
+END $$;
+
 -- Takes skein's functions from PUBLIC, and gives them to the roles that have a privilege on one of
 -- its tables. Users may have functions of their own whose names begin with "skein_".
 DO $$
@@ -45,6 +63,20 @@ BEGIN
             _skein_restart_delays, _skein_sweep_for_search, _skein_is_kept, _skein_due_time,
             _skein_limit_wait, _skein_first_request, _skein_change, _skein_enqueue_keyed;
         ALTER TABLE skein_jobs DROP delayed_at, DROP true_start;
+
+        -- The jobs that have begun get other positions, which the watermarks may not cover.
+        DROP INDEX skein_jobs_ready, skein_jobs_limited, skein_jobs_begun, skein_jobs_begun_by_key;
+        DELETE FROM skein_watermarks WHERE list LIKE 'queue %';
+        DROP FUNCTION _skein_sort_time, _skein_end_of_begun, _skein_begun_jobs, _skein_first_jobs,
+            _skein_begun_jobs_of_key, _skein_jobs_of_key, _skein_lapsed_jobs, _skein_claim_jobs,
+            _skein_choose_by_permits, _skein_grant_by_permits, _skein_paced_slots, _skein_chores,
+            _skein_assign_paced_slots, _skein_wake_paced_keys, _skein_next_key_wake,
+            _skein_take_permits, _skein_lock_key_permit, _skein_narrow_search, _skein_update_limit,
+            _skein_slots_by_settings, _skein_set_key_settings,
+            skein_settings_of_key(TEXT, TEXT, REGCLASS);
+        ALTER TABLE skein_job_limits DROP wakes_at;
+        ALTER TABLE skein_key_settings
+            DROP empty_second, DROP spacing, DROP permits, DROP per, DROP burst, DROP arrival;
     END IF;
     IF 'locks' = ANY (modules) THEN
         ALTER TABLE skein_locks DROP renewed_at;

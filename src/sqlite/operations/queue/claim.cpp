@@ -15,7 +15,6 @@
 #include "sqlite/store/queue/forecast.hpp"
 #include "sqlite/store/queue/inspect.hpp"
 #include "sqlite/store/queue/metadata.hpp"
-#include "sqlite/store/workflow/steps.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -356,7 +355,6 @@ std::shared_ptr<backend::job_lease> read_lease(session& db, const file_queue& qu
     claimed.run_at = live->run_at;
     claimed.history = store::find_attempt_history(db, fence.id, live->attempts - 1);
     claimed.metadata = store::find_claim_metadata(db, fence.id);
-    claimed.has_begun = store::has_job_begun(db, fence.id);
     return std::make_shared<backend::job_lease>(queue.self(), std::move(claimed),
                                                 queue.settings().lease_length());
 }

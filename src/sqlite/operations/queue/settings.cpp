@@ -6,6 +6,7 @@
 #include "runtime/time.hpp"
 #include "sqlite/operations/generic_ops.hpp"
 #include "sqlite/operations/queue/queue.hpp"
+#include "sqlite/sql/queue/settings.hpp"
 #include "sqlite/store/queue/capacity.hpp"
 
 #include <utility>
@@ -22,11 +23,6 @@ std::optional<core::pace> stored_rate(const std::optional<paced>& rate)
 std::optional<paced> public_rate(const std::optional<core::pace>& rate)
 {
     return rate ? std::optional(backend::public_pace(*rate)) : std::nullopt;
-}
-
-key_settings public_key_settings(const store::stored_settings& stored)
-{
-    return {.concurrency = stored.concurrency, .rate = public_rate(stored.rate)};
 }
 
 } // namespace
@@ -67,12 +63,9 @@ runtime::request<bool> file_queue::replace_settings(queue_settings settings) con
 runtime::request<bool> file_queue::replace_key_settings(std::string key,
                                                         key_settings settings) const
 {
-    const store::stored_settings stored{.concurrency = settings.concurrency,
-                                        .rate = stored_rate(settings.rate)};
-    return make_write_op([queue = self(), key = std::move(key), stored](engine::batch& batch) {
+    return make_write_op([queue = self(), key = std::move(key), settings](engine::batch& batch) {
         batch.notify_waiters(*queue->source);
-        return store::set_key_settings(batch.tables(), queue->name(), key, stored,
-                                       runtime::to_exact_time(batch.now()));
+        return store::set_key_limit(batch.tables(), queue->name(), key, settings.concurrency);
     });
 }
 
@@ -87,7 +80,8 @@ runtime::request<queue_settings> file_queue::find_settings() const
 runtime::request<key_settings> file_queue::find_key_settings(std::string key) const
 {
     auto read = [queue = self(), key = std::move(key)](session& db, std::int64_t /*now*/) {
-        return public_key_settings(store::find_key_settings(db, queue->name(), key));
+        return key_settings{
+            sql::queue::settings::find_key_limit(db, {.queue = queue->name(), .key = key})};
     };
     return make_read_op(engine(), std::move(read));
 }
@@ -98,13 +92,15 @@ file_queue::configured_keys(std::optional<std::string> after, std::int64_t limit
     auto read = [queue = self(), after = std::move(after), limit](session& db,
                                                                   std::int64_t /*now*/) {
         list_page<configured_key> page;
-        for (store::key_with_settings& stored :
-             store::list_key_settings(db, queue->name(), after, core::saturating_add(limit, 1))) {
+        for (auto& stored :
+             sql::queue::settings::list_keys(db, {.queue = queue->name(),
+                                                  .after = after,
+                                                  .limit = core::saturating_add(limit, 1)})) {
             if (std::ssize(page) == limit) {
                 page.next = page.back().key;
                 break;
             }
-            page.push_back({std::move(stored.key), public_key_settings(stored.settings)});
+            page.push_back({std::move(stored.key), {stored.concurrency}});
         }
         return page;
     };

@@ -24,23 +24,9 @@
     SELECT 1 FROM _skein_due_times AS due
     WHERE due.id = _honker_live.id AND due.run_at = _honker_live.run_at AND due.due_at IS NULL))
 
--- The index has the claim order, but does not put the jobs that have begun first.
 -- fragment: pending_jobs
 _honker_live INDEXED BY _honker_live_ready
 WHERE state = 'pending' AND queue = :queue AND {{is_due}}
-
--- The unary plus keeps SQLite from scanning _skein_begun_jobs as the outer loop.
--- fragment: has_begun
-(+id IN (SELECT id FROM _skein_begun_jobs))
-
--- The first pending jobs that have begun, and may be taken.
--- fragment: first_begun_jobs
-(SELECT id, priority, run_at FROM _skein_begun_jobs AS begun INDEXED BY _skein_begun_jobs_ready
-WHERE state = 'pending' AND queue = :queue
-    AND EXISTS (
-        SELECT 1 FROM _honker_live
-        WHERE id = begun.id AND state = 'pending' AND {{is_due}} AND {{may_be_taken}})
-ORDER BY priority DESC, run_at, id LIMIT :limit)
 
 -- fragment: due_scheduled_jobs
 _honker_live INDEXED BY _honker_live_scheduled
@@ -63,21 +49,6 @@ iif(
 -- fragment: lapsed_jobs
 _honker_live INDEXED BY _honker_live_processing_deadline
 WHERE state = 'processing' AND queue = :queue AND claim_expires_at < :now
-
--- The jobs that have begun and can be claimed. In a paused queue, a LIMIT of 0 skips those that
--- await their turn, because that search would walk past all held jobs.
--- fragment: claimable_begun_ids
-SELECT id FROM {{first_begun_jobs}}
-UNION ALL
-SELECT id FROM (
-    SELECT id FROM _skein_limited_jobs AS jobs INDEXED BY _skein_limited_jobs_begun_by_turn
-    WHERE queue = :queue AND turn IS NOT NULL AND has_begun AND EXISTS (
-        SELECT 1 FROM _honker_live
-        WHERE id = jobs.id AND run_at = :AWAITING_TURN AND {{may_be_taken}})
-    ORDER BY priority DESC, turn
-    LIMIT iif(EXISTS (SELECT 1 FROM _skein_paused_queues WHERE queue = :queue), 0, :limit))
-UNION ALL
-SELECT id FROM {{lapsed_jobs}} AND {{has_begun}} AND {{may_be_taken}}
 
 -- fragment: expiring_jobs
 _honker_live INDEXED BY _honker_live_expiry WHERE queue = :queue
@@ -124,9 +95,6 @@ SELECT 1 WHERE {{has_expired_jobs}}
 
 -- name: has_pending_job(queue: text, now: int, skips_suspects: bool) -> exists
 SELECT 1 FROM {{pending_jobs}} AND {{may_be_taken}} LIMIT 1;
-
--- name: count_begun(queue: text, now: int, limit: int, skips_suspects: bool) -> one int
-SELECT count(*) FROM ({{claimable_begun_ids}} LIMIT :limit);
 
 -- name: has_expired_job(queue: text, now: int) -> exists
 SELECT 1 WHERE {{has_expired_jobs}};
@@ -190,12 +158,12 @@ UPDATE _honker_live
 SET state = 'pending', worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL
 WHERE id IN (
     SELECT id FROM {{lapsed_jobs}} AND {{is_runnable}}
-        AND (-priority, -{{has_begun}}, run_at, id) > (
-            SELECT -blocked.priority, -blocked.has_begun, blocked.run_at, blocked.id
+        AND (-priority, run_at, id) > (
+            SELECT -blocked.priority, blocked.run_at, blocked.id
             FROM _skein_limited_jobs AS blocked
             WHERE blocked.queue = :queue AND blocked.slot_state = :SLOT_BLOCKED
                 AND blocked.key = (SELECT key FROM _skein_limited_jobs WHERE id = _honker_live.id)
-            ORDER BY blocked.priority DESC, blocked.has_begun DESC, blocked.run_at, blocked.id
+            ORDER BY blocked.priority DESC, blocked.run_at, blocked.id
             LIMIT 1))
 RETURNING id;
 
@@ -216,16 +184,16 @@ id, payload, attempts + 1 AS attempt, max_attempts, run_at, state = 'processing'
 
 -- name: select_pending(queue: text, now: int, limit: int, skips_suspects: bool)
 --     -> many (id: int, payload: text, attempt: int, max_attempts: int, run_at: int,
---     had_lapsed: bool, has_metadata: bool, has_begun: bool)
--- The usual case: no job has begun and no lease has lapsed, so the index has the claim order.
-SELECT {{claimable_job}}, 0 AS has_begun
+--     had_lapsed: bool, has_metadata: bool)
+-- The usual case: no lease has lapsed, so the index has the claim order.
+SELECT {{claimable_job}}
 FROM {{pending_jobs}} AND {{may_be_taken}}
 ORDER BY priority DESC, run_at, id LIMIT :limit;
 
 -- name: select_pending_or_lapsed like select_pending
 -- No index orders lapsed jobs by priority, so they are sorted. Only the selected jobs have their
 -- payloads read.
-SELECT {{claimable_job}}, 0 AS has_begun FROM _honker_live
+SELECT {{claimable_job}} FROM _honker_live
 WHERE id IN (
     SELECT id FROM (
         SELECT * FROM (
@@ -238,40 +206,26 @@ ORDER BY priority DESC, run_at, id LIMIT :limit;
 
 -- name: select_in_turn like select_pending
 -- Merges pending and lapsed jobs with those that await their turn; see tables/held_jobs/turns.sql.
--- A job that awaits its turn sorts directly after the pending job that it went behind. The jobs
--- that have begun are removed from the pending ones only after the LIMIT, so that the statement
--- does not walk past all of them.
-SELECT {{claimable_job}}, {{has_begun}} AS has_begun
+-- A job that awaits its turn sorts directly after the pending job that it went behind.
+SELECT {{claimable_job}}
 FROM (
-    SELECT id AS job_id, priority AS job_priority, 1 AS goes_first, run_at AS at, id AS at_id,
-        0 AS turn
-    FROM {{first_begun_jobs}}
-    UNION ALL
-    SELECT id, priority, 0, run_at, id, 0 FROM (
-        SELECT id, priority, run_at FROM {{pending_jobs}} AND {{may_be_taken}}
+    SELECT * FROM (
+        SELECT id AS job_id, priority AS job_priority, run_at AS at, id AS at_id, 0 AS turn
+        FROM {{pending_jobs}} AND {{may_be_taken}}
         ORDER BY priority DESC, run_at, id LIMIT :limit)
-    WHERE NOT {{has_begun}}
     UNION ALL
-    SELECT id, priority, {{has_begun}}, run_at, id, 0 FROM {{lapsed_jobs}} AND {{may_be_taken}}
+    SELECT id, priority, run_at, id, 0 FROM {{lapsed_jobs}} AND {{may_be_taken}}
     UNION ALL
     SELECT * FROM (
-        SELECT id, priority, 0, behind_run_at, behind_id, turn
+        SELECT id, priority, behind_run_at, behind_id, turn
         FROM _skein_limited_jobs AS jobs INDEXED BY _skein_limited_jobs_by_turn
         WHERE queue = :queue AND turn IS NOT NULL AND EXISTS (
             SELECT 1 FROM _honker_live
             WHERE id = jobs.id AND run_at = :AWAITING_TURN AND {{may_be_taken}})
         ORDER BY priority DESC, turn LIMIT :limit)
-    ORDER BY job_priority DESC, goes_first DESC, at, at_id, turn LIMIT :limit)
+    ORDER BY job_priority DESC, at, at_id, turn LIMIT :limit)
 CROSS JOIN _honker_live ON id = job_id
-ORDER BY job_priority DESC, goes_first DESC, at, at_id, turn;
-
--- name: select_begun like select_pending
--- For a queue whose rate allows no further job to begin.
-SELECT {{claimable_job}}, 1 AS has_begun FROM _honker_live
-WHERE id IN ({{claimable_begun_ids}})
-ORDER BY priority DESC, (SELECT turn FROM _skein_limited_jobs WHERE id = _honker_live.id),
-    run_at, id
-LIMIT :limit;
+ORDER BY job_priority DESC, at, at_id, turn;
 
 -- name: select_bounded like select_pending
 -- For a queue with more dead jobs than one sweep removes. Reads only the first pending and the
@@ -281,7 +235,7 @@ LIMIT :limit;
 WITH last_expired AS (
     SELECT priority, run_at, id FROM _honker_live INDEXED BY _honker_live_expiry
     WHERE queue = :queue AND expires_at <= :now ORDER BY expires_at DESC LIMIT 1)
-SELECT {{claimable_job}}, {{has_begun}} AS has_begun FROM _honker_live
+SELECT {{claimable_job}} FROM _honker_live
 WHERE id IN (
     SELECT id FROM (
         SELECT DISTINCT id, priority, run_at FROM (
@@ -310,11 +264,9 @@ WHERE id IN (
             SELECT * FROM (
                 SELECT id, priority, run_at, state, attempts, max_attempts, expires_at
                 FROM {{lapsed_jobs}} ORDER BY claim_expires_at LIMIT 1000))
-        WHERE {{may_be_taken}}
-        UNION
-        SELECT id, priority, run_at FROM {{first_begun_jobs}})
-    ORDER BY priority DESC, {{has_begun}} DESC, run_at, id LIMIT :limit)
-ORDER BY priority DESC, has_begun DESC, run_at, id LIMIT :limit;
+        WHERE {{may_be_taken}})
+    ORDER BY priority DESC, run_at, id LIMIT :limit)
+ORDER BY priority DESC, run_at, id LIMIT :limit;
 
 -- name: lease(worker: text, lease_end: int, now: int, ids: int[])
 UPDATE _honker_live

@@ -64,19 +64,14 @@ ON CONFLICT (queue, key) DO UPDATE SET slot_count = excluded.slot_count, request
 WHERE slot_count <> excluded.slot_count OR requested_limit IS NOT NULL;
 
 -- name: set_limit_below_settings(queue: text, key: text, slots: int)
--- Changes no row unless stored settings apply to the key. If they give it only a rate, the
--- producer's limit still counts, so the next claim reviews the key.
-INSERT INTO _skein_job_limits (queue, key, slot_count, requested_limit, review_at)
-SELECT :queue, :key,
-    min(coalesce(own.concurrency, common.key_concurrency, :slots),
-        coalesce(own.burst, :MAX_INTEGER)),
-    :slots, iif(coalesce(own.concurrency, common.key_concurrency) IS NULL, :MIN_INTEGER, NULL)
+-- Changes no row unless stored settings apply to the key.
+INSERT INTO _skein_job_limits (queue, key, slot_count, requested_limit)
+SELECT :queue, :key, coalesce(own.concurrency, common.key_concurrency) AS stored_limit, :slots
 FROM _skein_queue_features AS features
 LEFT JOIN _skein_key_settings AS own ON own.queue = :queue AND own.key = :key
 LEFT JOIN _skein_queue_settings AS common ON common.queue = :queue
-WHERE features.queue = :queue AND coalesce(own.key, common.key_concurrency) IS NOT NULL
-ON CONFLICT (queue, key) DO UPDATE
-SET requested_limit = excluded.requested_limit, review_at = coalesce(excluded.review_at, review_at);
+WHERE features.queue = :queue AND stored_limit IS NOT NULL
+ON CONFLICT (queue, key) DO UPDATE SET requested_limit = excluded.requested_limit;
 
 -- name: has_limit(queue: text, key: text) -> exists
 SELECT 1 FROM _skein_job_limits WHERE queue = :queue AND key = :key;
@@ -98,9 +93,9 @@ SELECT CASE
                 < slot_count - 1
             OR (SELECT count(*) FROM {{jobs_of_key}} AND slot_state = :SLOT_GRANTED) < slot_count)
         THEN :SLOT_GRANTED
-    WHEN (SELECT priority > :priority OR (priority = :priority AND (has_begun OR run_at <= :run_at))
+    WHEN (SELECT priority > :priority OR (priority = :priority AND run_at <= :run_at)
             FROM {{jobs_of_key}} AND slot_state = :SLOT_GRANTED
-            ORDER BY priority, has_begun, run_at DESC LIMIT 1)
+            ORDER BY priority, run_at DESC LIMIT 1)
         THEN :SLOT_BLOCKED
     ELSE :SLOT_CANDIDATE END
 FROM _skein_job_limits
@@ -112,11 +107,10 @@ VALUES (:id, :queue, :key, :slot_state, :priority, :run_at);
 
 -- name: add_redriven_job(id: int, key: text)
 -- If a pause already holds the job, the state and due time that it had before apply.
-INSERT INTO _skein_limited_jobs (id, queue, key, slot_state, priority, run_at, has_begun)
+INSERT INTO _skein_limited_jobs (id, queue, key, slot_state, priority, run_at)
 SELECT live.id, live.queue, :key,
     iif(coalesce(paused.state, live.state) = 'pending', :SLOT_CANDIDATE, :SLOT_NONE),
-    live.priority, coalesce(paused.run_at, live.run_at),
-    EXISTS (SELECT 1 FROM _skein_begun_jobs WHERE id = :id)
+    live.priority, coalesce(paused.run_at, live.run_at)
 FROM _honker_live AS live LEFT JOIN _skein_paused_jobs AS paused ON paused.id = live.id
 WHERE live.id = :id;
 

@@ -18,33 +18,22 @@ FROM _honker_live INDEXED BY _honker_live_processing_deadline
 WHERE state = 'processing' AND queue = :queue;
 
 -- name: count_ahead(queue: text, priority: int, run_at: int, id: int, turn: int, now: int,
---     limit: int, goes_first: bool)
---     -> one (ahead: int, checked: int)
+--     limit: int) -> one (ahead: int, checked: int)
 -- Counts the jobs that claims take before a due job. Three ranges of the index avoid reading the
--- pending jobs behind it, and the two SELECTs of begun_peers add those that these ranges miss. If
--- the job awaits its turn, `:id` is the pending job that it follows. `:goes_first` is true if the
--- job has begun, and awaits no turn.
+-- pending jobs behind it. If the job awaits its turn, `:id` is the pending job that it follows.
 SELECT count(*) FILTER (WHERE is_ahead) AS ahead, count(*) AS checked FROM (
     {{select_ready}} AND priority > :priority
     UNION ALL
-    {{select_ready}} AND NOT :goes_first AND priority = :priority AND run_at < :run_at
+    {{select_ready}} AND priority = :priority AND run_at < :run_at
     UNION ALL
-    {{select_ready}} AND NOT :goes_first AND priority = :priority AND run_at = :run_at
-        AND id < :id + (:turn <> 0)
+    {{select_ready}} AND priority = :priority AND run_at = :run_at AND id < :id + (:turn <> 0)
     UNION ALL
-    SELECT id < :id OR run_at < :run_at FROM {{begun_peers}} AND :goes_first AND run_at <= :run_at
-    UNION ALL
-    SELECT id > :id OR run_at > :run_at FROM {{begun_peers}}
-        AND NOT :goes_first AND run_at >= :run_at
-    UNION ALL
-    SELECT (:priority, :goes_first, run_at, id)
-            < (priority, id IN (SELECT id FROM _skein_begun_jobs), :run_at, :id + (:turn <> 0))
+    SELECT (:priority, run_at, id) < (priority, :run_at, :id + (:turn <> 0))
         AND run_at <> :AWAITING_TURN
     FROM _honker_live INDEXED BY _honker_live_scheduled
     WHERE state = 'scheduled' AND queue = :queue AND run_at <= :now
     UNION ALL
-    SELECT (:priority, :goes_first, behind_run_at, behind_id, turn)
-        < (priority, 0, :run_at, :id, :turn)
+    SELECT (:priority, behind_run_at, behind_id, turn) < (priority, :run_at, :id, :turn)
     FROM _skein_limited_jobs INDEXED BY _skein_limited_jobs_by_turn
     WHERE queue = :queue AND turn IS NOT NULL
     LIMIT :limit);
@@ -56,10 +45,6 @@ SELECT turn, behind_run_at, behind_id FROM _skein_limited_jobs WHERE id = :id AN
 SELECT priority = :priority OR run_at <= :now AS is_ahead
 FROM _honker_live INDEXED BY _honker_live_ready
 WHERE state = 'pending' AND queue = :queue
-
--- fragment: begun_peers
-_skein_begun_jobs INDEXED BY _skein_begun_jobs_ready
-WHERE state = 'pending' AND queue = :queue AND priority = :priority
 
 -- name: list_key_holders(queue: text, key: text, limit: int) -> many int
 SELECT jobs.id FROM _skein_limited_jobs AS jobs CROSS JOIN _honker_live AS live ON live.id = jobs.id
@@ -73,7 +58,7 @@ SELECT 1 FROM _skein_paused_jobs
 WHERE id = :id AND state = 'scheduled' AND run_at <> :AWAITING_TURN;
 
 -- name: find_concurrency_key(id: int) -> one (key: text, slots: int)
--- The limit that applies, and not the slots that a rate leaves at present.
+-- The limit that applies, even if it has not reached the slots yet.
 SELECT jobs.key,
     coalesce(own.concurrency, common.key_concurrency, limits.requested_limit, limits.slot_count)
         AS slots

@@ -41,19 +41,6 @@ FROM _honker_live INDEXED BY _honker_live_scheduled
 WHERE queue = :queue AND state = 'scheduled' AND run_at > :HELD_UNTIL AND run_at <= :MAX_INTEGER
 ORDER BY run_at LIMIT 1;
 
--- name: first_scheduled_begun(queue: text) -> one int
-SELECT run_at + (run_at > CAST(run_at AS INTEGER))
-FROM _skein_begun_jobs INDEXED BY _skein_begun_jobs_scheduled
-WHERE queue = :queue AND state = 'scheduled' AND run_at > :AWAITING_TURN AND run_at < :HELD_UNTIL
-ORDER BY run_at LIMIT 1;
-
--- name: next_lapse_of_begun like next_lapse
-SELECT claim_expires_at + 1 FROM _honker_live INDEXED BY _honker_live_processing_deadline
-WHERE queue = :queue AND state = 'processing'
-    AND claim_expires_at >= :now AND claim_expires_at < :MAX_INTEGER AND {{is_runnable}}
-    AND EXISTS (SELECT 1 FROM _skein_begun_jobs WHERE id = _honker_live.id)
-ORDER BY claim_expires_at LIMIT 1;
-
 -- name: first_pending(queue: text, now: int) -> one int
 -- Programs without the state 'scheduled' store future jobs as 'pending'.
 SELECT min(run_at) + (min(run_at) > CAST(min(run_at) AS INTEGER))

@@ -1,8 +1,8 @@
--- The live jobs that have a step; see backend/workflows.hpp. Claims take them first and without a
--- permit, and the shared format allows no index that finds them. So triggers copy the columns that
--- a claim needs, whichever program changes a job.
+-- The live jobs that have a step; see backend/workflows.hpp. Lists and counts of suspended jobs
+-- need an index that the shared format does not allow. So triggers copy its columns, whichever
+-- program changes a job.
 --
--- Concurrency keys, unique keys and capacities have their own indexes, and so their own marks.
+-- Unique keys and capacities have their own indexes, and so their own marks.
 
 CREATE TABLE IF NOT EXISTS _skein_begun_jobs (
     id INTEGER PRIMARY KEY,
@@ -11,9 +11,6 @@ CREATE TABLE IF NOT EXISTS _skein_begun_jobs (
     priority INTEGER NOT NULL,
     run_at INTEGER NOT NULL
 );
-
-CREATE INDEX IF NOT EXISTS _skein_begun_jobs_ready
-ON _skein_begun_jobs (queue, priority DESC, run_at) WHERE state = 'pending';
 
 CREATE INDEX IF NOT EXISTS _skein_begun_jobs_scheduled
 ON _skein_begun_jobs (queue, run_at) WHERE state = 'scheduled';
@@ -48,28 +45,18 @@ BEGIN
     UPDATE _skein_begun_jobs SET (queue, state, priority, run_at) = (
         SELECT queue, state, priority, run_at FROM _honker_live WHERE id = NEW.id)
     WHERE id = NEW.id;
-
-    INSERT INTO _skein_queue_features (queue) SELECT NEW.queue WHERE NEW.queue <> OLD.queue
-    ON CONFLICT (queue) DO NOTHING;
 END;
 
 -- ---- Beginning and starting over ---------------------------------------------------------------
--- Both change the job's place in its concurrency key, so a due job competes for a slot again.
 
 CREATE TRIGGER IF NOT EXISTS _skein_mark_begun_job
 AFTER INSERT ON _skein_begun_jobs
 BEGIN
-    INSERT INTO _skein_queue_features (queue) VALUES (NEW.queue) ON CONFLICT (queue) DO NOTHING;
-
     UPDATE _honker_live SET expires_at = NULL
     WHERE id = NEW.id AND expires_at IS NOT NULL AND NOT EXISTS (
         SELECT 1 FROM _skein_holds WHERE id = NEW.id AND reason = 'failed_dependency');
 
     UPDATE _skein_earlier_unique_jobs SET has_begun = 1 WHERE id = NEW.id;
-
-    UPDATE _skein_limited_jobs SET has_begun = 1,
-        slot_state = iif(slot_state = 2 /* SLOT_BLOCKED */, 3 /* SLOT_CANDIDATE */, slot_state)
-    WHERE id = NEW.id;
 END;
 
 CREATE TRIGGER IF NOT EXISTS _skein_unmark_begun_job
@@ -77,11 +64,6 @@ AFTER DELETE ON _skein_begun_jobs
 WHEN EXISTS (SELECT 1 FROM _honker_live WHERE id = OLD.id)
 BEGIN
     UPDATE _skein_earlier_unique_jobs SET has_begun = 0 WHERE id = OLD.id;
-
-    UPDATE _skein_limited_jobs SET has_begun = 0,
-        slot_state = iif(slot_state = 1 /* SLOT_GRANTED */ AND OLD.state <> 'processing',
-            3 /* SLOT_CANDIDATE */, slot_state)
-    WHERE id = OLD.id;
 END;
 
 -- ---- After a table or a trigger was missing ----------------------------------------------------
@@ -96,10 +78,3 @@ UPDATE _skein_begun_jobs SET (queue, state, priority, run_at) = (
     SELECT queue, state, priority, run_at FROM _honker_live WHERE id = _skein_begun_jobs.id);
 
 DELETE FROM _skein_begun_jobs WHERE id NOT IN (SELECT job_id FROM _skein_steps);
-
--- A job that has begun waits for no permit.
-UPDATE _honker_live
-SET state = 'pending', run_at = (SELECT run_at FROM _skein_holds WHERE id = _honker_live.id)
-WHERE id IN (
-    SELECT id FROM _skein_begun_jobs CROSS JOIN _skein_holds USING (id)
-    WHERE reason = 'rate_limit' AND NOT is_released);

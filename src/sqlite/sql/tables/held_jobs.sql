@@ -68,33 +68,23 @@ ON _skein_paused_jobs (queue, run_at);
 CREATE INDEX IF NOT EXISTS _skein_paused_jobs_ready
 ON _skein_paused_jobs (queue, run_at) WHERE state = 'pending';
 
--- The queues that have used turns, stored settings, waiting lists or steps. Claims of other queues
--- look for none of these.
+-- The queues that have used turns, stored settings or waiting lists. Claims of other queues look for
+-- none of these.
 CREATE TABLE IF NOT EXISTS _skein_queue_features (
     queue TEXT PRIMARY KEY
 ) WITHOUT ROWID;
 
 -- slot_count is the number of slots of a concurrency key. While stored settings determine that
--- number, requested_limit keeps the limit that the producer gave, and review_at (epoch
--- microseconds) is when a claim must compute the number again. Otherwise both are NULL. reviewed_at
--- is when a review set that time, and so shows whether the clock has been set back.
+-- number, requested_limit keeps the limit that the producer gave. Otherwise it is NULL.
 CREATE TABLE IF NOT EXISTS _skein_job_limits (
     queue TEXT NOT NULL,
     key TEXT NOT NULL,
     slot_count INTEGER NOT NULL,
     requested_limit INTEGER,
-    review_at INTEGER,
-    reviewed_at INTEGER,
     PRIMARY KEY (queue, key)
 ) WITHOUT ROWID;
 
-CREATE INDEX IF NOT EXISTS _skein_job_limits_to_review
-ON _skein_job_limits (queue, review_at) WHERE review_at IS NOT NULL;
-
-CREATE INDEX IF NOT EXISTS _skein_job_limits_reviewed
-ON _skein_job_limits (queue, reviewed_at) WHERE reviewed_at IS NOT NULL;
-
--- The live jobs that have a concurrency key. priority, has_begun and run_at give their order in it.
+-- The live jobs that have a concurrency key. priority and run_at give their order in it.
 --
 -- turn numbers the jobs of a priority that await their turn, and is NULL for all others. Such a job
 -- follows the pending jobs up to (behind_run_at, behind_id).
@@ -107,24 +97,17 @@ CREATE TABLE IF NOT EXISTS _skein_limited_jobs (
     run_at INTEGER NOT NULL,
     turn INTEGER,
     behind_run_at INTEGER,
-    behind_id INTEGER,
-    has_begun INTEGER NOT NULL DEFAULT 0
+    behind_id INTEGER
 );
 
 CREATE INDEX IF NOT EXISTS _skein_limited_jobs_in_order
-ON _skein_limited_jobs (queue, key, slot_state, priority DESC, has_begun DESC, run_at);
-
-CREATE INDEX IF NOT EXISTS _skein_limited_jobs_begun
-ON _skein_limited_jobs (queue, key, slot_state, priority DESC, run_at) WHERE has_begun;
+ON _skein_limited_jobs (queue, key, slot_state, priority DESC, run_at);
 
 CREATE INDEX IF NOT EXISTS _skein_limited_jobs_blocked
 ON _skein_limited_jobs (queue, run_at) WHERE slot_state = 2 /* SLOT_BLOCKED */;
 
 CREATE INDEX IF NOT EXISTS _skein_limited_jobs_by_turn
 ON _skein_limited_jobs (queue, priority DESC, turn) WHERE turn IS NOT NULL;
-
-CREATE INDEX IF NOT EXISTS _skein_limited_jobs_begun_by_turn
-ON _skein_limited_jobs (queue, priority DESC, turn) WHERE turn IS NOT NULL AND has_begun;
 
 -- The keys and limits of dead jobs, which a redrive restores.
 CREATE TABLE IF NOT EXISTS _skein_limited_letters (

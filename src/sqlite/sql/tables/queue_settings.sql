@@ -22,9 +22,5 @@ CREATE TABLE IF NOT EXISTS _skein_key_settings (
     queue TEXT NOT NULL,
     key TEXT NOT NULL,
     concurrency INTEGER,
-    permits INTEGER,
-    per INTEGER,
-    burst INTEGER,
-    arrival INTEGER,
     PRIMARY KEY (queue, key)
 ) WITHOUT ROWID;

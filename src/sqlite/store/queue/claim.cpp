@@ -92,7 +92,6 @@ void add_metadata(session& db, std::vector<core::claimed_job>& jobs, std::vector
 struct selection {
     job_claim_result result;
     std::vector<std::int64_t> ids_with_metadata;
-    std::int64_t bytes = 0; ///< of the payloads that the claim has read
 };
 
 core::claimed_job claimed_job_of(session& db, claim_sql::select_pending_row& row,
@@ -113,66 +112,34 @@ core::claimed_job claimed_job_of(session& db, claim_sql::select_pending_row& row
     job.had_lapsed = row.had_lapsed;
     job.history = find_attempt_history(db, row.id, row.attempt - 1);
     job.history.lapses += row.had_lapsed ? 1 : 0;
-    job.has_begun = row.has_begun;
     return job;
 }
 
-/// Adds jobs until the selection has `limit`. Returns false if it has stopped at a job for which
-/// none of the `permits` is left.
-bool extend_selection(session& db, selection& selected, claim_query& select, const job_claim& claim,
-                      std::int64_t limit, std::int64_t permits, std::int64_t now)
+selection select_jobs(session& db, claim_query& select, const job_claim& claim, std::int64_t limit,
+                      std::int64_t now)
 {
-    job_claim_result& result = selected.result;
-    const std::vector<std::int64_t> earlier_ids = ids_in_order(result.jobs);
+    selection selected;
+    std::int64_t bytes = 0;
     auto rows = select.open(db, {.queue = claim.queue,
                                  .now = now,
                                  .limit = limit,
                                  .skips_suspects = claim.suspects == core::suspect_rule::skip});
     while (auto row = rows.next()) {
-        if (std::ranges::binary_search(earlier_ids, row->id)) {
-            continue;
-        }
-        if (!row->has_begun && --permits < 0) {
-            return false;
-        }
-        selected.bytes += std::ssize(row->payload);
+        bytes += std::ssize(row->payload);
         if (claim.prefetch &&
-            (selected.bytes > claim.prefetch->max_bytes ||
+            (bytes > claim.prefetch->max_bytes ||
              !claim.prefetch->admits(row->attempt, row->max_attempts, row->had_lapsed))) {
-            result.has_stopped = true;
+            selected.result.has_stopped = true;
             break;
         }
-        const core::claimed_job& job =
-            result.jobs.emplace_back(claimed_job_of(db, *row, claim, now));
+        selected.result.jobs.push_back(claimed_job_of(db, *row, claim, now));
         if (row->has_metadata) {
             selected.ids_with_metadata.push_back(row->id);
         }
-        if (ends_claim(job, claim)) {
+        if (ends_claim(selected.result.jobs.back(), claim) ||
+            std::ssize(selected.result.jobs) == limit) {
             break;
         }
-        if (std::ssize(result.jobs) == limit) {
-            break;
-        }
-    }
-    return true;
-}
-
-selection select_jobs(session& db, claim_query& select, const job_claim& claim, std::int64_t limit,
-                      std::int64_t now, std::int64_t permits = claim_allowance().permits)
-{
-    selection selected;
-    // The statement sorts every row that it returns, so ask for no more jobs than the rate allows.
-    std::int64_t max_jobs = limit;
-    if (permits < limit) {
-        const bool skips_suspects = claim.suspects == core::suspect_rule::skip;
-        const auto begun_jobs = claim_sql::count_begun(db, {.queue = claim.queue,
-                                                            .now = now,
-                                                            .limit = limit - permits,
-                                                            .skips_suspects = skips_suspects});
-        max_jobs = permits + begun_jobs.value_or(0);
-    }
-    if (!extend_selection(db, selected, select, claim, max_jobs, permits, now)) {
-        extend_selection(db, selected, claim_sql::select_begun, claim, max_jobs, 0, now);
     }
     return selected;
 }
@@ -201,7 +168,7 @@ void continue_pause(session& db, std::string_view queue)
     move_paused_jobs(db, queue, max_held_per_claim);
 }
 
-/// The claim of a queue that may have stored settings, or jobs that have begun or await their turn.
+/// The claim of a queue that may have stored settings, or jobs that await their turn.
 job_claim_result claim_within_settings(session& db, claim_query& select, const job_claim& claim,
                                        std::int64_t limit, core::exact_time now)
 {
@@ -220,16 +187,18 @@ job_claim_result claim_within_settings(session& db, claim_query& select, const j
         limit < 0 ? allowance.max_jobs : std::min(limit, allowance.max_jobs);
     selection selected;
     do {
-        selected = select_jobs(db, select, claim, max_jobs, now.second, allowance.permits);
-    } while (!admit_jobs(db, claim.queue, ids_in_order(selected.result.jobs), now));
+        selected = select_jobs(db, select, claim, max_jobs, now.second);
+    } while (review_keys_of(db, claim.queue, ids_in_order(selected.result.jobs)));
 
     job_claim_result result = lease_selection(db, std::move(selected), claim, now.second);
-    const std::int64_t permits =
-        std::ranges::count(result.jobs, false, &core::claimed_job::has_begun);
-    const bool has_released = !result.jobs.empty() &&
-                              charge_jobs(db, claim.queue, ids_in_order(result.jobs), permits, now);
-    result.is_finished = !has_released && !(allowance.next_review && *allowance.next_review <= now);
-    result.is_limited = !allowance.lets_jobs_begin();
+    result.is_finished = !(allowance.next_review && *allowance.next_review <= now);
+    result.is_limited = allowance.max_jobs == 0;
+    if (!result.jobs.empty()) {
+        charge_jobs(db, claim.queue, std::ssize(result.jobs), now);
+        if (review_keys_of(db, claim.queue, ids_in_order(result.jobs))) {
+            result.is_finished = false;
+        }
+    }
     return result;
 }
 

@@ -31,12 +31,12 @@ struct job_claim_result {
     std::vector<core::claimed_job> jobs;
     bool is_finished = true;  ///< false if another call may find more jobs
     bool has_stopped = false; ///< whether `job_claim::prefetch` has refused a job
-    bool is_limited = false;  ///< whether the queue's settings let no job begin
+    bool is_limited = false;  ///< whether the queue's settings allow no job
     sweep_result sweep = {};  ///< what the claim did first
 };
 
 /// Sweeps the queue, then leases at most `limit` jobs, or all if it is negative. The order is
-/// highest priority, then jobs that have begun, then earliest due time, then lowest id, except that
+/// highest priority, then earliest due time, then lowest id, except that
 /// keys take turns. The stored settings apply. Each lease counts as an attempt at once. Needs a
 /// write transaction with a savepoint.
 [[nodiscard]] std::vector<core::claimed_job> claim_jobs(session& db, const job_claim& claim,

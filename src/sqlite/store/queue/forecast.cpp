@@ -98,19 +98,6 @@ optional_time next_ready_job_at(session& db, std::string_view queue, core::exact
     return next;
 }
 
-/// When a job that needs no permit is next ready, unless a lease lapses before that.
-optional_time next_begun_job_at(session& db, std::string_view queue, core::exact_time now,
-                                bool skips_suspects = false)
-{
-    if (claim_sql::count_begun(
-            db, {.queue = queue, .now = now.second, .limit = 1, .skips_suspects = skips_suspects}) >
-        0) {
-        return now;
-    }
-    const auto run_at = next_due_sql::first_scheduled_begun(db, {.queue = queue});
-    return run_at ? not_before(now, first_exact_due_time(db, queue, *run_at)) : std::nullopt;
-}
-
 /// The next change of a queue, if the settings allow a claim.
 optional_time next_change_while_open(session& db, std::string_view queue, core::exact_time time,
                                      bool has_skipped_jobs)
@@ -133,8 +120,7 @@ optional_time next_change_while_open(session& db, std::string_view queue, core::
     return earlier(next, next_sweep);
 }
 
-/// The next change of a queue whose settings let no new job begin. The caller accounts for the jobs
-/// that have begun.
+/// The next change of a queue whose settings allow no claim.
 optional_time next_change_while_closed(session& db, std::string_view queue, core::exact_time time)
 {
     const std::int64_t now = time.second;
@@ -153,12 +139,11 @@ bool has_claim_work(session& db, std::string_view queue, core::exact_time now)
     if (allowance.next_review && *allowance.next_review <= now) {
         return true;
     }
-    if (allowance.lets_jobs_begin()) {
+    if (allowance.max_jobs != 0) {
         return claim_sql::has_work(
             db, {.queue = queue, .now = now.second, .exact_now = now.microseconds()});
     }
-    return claim_sql::has_dead_job(db, {.queue = queue, .now = now.second}) ||
-           (!allowance.is_full && next_begun_job_at(db, queue, now) == now);
+    return claim_sql::has_dead_job(db, {.queue = queue, .now = now.second});
 }
 
 optional_time next_job_claim_at(session& db, std::string_view queue, core::exact_time now)
@@ -169,9 +154,7 @@ optional_time next_job_claim_at(session& db, std::string_view queue, core::exact
         next = earlier(next, allowance.next_review);
     }
     if (allowance.next_permit) {
-        next = earlier(not_before(*allowance.next_permit, next), next_begun_job_at(db, queue, now));
-        next = earlier(next,
-                       next_due_sql::next_lapse_of_begun(db, {.queue = queue, .now = now.second}));
+        next = not_before(*allowance.next_permit, next);
     }
     if (allowance.is_full) {
         const optional_time lapse =
@@ -185,13 +168,10 @@ queue_forecast forecast_queue(session& db, std::string_view queue, core::exact_t
                               bool has_skipped_jobs)
 {
     const claim_allowance allowance = allowance_of(db, queue, now);
-    optional_time next =
-        allowance.lets_jobs_begin()
+    const optional_time next =
+        allowance.max_jobs != 0
             ? next_change_while_open(db, queue, now, has_skipped_jobs)
             : earlier(next_change_while_closed(db, queue, now), allowance.next_permit);
-    if (allowance.next_permit && !allowance.is_full) {
-        next = earlier(next, next_begun_job_at(db, queue, now, has_skipped_jobs));
-    }
     return {not_before(now, earlier(next, allowance.next_review)), allowance.is_full};
 }
 

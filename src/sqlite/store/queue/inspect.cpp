@@ -5,7 +5,6 @@
 #include "sqlite/sql/queue/states.hpp"
 #include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
-#include "sqlite/store/workflow/steps.hpp"
 
 #include <array>
 #include <utility>
@@ -57,8 +56,7 @@ inspect_sql::count_ahead_row count_jobs_ahead(session& db, const live_job& job, 
                                          .id = id,
                                          .turn = turn ? turn->turn : 0,
                                          .now = now,
-                                         .limit = core::max_jobs_ahead,
-                                         .goes_first = !turn && has_job_begun(db, job.id)})
+                                         .limit = core::max_jobs_ahead})
         .value();
 }
 

@@ -1,6 +1,7 @@
 #include "sqlite/store/schema/catalog.hpp"
 
 #include "sqlite/sql/catalog.hpp"
+#include "sqlite/sql/upgrade.hpp"
 
 #include <absl/strings/ascii.h>
 
@@ -152,6 +153,17 @@ std::vector<column_definition> catalog::missing_columns(const declaration& table
     std::erase_if(missing,
                   [&](const column_definition& column) { return has_word(stored, column.name); });
     return missing;
+}
+
+std::string catalog::advise_on_rc_1_settings() const
+{
+    if (!has("_skein_queue_settings") ||
+        !has_word(sql::catalog::list_columns(*db_, {.table = "_skein_key_settings"}), "permits")) {
+        return "";
+    }
+    sqlite::statement query(db_->connection(), sql::upgrade::advise_on_rc_1_settings);
+    sqlite::execution rows = query.start();
+    return rows.step() ? std::string(rows.text(0)) : "";
 }
 
 std::int64_t catalog::version_of(const std::string& name) const

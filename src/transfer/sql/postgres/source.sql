@@ -129,8 +129,7 @@ SELECT c.queue, c.max_jobs, c.max_bytes, c.when_full, c.max_dead_letters, u.drop
 FROM skein_capacities c, _skein_usage_of(c.queue) AS u ORDER BY c.queue;
 
 -- text: key_settings
-SELECT key, queue, concurrency, permits, per, burst, arrival
-FROM skein_key_settings ORDER BY queue, key;
+SELECT key, queue, concurrency FROM skein_key_settings ORDER BY queue, key;
 
 -- text: queue_features
 SELECT queue FROM skein_queue_settings WHERE num_nonnulls(concurrency, key_concurrency, permits) > 0
@@ -209,7 +208,7 @@ ORDER BY l.queue, l.key;
 -- back.
 SELECT id, limit_key
 FROM skein_jobs WHERE state < _skein_finished() AND limit_key IS NOT NULL
-ORDER BY worker IS NULL, priority DESC, has_begun DESC, run_at, id;
+ORDER BY worker IS NULL, priority DESC, run_at, id;
 
 -- text: limited_dead_letters
 SELECT j.id, j.limit_key, coalesce(l.slot_count, 1)

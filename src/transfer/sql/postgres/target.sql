@@ -34,7 +34,7 @@ COPY skein_dropped_jobs (id) FROM STDIN;
 COPY skein_job_keys (key, queue, id, requested_at, taken_at, ends_at, look_at) FROM STDIN;
 
 -- text: concurrency_limits
-COPY skein_job_limits (key, queue, slot_count, look_at, wakes_at) FROM STDIN;
+COPY skein_job_limits (key, queue, slot_count, look_at) FROM STDIN;
 
 -- text: queue_settings
 COPY skein_queue_settings (queue, concurrency, key_concurrency, permits, per, burst, arrival,
@@ -52,7 +52,7 @@ USING (queue)
 GROUP BY j.queue, j.id / 100000;
 
 -- text: key_settings
-COPY skein_key_settings (key, queue, concurrency, permits, per, burst, arrival) FROM STDIN;
+COPY skein_key_settings (key, queue, concurrency) FROM STDIN;
 
 -- text: waiting_lists
 COPY skein_waiting_lists (name, queue, limit_name, spacing, batch, slack, release_at, set_at)

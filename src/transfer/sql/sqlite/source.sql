@@ -119,15 +119,12 @@ WHERE skein_is_short_name(queue) AND skein_is_short_name(key)
 ORDER BY queue, key;
 
 -- text: concurrency_limits
--- The producers' limits. That of a dead letter's key counts only if no live job has that key. The
--- last column makes the first claim on the server review the keys that have a rate.
-SELECT key, queue, most, unixepoch() + 60, wakes_at
+-- The producers' limits. That of a dead letter's key counts only if no live job has that key.
+SELECT key, queue, most, unixepoch() + 60
 FROM (
-    SELECT queue, key, coalesce(requested_limit, slot_count) AS most,
-        iif(permits IS NULL, NULL, 0) AS wakes_at
-    FROM _skein_job_limits LEFT JOIN _skein_key_settings USING (queue, key)
+    SELECT queue, key, coalesce(requested_limit, slot_count) AS most FROM _skein_job_limits
     UNION ALL
-    SELECT dead.queue, limited.key, max(limited.requested_limit), NULL
+    SELECT dead.queue, limited.key, max(limited.requested_limit)
     FROM _skein_limited_letters limited JOIN _honker_dead dead ON dead.id = limited.id
     WHERE NOT EXISTS (
         SELECT 1 FROM _skein_job_limits live
@@ -149,8 +146,7 @@ ORDER BY queue;
 SELECT queue, dropped_jobs, dropped_dead_letters FROM _skein_capacities ORDER BY queue;
 
 -- text: key_settings
-SELECT key, queue, concurrency, permits, per, burst, arrival
-FROM _skein_key_settings ORDER BY queue, key;
+SELECT key, queue, concurrency FROM _skein_key_settings ORDER BY queue, key;
 
 -- text: waiting_lists
 SELECT name, queue, limit_name, spacing, batch, slack, release_at, set_at

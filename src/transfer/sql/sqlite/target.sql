@@ -88,9 +88,8 @@ SELECT queue, iif(id IN (SELECT id FROM _skein_begun_jobs), 'begun', priority), 
 FROM _honker_live
 WHERE queue IN (SELECT queue FROM _skein_capacities);
 
--- text: key_settings(key, queue, concurrency, permits, per, burst, arrival)
-INSERT INTO _skein_key_settings (key, queue, concurrency, permits, per, burst, arrival)
-VALUES (:key, :queue, :concurrency, :permits, :per, :burst, :arrival);
+-- text: key_settings(key, queue, concurrency)
+INSERT INTO _skein_key_settings (key, queue, concurrency) VALUES (:key, :queue, :concurrency);
 
 -- text: queue_features(queue)
 INSERT INTO _skein_queue_features (queue) VALUES (:queue) ON CONFLICT DO NOTHING;
@@ -130,24 +129,21 @@ INSERT INTO _skein_signals (name, sent_at, expires_at, value)
 VALUES (:name, :sent_at, :expires_at, :value);
 
 -- text: concurrency_limits(key, queue, most)
--- :most is the producer's limit, and the settings have arrived already. A key with a rate gets no
--- slots until the first claim has reviewed it.
-INSERT INTO _skein_job_limits (key, queue, slot_count, requested_limit, review_at)
-SELECT :key, :queue,
-    iif(own.permits IS NULL, coalesce(own.concurrency, common.key_concurrency, :most), 0),
-    iif(coalesce(own.key, common.key_concurrency) IS NULL, NULL, :most),
-    iif(own.permits IS NULL, NULL, 0)
+-- :most is the producer's limit, and the settings have arrived already.
+INSERT INTO _skein_job_limits (key, queue, slot_count, requested_limit)
+SELECT :key, :queue, coalesce(own.concurrency, common.key_concurrency, :most),
+    iif(coalesce(own.concurrency, common.key_concurrency) IS NULL, NULL, :most)
 FROM (SELECT 1)
 LEFT JOIN _skein_key_settings AS own ON own.queue = :queue AND own.key = :key
 LEFT JOIN _skein_queue_settings AS common ON common.queue = :queue;
 
 -- text: limited_jobs(id, key)
 -- A trigger gives each candidate a slot, or holds it if its key is full.
-INSERT INTO _skein_limited_jobs (id, queue, key, slot_state, priority, run_at, has_begun)
+INSERT INTO _skein_limited_jobs (id, queue, key, slot_state, priority, run_at)
 SELECT id, queue, :key,
     CASE state WHEN 'processing' THEN :SLOT_GRANTED WHEN 'pending' THEN :SLOT_CANDIDATE
         ELSE :SLOT_NONE END,
-    priority, run_at, EXISTS (SELECT 1 FROM _skein_begun_jobs WHERE id = :id)
+    priority, run_at
 FROM _honker_live WHERE id = :id;
 
 -- text: limited_dead_letters(id, key, most)

@@ -55,14 +55,11 @@ RETURNS BOOLEAN LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
-    given CONSTANT JSONB :=
-        _skein_checked_options(options::text, '{concurrency,permits,per_s,burst}');
-    rate CONSTANT RECORD := _skein_rate_options(given);
+    given CONSTANT JSONB := _skein_checked_options(options::text, '{concurrency}');
 BEGIN
     PERFORM _skein_require_read_committed();
     RETURN _skein_set_key_settings(NULL, _skein_required_name('queue', queue),
-        _skein_required_name('key', key),
-        _skein_number_option(given, 'concurrency', 1), rate.permits, rate.per, rate.burst);
+        _skein_required_name('key', key), _skein_number_option(given, 'concurrency', 1));
 END $$;
 
 COMMENT ON FUNCTION skein_replace_key_settings(TEXT, TEXT, ANYCOMPATIBLE, REGCLASS) IS
@@ -91,7 +88,7 @@ COMMENT ON FUNCTION skein_settings(TEXT, REGCLASS) IS
 
 CREATE OR REPLACE FUNCTION skein_settings_of_key(queue TEXT, key TEXT,
     anchor REGCLASS = 'skein_parts')
-RETURNS TABLE (concurrency BIGINT, permits BIGINT, per_s DOUBLE PRECISION, burst BIGINT)
+RETURNS TABLE (concurrency BIGINT)
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
@@ -99,7 +96,7 @@ DECLARE
     stored_queue CONSTANT TEXT := _skein_required_name('queue', queue);
     stored_key CONSTANT TEXT := _skein_required_name('key', key);
 BEGIN
-    RETURN QUERY SELECT s.concurrency, s.permits, s.per / 1e6::float8, s.burst
+    RETURN QUERY SELECT s.concurrency
     FROM (SELECT) AS one_row LEFT JOIN skein_key_settings s ON s.queue = stored_queue
         AND s.key = stored_key;
 END $$;

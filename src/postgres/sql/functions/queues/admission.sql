@@ -1,8 +1,8 @@
 -- Decides which pending jobs a claim may take from a queue with stored settings.
 --
 -- Other claims cannot see the permits that a claim has taken until it commits, so it locks the
--- bucket of each rate. It may be part of a long transaction, so the others do not wait for a locked
--- bucket. They go without the jobs that need its permits, and are woken by the commit.
+-- bucket of the rate. It may be part of a long transaction, so the others do not wait for a locked
+-- bucket. They go without the queue's jobs, and are woken by the commit.
 
 -- The microseconds after which a claim looks again if another transaction was in its way, since a
 -- rollback wakes nobody.
@@ -36,27 +36,6 @@ BEGIN
     END IF;
     SELECT * INTO permits, retry_at
     FROM _skein_bucket(settings.arrival, settings.spacing, settings.burst, now);
-END $$;
-
--- Whether the rate of a key allows one more job after `taken` others. If it does, the bucket stays
--- locked. If it does not, `retry_at` is the microsecond at which it may.
-CREATE OR REPLACE FUNCTION _skein_lock_key_permit(queue_name TEXT, key_name TEXT, taken BIGINT,
-    clock DOUBLE PRECISION, OUT retry_at BIGINT)
-LANGUAGE plpgsql AS $$
-DECLARE
-    settings skein_key_settings;
-    now BIGINT;
-BEGIN
-    IF (SELECT s.permits FROM _skein_find_key_settings(queue_name, key_name) AS s) IS NOT NULL THEN
-        SELECT * INTO settings FROM skein_key_settings s
-        WHERE s.queue = queue_name AND s.key BETWEEN key_name AND key_name
-        ORDER BY s.key DESC LIMIT 1 FOR NO KEY UPDATE SKIP LOCKED;
-        now := _skein_exact_now(clock);
-        retry_at := CASE WHEN NOT FOUND THEN now + _skein_locked_pause() ELSE (
-            SELECT b.next_permit_at
-            FROM _skein_bucket(settings.arrival, settings.spacing, settings.burst, now) AS b
-            WHERE b.permits <= taken) END;
-    END IF;
 END $$;
 
 -- How many more jobs of a key its limit allows to be processing, or NULL if the key has no row.
@@ -102,11 +81,11 @@ BEGIN
     RETURN false;
 END $$;
 
--- Narrows a search down to the jobs that the settings admit, one by one. `free_places` and
--- `permits` are those of the queue, or NULL. `counts_keys` is NULL if the slots of all keys obey
--- their limits. Otherwise it says whether this is the one claim that may count and take their jobs.
-CREATE OR REPLACE FUNCTION _skein_narrow_search(INOUT search skein_search, clock DOUBLE PRECISION,
-    now BIGINT, free_places BIGINT, permits BIGINT, counts_keys BOOLEAN)
+-- Narrows a search down to the jobs that the settings admit, one by one. `free_places` are
+-- those of the queue, or NULL. `counts_keys` is NULL if the slots of all keys obey their limits.
+-- Otherwise it says whether this is the one claim that may count and take their jobs.
+CREATE OR REPLACE FUNCTION _skein_narrow_search(INOUT search skein_search, now BIGINT,
+    free_places BIGINT, counts_keys BOOLEAN)
 LANGUAGE plpgsql AS $$
 DECLARE
     -- While keys are counted, any number of jobs may be refused.
@@ -115,9 +94,7 @@ DECLARE
     candidates REFCURSOR;
     is_full BOOLEAN := false;
     job RECORD;
-    retry_at BIGINT;
     ids BIGINT[] := '{}';
-    paced_keys TEXT[] := '{}'; -- of the admitted jobs that need a permit
     started_keys TEXT[] := '{}'; -- of the admitted jobs that were not running before
 BEGIN
     OPEN candidates FOR
@@ -134,26 +111,15 @@ BEGIN
         EXIT WHEN NOT FOUND;
         CONTINUE WHEN _skein_has_expired(job.expires_at, now)
             OR search.max_suspects = 0 AND job.is_suspect OR job.id = ANY (ids);
-        IF cardinality(paced_keys) >= permits AND NOT job.has_begun THEN
-            CONTINUE WHEN is_full;
-            CLOSE candidates;
-            OPEN candidates FOR SELECT * FROM _skein_begun_jobs(search.queue, max_candidates);
-            CONTINUE;
-        END IF;
         CONTINUE WHEN counts_keys IS NOT NULL AND job.limit_key IS NOT NULL AND NOT job.is_lapsed
             AND NOT (counts_keys AND _skein_key_has_room(search.queue, job.limit_key,
                 cardinality(array_positions(started_keys, job.limit_key))));
-        retry_at := _skein_lock_key_permit(search.queue,
-            CASE WHEN NOT job.has_begun THEN job.limit_key END,
-            cardinality(array_positions(paced_keys, job.limit_key)), clock);
-        search.retry_at := least(search.retry_at, retry_at);
-        CONTINUE WHEN retry_at IS NOT NULL OR NOT
+        CONTINUE WHEN NOT
             _skein_lock_candidate(search.queue, job.id, job.job_position, job.is_lapsed, now);
 
         search.ranges :=
             search.ranges + skein_ranges(skein_range(job.job_position, job.job_position, '[]'));
         ids := ids || job.id;
-        paced_keys := paced_keys || CASE WHEN NOT job.has_begun THEN ARRAY[job.limit_key] END;
         started_keys := started_keys || CASE WHEN NOT job.is_lapsed THEN ARRAY[job.limit_key] END;
     END LOOP;
     CLOSE candidates;
@@ -191,6 +157,8 @@ BEGIN
     END IF;
     IF search.max_jobs > 0 AND settings.permits IS NOT NULL THEN
         SELECT * INTO permits, next_permit_at FROM _skein_lock_queue_permits(settings, clock);
+        search.max_jobs := least(search.max_jobs, permits);
+        search.is_paced := true;
     END IF;
     search.retry_at := least(search.retry_at, CASE WHEN permits = 0 THEN next_permit_at END, CASE
         WHEN is_contended OR counts_keys IS NOT NULL
@@ -198,10 +166,7 @@ BEGIN
 
     IF search.max_jobs = 0 THEN
         search.ranges := '{}';
-    ELSIF least(free_places, permits) < search.max_jobs OR search.is_paced
-        OR counts_keys IS NOT NULL
-    THEN
-        search := _skein_narrow_search(search, clock, now, free_places, permits, counts_keys);
+    ELSIF free_places < search.max_jobs OR counts_keys IS NOT NULL THEN
+        search := _skein_narrow_search(search, now, free_places, counts_keys);
     END IF;
-    search.is_paced := search.is_paced OR permits > 0;
 END $$;

@@ -73,7 +73,7 @@ BEGIN
     WHERE search.has_swept OR search.ids IS NULL AND EXISTS (SELECT FROM skein_passed_jobs p
         WHERE p.passed_at > now - _skein_poll_interval());
     IF search.is_paced AND search.ids IS NOT NULL THEN
-        PERFORM _skein_take_permits(search.queue, search.ids, clock);
+        PERFORM _skein_take_permits(search.queue, cardinality(search.ids), _skein_exact_now(clock));
     END IF;
     IF search.raises_watermark AND search.ids IS NOT NULL THEN
         PERFORM _skein_raise_job_watermark(search.queue, now, search.first_priority,
@@ -121,7 +121,7 @@ CREATE OR REPLACE FUNCTION _skein_claim_jobs(clock DOUBLE PRECISION, queues TEXT
 RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, dead_letters JSON, id BIGINT, queue TEXT,
     payload TEXT, attempts BIGINT, max_attempts BIGINT, leased_until BIGINT, run_at BIGINT,
     claimed_at BIGINT, headers TEXT, checkpoint TEXT, had_lapsed BOOLEAN, uncounted BIGINT,
-    lapses BIGINT, has_begun BOOLEAN)
+    lapses BIGINT)
 LANGUAGE plpgsql AS $$
 DECLARE
     exact_now CONSTANT BIGINT := _skein_exact_now(clock);
@@ -190,7 +190,7 @@ BEGIN
         RETURNING request.number::bigint, _skein_unfinished_pause()::float8,
             CASE WHEN request.number = first_numbers[1] THEN dead_letters END,
             j.id, j.queue, j.payload, j.attempts, j.max_attempts, j.leased_until, j.run_at, now,
-            j.headers, j.checkpoint, j.id = ANY (lapsed_ids), j.uncounted, j.lapses, j.has_begun;
+            j.headers, j.checkpoint, j.id = ANY (lapsed_ids), j.uncounted, j.lapses;
     END IF;
     IF unended IS NOT NULL THEN
         PERFORM _skein_end_search(s, clock, now) FROM unnest(unended) AS s;

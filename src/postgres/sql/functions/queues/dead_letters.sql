@@ -68,7 +68,7 @@ BEGIN
         PERFORM _skein_reopen_workflow(job.id);
     END IF;
     PERFORM _skein_lower_watermark('queue ' || job.queue,
-        _skein_rest_of_priority(job.priority, _skein_sort_time(job.has_begun, now), job.id));
+        _skein_rest_of_priority(job.priority, now, job.id));
     IF job.limit_key IS NOT NULL THEN
         PERFORM _skein_assign_slots(ARRAY[job.queue], ARRAY[job.limit_key], ARRAY[job.id],
             instant => now);

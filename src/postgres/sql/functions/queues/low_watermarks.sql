@@ -1,9 +1,8 @@
 -- The low watermarks of queues; `functions/common/low_watermarks.sql` explains how they move.
 --
 -- A position is `(~priority, run_at, id)`, which sorts like the index of pending jobs. A job's turn
--- replaces the last two; see turns.sql. `run_at` goes through `_skein_sort_time`. Each range ends
--- with a whole priority, or lies among the jobs of one priority that have begun. A queue in steady
--- use has these ranges, however many priorities it had:
+-- replaces the last two; see turns.sql. Each range ends with a whole priority. A queue in steady use
+-- has these ranges, however many priorities it had:
 --
 -- * the priorities above and below all that were claimed;
 -- * what is enqueued from now on with the priority 0;
@@ -16,7 +15,7 @@ $$;
 
 CREATE OR REPLACE FUNCTION _skein_ready_time(job skein_jobs) RETURNS BIGINT
 LANGUAGE sql IMMUTABLE AS $$
-    SELECT coalesce(job.released_at, _skein_sort_time(job.has_begun, job.run_at))
+    SELECT coalesce(job.released_at, job.run_at)
 $$;
 
 -- The position of a pending job among those of its queue.
@@ -25,18 +24,11 @@ LANGUAGE sql IMMUTABLE AS $$
     SELECT ARRAY[~job.priority, _skein_ready_time(job), coalesce(job.release_number, job.id)]
 $$;
 
--- The sort times of jobs that have begun are below this one.
-CREATE OR REPLACE FUNCTION _skein_end_of_begun() RETURNS BIGINT
-LANGUAGE sql IMMUTABLE AS 'SELECT -4611686018427387904';
-
--- The range from a position to the end of its priority. The range of a job that has begun ends with
--- the last such job, since the dead rows of all other jobs of the priority come next.
+-- The range from a position to the end of its priority.
 CREATE OR REPLACE FUNCTION _skein_rest_of_priority(priority BIGINT, run_at BIGINT, id BIGINT)
 RETURNS skein_range LANGUAGE sql IMMUTABLE AS $$
-    SELECT skein_range(ARRAY[~priority, run_at, id], ARRAY[~priority,
-        CASE WHEN run_at <= _skein_end_of_begun() THEN _skein_end_of_begun()
-            ELSE _skein_max_bigint() END,
-        _skein_max_bigint()])
+    SELECT skein_range(ARRAY[~priority, run_at, id],
+        ARRAY[~priority, _skein_max_bigint(), _skein_max_bigint()])
 $$;
 
 -- The first and the last position of each range, in claim order. An empty array sorts before all
@@ -50,12 +42,11 @@ $$;
 -- The first pending jobs in some ranges, in claim order, including those that have expired.
 CREATE OR REPLACE FUNCTION _skein_first_jobs(queue_name TEXT, ranges skein_ranges, max_jobs BIGINT)
 RETURNS TABLE (job_position BIGINT[], id BIGINT, attempts BIGINT, expires_at BIGINT, limit_key TEXT,
-    is_lapsed BOOLEAN, is_suspect BOOLEAN, has_begun BOOLEAN)
+    is_lapsed BOOLEAN, is_suspect BOOLEAN)
 LANGUAGE sql STABLE AS $$
     SELECT job.* FROM _skein_job_scans(ranges) AS scan CROSS JOIN LATERAL (
         SELECT _skein_ready_position(j), j.id, j.attempts, j.expires_at, j.limit_key,
-            j.worker IS NOT NULL, _skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker),
-            j.has_begun
+            j.worker IS NOT NULL, _skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker)
         FROM skein_jobs j
         WHERE j.queue = queue_name AND j.state = _skein_pending()
             AND _skein_ready_position(j) BETWEEN scan.low AND scan.high
@@ -66,26 +57,12 @@ $$;
 -- The pending jobs of a queue whose leases have lapsed, with the columns of `_skein_first_jobs`.
 CREATE OR REPLACE FUNCTION _skein_lapsed_jobs(queue_name TEXT)
 RETURNS TABLE (job_position BIGINT[], id BIGINT, attempts BIGINT, expires_at BIGINT, limit_key TEXT,
-    is_lapsed BOOLEAN, is_suspect BOOLEAN, has_begun BOOLEAN)
+    is_lapsed BOOLEAN, is_suspect BOOLEAN)
 LANGUAGE sql STABLE AS $$
     SELECT _skein_ready_position(j), j.id, j.attempts, j.expires_at, j.limit_key, true,
-        _skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker), j.has_begun
+        _skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker)
     FROM skein_jobs j
     WHERE j.queue = queue_name AND (j.state = _skein_pending() AND j.worker IS NOT NULL) IS TRUE
-$$;
-
--- The first pending jobs that have begun, in claim order, with the columns of `_skein_first_jobs`.
-CREATE OR REPLACE FUNCTION _skein_begun_jobs(queue_name TEXT, max_jobs BIGINT)
-RETURNS TABLE (job_position BIGINT[], id BIGINT, attempts BIGINT, expires_at BIGINT, limit_key TEXT,
-    is_lapsed BOOLEAN, is_suspect BOOLEAN, has_begun BOOLEAN)
-LANGUAGE sql STABLE AS $$
-    SELECT _skein_ready_position(j), j.id, j.attempts, j.expires_at, j.limit_key,
-        j.worker IS NOT NULL, _skein_is_suspect(j.attempts, j.max_attempts, j.lapses, j.worker),
-        true
-    FROM skein_jobs j
-    WHERE j.queue = queue_name AND (j.has_begun AND j.state = _skein_pending()) IS TRUE
-    ORDER BY j.priority DESC, _skein_ready_time(j), coalesce(j.release_number, j.id)
-    LIMIT max_jobs
 $$;
 
 -- Lowers the watermarks to new jobs that are due now. The arrays have an element for each job. A
@@ -127,7 +104,7 @@ FOR EACH ROW WHEN (NEW.state = 0 /* pending */ AND NEW.run_at < NEW.created_at)
 EXECUTE FUNCTION _skein_lower_job_watermark();
 
 CREATE OR REPLACE TRIGGER skein_jobs_ready_again
-AFTER UPDATE OF state, priority, run_at, has_begun ON skein_jobs
+AFTER UPDATE OF state, priority, run_at ON skein_jobs
 FOR EACH ROW WHEN (NEW.state = 0 /* pending */)
 EXECUTE FUNCTION _skein_lower_job_watermark();
 

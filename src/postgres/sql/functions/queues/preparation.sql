@@ -6,10 +6,10 @@
 CREATE OR REPLACE FUNCTION _skein_chores(queue_name TEXT, now BIGINT, exact_now BIGINT)
 RETURNS TABLE (are_any BOOLEAN, needs_sweep BOOLEAN, has_due_jobs BOOLEAN, has_waits BOOLEAN,
     is_paused BOOLEAN, has_lists BOOLEAN, has_slot_requests BOOLEAN, has_lapsed_slots BOOLEAN,
-    has_limits BOOLEAN, has_paced_keys BOOLEAN)
+    has_limits BOOLEAN)
 LANGUAGE sql STABLE AS $$
     SELECT needs_sweep OR has_due_jobs OR has_waits OR is_paused OR has_lists OR has_slot_requests
-        OR has_lapsed_slots OR has_limits OR has_paced_keys, *
+        OR has_lapsed_slots OR has_limits, *
     FROM (SELECT
         sweep.swept_at IS DISTINCT FROM now AS needs_sweep,
         EXISTS (SELECT FROM skein_jobs j
@@ -30,10 +30,7 @@ LANGUAGE sql STABLE AS $$
             WHERE num_nonnulls(j.limit_key) = 1 OFFSET 0) AS has_lapsed_slots,
         EXISTS (SELECT FROM _skein_find_settings(queue_name) AS s
             WHERE num_nonnulls(s.concurrency, s.permits, s.next_key) > 0
-            OFFSET 0) AS has_limits,
-        EXISTS (SELECT FROM skein_key_settings s
-            WHERE s.queue COLLATE "POSIX" = queue_name AND s.permits IS NOT NULL
-            ORDER BY s.empty_second DESC OFFSET 0) AS has_paced_keys
+            OFFSET 0) AS has_limits
         FROM (SELECT) AS one_row LEFT JOIN _skein_find_sweep(queue_name) AS sweep ON true
         OFFSET 0) AS chores
 $$;
@@ -186,18 +183,13 @@ BEGIN
     IF chores.has_lapsed_slots THEN
         PERFORM _skein_hold_overtaken(search.queue, clock);
     END IF;
-    IF chores.has_paced_keys THEN
-        search.is_paced := true;
-        search.is_unfinished := _skein_wake_paced_keys(search.queue, clock) OR search.is_unfinished;
-        search.retry_at := least(search.retry_at, _skein_next_key_wake(search.queue, began_at));
-    END IF;
 
     search.ranges := (_skein_read_watermark('queue ' || search.queue)).ranges;
     IF has_more_dead THEN
         search.ranges :=
             _skein_lock_among_expired(search.queue, search.ranges, now, search.max_jobs);
     END IF;
-    IF chores.has_limits OR chores.has_paced_keys THEN
+    IF chores.has_limits THEN
         search := _skein_admit_jobs(search, clock, now);
     END IF;
 END $$;

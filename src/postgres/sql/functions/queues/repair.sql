@@ -7,9 +7,9 @@ CREATE OR REPLACE FUNCTION _skein_is_key_stalled(queue_name TEXT, key_name TEXT)
 LANGUAGE plpgsql STABLE AS $$
 BEGIN
     RETURN NOT EXISTS (SELECT FROM skein_job_limits l
-            WHERE l.queue = queue_name AND l.key = key_name AND (l.wakes_at IS NOT NULL OR EXISTS (
+            WHERE l.queue = queue_name AND l.key = key_name AND EXISTS (
                 SELECT FROM (VALUES (_skein_pending()), (_skein_processing())) AS s (state),
-                    _skein_jobs_of_key(l.queue, l.key, l.first, s.state, 1))))
+                    _skein_jobs_of_key(l.queue, l.key, l.first, s.state, 1)))
         AND (SELECT count(*) < _skein_slice_size() AND bool_or(request.key = key_name) IS NOT TRUE
             FROM (SELECT r.key FROM skein_slot_requests r
                 WHERE r.queue = queue_name AND r.is_for_claims

@@ -29,38 +29,6 @@ BEGIN
     END IF;
 END $$;
 
--- The slots that the settings give to a locked key at present. It also stores when the key wakes.
--- Returns NULL if `_skein_grant_by_permits` has assigned them.
-CREATE OR REPLACE FUNCTION _skein_slots_by_settings(stored skein_job_limits,
-    instant DOUBLE PRECISION, request skein_slot_requests)
-RETURNS BIGINT LANGUAGE plpgsql AS $$
-DECLARE
-    own skein_key_settings;
-    slots BIGINT;
-    new_wakes_at BIGINT;
-BEGIN
-    SELECT * INTO own FROM _skein_find_key_settings(stored.queue, stored.key);
-    slots := coalesce(own.concurrency,
-        (SELECT s.key_concurrency FROM _skein_find_settings(stored.queue) AS s),
-        stored.slot_count);
-    IF own.permits IS NOT NULL
-        AND EXISTS (SELECT FROM _skein_begun_jobs_of_key(stored.queue, stored.key, 1))
-    THEN
-        stored.slot_count := slots;
-        new_wakes_at := _skein_grant_by_permits(stored, own, request, _skein_exact_now(instant));
-        slots := NULL;
-    ELSIF own.permits IS NOT NULL THEN
-        SELECT * INTO slots, new_wakes_at
-        FROM _skein_paced_slots(stored, slots, _skein_exact_now(instant), request.has_new_settings);
-    END IF;
-    IF new_wakes_at IS DISTINCT FROM stored.wakes_at THEN
-        UPDATE skein_job_limits l SET wakes_at = new_wakes_at
-        WHERE l.queue = stored.queue AND l.key = stored.key;
-        PERFORM _skein_wake('queue ' || stored.queue) WHERE new_wakes_at IS NOT NULL;
-    END IF;
-    RETURN slots;
-END $$;
-
 -- Applies a new `key_concurrency` to the next slice of keys, and removes the row of a queue that
 -- has nothing left in it. The caller has locked that row. Returns whether the next claim can go on.
 --
@@ -123,21 +91,17 @@ END $$;
 
 -- Replaces the settings of a concurrency key, and returns whether they have changed.
 CREATE OR REPLACE FUNCTION _skein_set_key_settings(clock DOUBLE PRECISION, queue_name TEXT,
-    key_name TEXT, new_concurrency BIGINT, new_permits BIGINT, new_per BIGINT, new_burst BIGINT)
+    key_name TEXT, new_concurrency BIGINT)
 RETURNS BOOLEAN LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 BEGIN
-    IF new_concurrency IS NULL AND new_permits IS NULL THEN
+    IF new_concurrency IS NULL THEN
         DELETE FROM skein_key_settings s WHERE s.queue = queue_name AND s.key = key_name;
     ELSE
-        INSERT INTO skein_key_settings AS s (queue, key, concurrency, permits, per, burst)
-        VALUES (queue_name, key_name, new_concurrency, new_permits, new_per, new_burst)
-        ON CONFLICT (queue, key) DO UPDATE SET concurrency = new_concurrency,
-            permits = new_permits, per = new_per, burst = new_burst,
-            arrival = CASE WHEN (s.permits, s.per, s.burst) = (new_permits, new_per, new_burst)
-                THEN s.arrival END
-        WHERE (s.concurrency, s.permits, s.per, s.burst)
-            IS DISTINCT FROM (new_concurrency, new_permits, new_per, new_burst);
+        INSERT INTO skein_key_settings AS s (queue, key, concurrency)
+        VALUES (queue_name, key_name, new_concurrency)
+        ON CONFLICT (queue, key) DO UPDATE SET concurrency = new_concurrency
+        WHERE s.concurrency <> new_concurrency;
     END IF;
     IF NOT FOUND THEN
         RETURN false;

@@ -72,13 +72,13 @@ BEGIN
         ARRAY(SELECT DISTINCT n.queue FROM unnest(requests) AS n)
     INTO limits, queues FROM unnest(requests) AS r;
     PERFORM _skein_grant_slots(
-        ARRAY(SELECT _skein_update_limit(unnest(limits), unnest(requests), clock,
+        ARRAY(SELECT _skein_update_limit(unnest(limits), unnest(requests),
             EXISTS (SELECT FROM unnest(queues) AS q
                 WHERE EXISTS (SELECT FROM _skein_find_settings(q) AS s
                         WHERE s.key_concurrency IS NOT NULL OFFSET 0)
-                    -- Reading these columns rules out an index-only scan of all keys.
+                    -- Reading this column rules out an index-only scan of all keys.
                     OR EXISTS (SELECT FROM skein_key_settings s
-                        WHERE s.queue = q AND num_nonnulls(s.concurrency, s.permits) > 0
+                        WHERE s.queue = q AND s.concurrency > 0
                         ORDER BY s.key DESC OFFSET 0)))
         ),
         ARRAY(SELECT unnest(r.arrivals) FROM unnest(requests) AS r), _skein_now(clock));

@@ -7,53 +7,23 @@
 --
 -- slot_requests.sql decides when that happens, because it locks the key's row. That row is seldom
 -- rewritten, since each lookup would walk over its old versions beside a backup.
--- Its column `first` is a low watermark for the *plain positions* of the key's due jobs, which are
--- those that they would have if none had begun.
+-- Its column `first` is a low watermark for the positions of the key's due jobs.
 
--- The position of a job within its key. One that has begun comes first only while it has no worker.
+-- The position of a job within its key.
 CREATE OR REPLACE FUNCTION _skein_key_position(job skein_jobs) RETURNS BIGINT[]
 LANGUAGE sql IMMUTABLE AS $$
-    SELECT ARRAY[~job.priority, _skein_sort_time(job.has_begun AND job.worker IS NULL, job.run_at),
-        job.id]
+    SELECT ARRAY[~job.priority, job.run_at, job.id]
 $$;
 
--- The first jobs of a key in one state, from the position `start` on if there is one.
---
--- The jobs of the watermark's priority that have begun have a range of their own, since the dead
--- rows of all other jobs come next. Both ranges begin at the same `run_at` and id, so a claim
--- cannot move a job out of them. A watermark whose time is not positive covers its whole priority.
---
--- The subquery hides the state from the planner, which could otherwise choose the index of all
--- pending jobs.
+-- The first jobs of a key in one state, from the position `first` on. The subquery hides the state
+-- from the planner, which could otherwise choose the index of all pending jobs.
 CREATE OR REPLACE FUNCTION _skein_jobs_of_key(queue_name TEXT, key_name TEXT, first BIGINT[],
-    job_state INTEGER, max_jobs BIGINT, start BIGINT[] = NULL)
-RETURNS TABLE (id BIGINT, worker TEXT, job_position BIGINT[], plain_position BIGINT[])
-LANGUAGE sql STABLE AS $$
-    SELECT job.* FROM (VALUES
-        (ARRAY[first[1], _skein_sort_time(true, first[2]), first[3]],
-            CASE WHEN first[2] > 0 THEN ARRAY[first[1], 0] END),
-        (CASE WHEN first[2] > 0 THEN first ELSE first[:1] END, '{NULL}') -- NULL sorts last
-    ) AS scan (low, high) CROSS JOIN LATERAL (
-        SELECT j.id, j.worker, _skein_key_position(j),
-            _skein_job_position(j.priority, j.run_at, j.id)
-        FROM skein_jobs j
-        WHERE j.queue = queue_name AND j.limit_key = key_name AND j.state = (SELECT job_state)
-            AND _skein_key_position(j) >= greatest(scan.low, start)
-            AND _skein_key_position(j) < scan.high
-        ORDER BY _skein_key_position(j) LIMIT max_jobs) AS job
-    LIMIT max_jobs
-$$;
-
--- The first pending and held jobs of a key that have begun, like `_skein_jobs_of_key`.
-CREATE OR REPLACE FUNCTION _skein_begun_jobs_of_key(queue_name TEXT, key_name TEXT, max_jobs BIGINT)
-RETURNS TABLE (id BIGINT, worker TEXT, job_position BIGINT[], plain_position BIGINT[])
-LANGUAGE sql STABLE AS $$
-    SELECT j.id, j.worker, _skein_key_position(j), _skein_job_position(j.priority, j.run_at, j.id)
-    FROM skein_jobs j
-    WHERE j.queue = queue_name AND j.limit_key || '' = key_name
-        AND (j.has_begun AND j.limit_key IS NOT NULL
-            AND j.state IN (_skein_pending(), _skein_held())) IS TRUE
-    ORDER BY j.priority DESC, j.run_at, j.id LIMIT max_jobs
+    job_state INTEGER, max_jobs BIGINT)
+RETURNS TABLE (id BIGINT, worker TEXT, job_position BIGINT[]) LANGUAGE sql STABLE AS $$
+    SELECT j.id, j.worker, _skein_key_position(j) FROM skein_jobs j
+    WHERE j.queue = queue_name AND j.limit_key = key_name AND j.state = (SELECT job_state)
+        AND _skein_key_position(j) >= first
+    ORDER BY _skein_key_position(j) LIMIT max_jobs
 $$;
 
 -- Locks and returns the row of a key; NULL if the key's first request is still to be served. New
@@ -78,9 +48,9 @@ BEGIN
 END $$;
 
 -- Applies a request to the locked row of its key, and returns the row with the key's present number
--- of slots in `slot_count`. Returns NULL if there is no row, or its slots have been assigned.
+-- of slots in `slot_count`. Returns NULL if there is no row.
 CREATE OR REPLACE FUNCTION _skein_update_limit(stored skein_job_limits,
-    request skein_slot_requests, instant DOUBLE PRECISION, has_settings BOOLEAN)
+    request skein_slot_requests, has_settings BOOLEAN)
 RETURNS skein_job_limits LANGUAGE plpgsql AS $$
 DECLARE
     is_lowered BOOLEAN;
@@ -95,8 +65,11 @@ BEGIN
                 THEN request.enqueued_at + _skein_key_lifetime() ELSE l.look_at END
         WHERE l.queue = request.queue AND l.key = request.key RETURNING * INTO stored;
     END IF;
-    IF has_settings OR stored.wakes_at IS NOT NULL THEN
-        stored.slot_count := _skein_slots_by_settings(stored, instant, request);
+    IF has_settings THEN
+        stored.slot_count := coalesce(
+            (SELECT s.concurrency FROM _skein_find_key_settings(stored.queue, stored.key) AS s),
+            (SELECT s.key_concurrency FROM _skein_find_settings(stored.queue) AS s),
+            stored.slot_count);
     END IF;
     IF is_lowered OR request.has_new_settings THEN
         PERFORM _skein_hold_displaced(stored) WHERE stored.slot_count IS NOT NULL;
@@ -105,9 +78,6 @@ BEGIN
         SELECT stored.queue, stored.key, true, true
         FROM _skein_jobs_of_key(stored.queue, stored.key, stored.first, _skein_pending(), NULL) AS j
         HAVING bool_or(j.worker IS NULL) AND count(*) > _skein_key_places(stored.queue, stored.key);
-    END IF;
-    IF stored.slot_count IS NULL THEN
-        RETURN NULL;
     END IF;
     RETURN stored;
 END $$;
@@ -204,7 +174,7 @@ DECLARE
     stand_in CONSTANT BIGINT := (
         SELECT j.id FROM skein_jobs j
         WHERE j.queue = queue_name AND j.limit_key = key_name AND j.state = _skein_held()
-            AND _skein_job_position(j.priority, j.run_at, j.id) >= (
+            AND _skein_key_position(j) >= (
                 SELECT l.first FROM skein_job_limits l
                 WHERE l.queue = queue_name AND l.key = key_name)
         ORDER BY _skein_key_position(j) LIMIT 1 FOR NO KEY UPDATE SKIP LOCKED);
@@ -239,20 +209,20 @@ BEGIN
             LATERAL (SELECT CASE
                 WHEN (l.slot_count > 2 * _skein_min_reservation() OR l.reserved_ids IS NOT NULL)
                     AND _skein_reserve_slots(l,
-                        ARRAY(SELECT held.id FROM _skein_jobs_of_key(l.queue, l.key, l.first,
-                                _skein_held(), max_jobs, first_held.job_position) AS held
+                        ARRAY(SELECT held.id FROM _skein_jobs_of_key(l.queue, l.key,
+                                first_held.job_position, _skein_held(), max_jobs) AS held
                             -- Otherwise the key is probably full.
                             WHERE first_held.id = ANY (arrivals)))
                 THEN max_jobs
                 ELSE (SELECT l.slot_count - count(*) + CASE
                         WHEN count(*) > l.slot_count OR EXISTS (SELECT FROM _skein_jobs_of_key(
-                            l.queue, l.key, l.first, _skein_pending(), 1, first_held.job_position))
+                            l.queue, l.key, first_held.job_position, _skein_pending(), 1))
                         THEN _skein_hold_displaced(l) ELSE 0 END
                     FROM (VALUES (_skein_pending()), (_skein_processing())) AS s (state),
                         _skein_jobs_of_key(l.queue, l.key, l.first, s.state, NULL) AS holder)
                 END AS free OFFSET 0) AS slots,
-            _skein_jobs_of_key(l.queue, l.key, l.first, _skein_held(), greatest(slots.free, 0),
-                first_held.job_position) AS job
+            _skein_jobs_of_key(l.queue, l.key, first_held.job_position, _skein_held(),
+                greatest(slots.free, 0)) AS job
         LIMIT max_jobs) AS with_slots;
     IF next.ids IS NULL THEN
         RETURN;
@@ -278,17 +248,14 @@ BEGIN
     END IF;
 END $$;
 
--- Raises the low watermark of a locked key to the first due job in the two ranges of
--- `_skein_jobs_of_key`. A job of the second range that has begun has a lower priority. Its sort
--- time is negative, so the watermark then covers that whole priority.
+-- Raises the low watermark of a locked key to its first due job.
 CREATE OR REPLACE FUNCTION _skein_raise_key_watermark(stored skein_job_limits) RETURNS VOID
 LANGUAGE plpgsql AS $$
 DECLARE
     first_job CONSTANT BIGINT[] := (
-        SELECT min(CASE WHEN scan.start IS NULL THEN job.plain_position ELSE job.job_position END)
+        SELECT min(job.job_position)
         FROM (VALUES (_skein_pending()), (_skein_processing()), (_skein_held())) AS s (state),
-            (VALUES (NULL), (ARRAY[stored.first[1], 0])) AS scan (start),
-            _skein_jobs_of_key(stored.queue, stored.key, stored.first, s.state, 1, scan.start) job);
+            _skein_jobs_of_key(stored.queue, stored.key, stored.first, s.state, 1) AS job);
 BEGIN
     IF first_job > stored.first THEN
         UPDATE skein_job_limits l SET first = first_job
@@ -320,8 +287,7 @@ BEGIN
             WHERE lapsed.queue = queue_name AND num_nonnulls(lapsed.limit_key) = 1
                 AND (lapsed.state = _skein_pending() AND lapsed.worker IS NOT NULL) IS TRUE
                 AND (lapsed.id = ANY (ids_over_limit)
-                    OR _skein_job_position(lapsed.priority,
-                        _skein_sort_time(lapsed.has_begun, lapsed.run_at), lapsed.id) > (
+                    OR _skein_key_position(lapsed) > (
                         SELECT _skein_key_position(held) FROM skein_jobs held
                         WHERE held.queue = queue_name AND held.limit_key = lapsed.limit_key
                             AND held.state = _skein_held()

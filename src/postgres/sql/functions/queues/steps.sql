@@ -1,6 +1,21 @@
 -- The steps and waits of jobs; backend/workflows.hpp has the rules. Only a transaction that has
 -- locked the row of a job writes its steps.
 
+-- Called for locked jobs that have got a new step. They have begun, and the current claim becomes
+-- their first attempt; see backend/workflows.hpp.
+CREATE OR REPLACE FUNCTION _skein_note_new_steps(ids BIGINT[]) RETURNS VOID
+LANGUAGE plpgsql AS $$
+BEGIN
+    UPDATE skein_jobs j SET has_begun = true, expires_at = NULL, lapses = 0,
+        uncounted = j.attempts - 1,
+        max_attempts = _skein_add(j.max_attempts, j.attempts - 1 - j.uncounted)
+    WHERE j.id = ANY (ids) AND (NOT j.has_begun OR j.uncounted < j.attempts - 1);
+    IF FOUND THEN
+        UPDATE skein_bounded_jobs b SET rank = NULL
+        WHERE b.id = ANY (ids) AND (b.rank IS NOT NULL) IS TRUE;
+    END IF;
+END $$;
+
 -- Locks a job if the fence holds, and returns its queue; otherwise NULL. It always writes the row,
 -- so that a transaction with an older snapshot cannot remove the job and miss its steps.
 CREATE OR REPLACE FUNCTION _skein_lock_for_step(leased_id BIGINT, job_worker TEXT, attempt BIGINT)

@@ -91,9 +91,7 @@ DECLARE
 BEGIN
     WITH promoted AS (
         UPDATE skein_jobs j SET
-            -- A job that has begun gets another position in its key when it loses its worker.
-            state = CASE WHEN j.limit_key IS NOT NULL
-                    AND (j.state = _skein_scheduled() OR is_paused AND j.has_begun)
+            state = CASE WHEN j.limit_key IS NOT NULL AND j.state = _skein_scheduled()
                 THEN _skein_held() ELSE _skein_pending() END,
             run_at = CASE WHEN j.state = _skein_scheduled() AND j.due_at IS NOT NULL
                 THEN _skein_to_seconds(j.due_at) ELSE j.run_at END,

@@ -38,9 +38,8 @@ BEGIN
             JOIN _honker_live AS live ON live.id = holder.id
             WHERE holder.queue = NEW.queue AND holder.key = NEW.key
                 AND holder.slot_state = 1 /* SLOT_GRANTED */ AND live.state <> 'processing'
-            ORDER BY holder.priority, holder.has_begun, holder.run_at DESC, holder.id DESC LIMIT 1)
-        AND (-NEW.priority, -NEW.has_begun, NEW.run_at, NEW.id)
-            < (-priority, -has_begun, run_at, id)
+            ORDER BY holder.priority, holder.run_at DESC, holder.id DESC LIMIT 1)
+        AND (-NEW.priority, NEW.run_at, NEW.id) < (-priority, run_at, id)
         AND (SELECT count(*) FROM _skein_limited_jobs
                 WHERE queue = NEW.queue AND key = NEW.key AND slot_state = 1 /* SLOT_GRANTED */)
             >= (SELECT slot_count FROM _skein_job_limits WHERE queue = NEW.queue AND key = NEW.key);
@@ -50,13 +49,13 @@ BEGIN
     WHERE id = (
             SELECT id FROM (
                 SELECT * FROM (
-                    SELECT id, priority, has_begun, run_at FROM _skein_limited_jobs
+                    SELECT id, priority, run_at FROM _skein_limited_jobs
                     WHERE queue = NEW.queue AND key = NEW.key AND slot_state = 2 /* SLOT_BLOCKED */
-                    ORDER BY priority DESC, has_begun DESC, run_at, id LIMIT 1)
+                    ORDER BY priority DESC, run_at, id LIMIT 1)
                 UNION ALL
-                SELECT NEW.id, NEW.priority, NEW.has_begun, NEW.run_at
+                SELECT NEW.id, NEW.priority, NEW.run_at
                 WHERE NEW.slot_state = 3 /* SLOT_CANDIDATE */)
-            ORDER BY priority DESC, has_begun DESC, run_at, id LIMIT 1)
+            ORDER BY priority DESC, run_at, id LIMIT 1)
         AND (SELECT count(*) FROM _skein_limited_jobs
                 WHERE queue = NEW.queue AND key = NEW.key AND slot_state = 1 /* SLOT_GRANTED */)
             < (SELECT slot_count FROM _skein_job_limits WHERE queue = NEW.queue AND key = NEW.key);
@@ -75,10 +74,6 @@ BEGIN
     WHERE id = NEW.id;
     DELETE FROM _skein_paused_jobs WHERE id = NEW.id;
     UPDATE _skein_limited_jobs SET turn = NULL WHERE id = NEW.id AND turn IS NOT NULL;
-
-    -- The key may only lack a permit, which a job that has begun does not need.
-    UPDATE _skein_job_limits SET review_at = 0
-    WHERE NEW.has_begun AND queue = NEW.queue AND key = NEW.key AND requested_limit IS NOT NULL;
 END;
 
 -- Passes on the slot of a job that has ended. A key without jobs loses its limit.
@@ -96,8 +91,7 @@ BEGIN
                         SELECT id FROM _skein_limited_jobs
                         WHERE queue = OLD.queue AND key = OLD.key
                             AND slot_state = 1 /* SLOT_GRANTED */
-                        ORDER BY priority, has_begun, run_at DESC, id DESC
-                        LIMIT 1)) <> 'processing'
+                        ORDER BY priority, run_at DESC, id DESC LIMIT 1)) <> 'processing'
                     THEN id
                 WHEN (SELECT count(*) FROM _skein_limited_jobs
                         WHERE queue = OLD.queue AND key = OLD.key
@@ -107,7 +101,7 @@ BEGIN
                     THEN id END
             FROM _skein_limited_jobs
             WHERE queue = OLD.queue AND key = OLD.key AND slot_state = 2 /* SLOT_BLOCKED */
-            ORDER BY priority DESC, has_begun DESC, run_at, id LIMIT 1);
+            ORDER BY priority DESC, run_at, id LIMIT 1);
 
     DELETE FROM _skein_job_limits
     WHERE queue = OLD.queue AND key = OLD.key AND NOT EXISTS (
@@ -123,7 +117,7 @@ BEGIN
         JOIN _honker_live AS live ON live.id = holder.id
         WHERE holder.queue = NEW.queue AND holder.key = NEW.key
             AND holder.slot_state = 1 /* SLOT_GRANTED */ AND live.state <> 'processing'
-        ORDER BY holder.priority, holder.has_begun, holder.run_at DESC, holder.id DESC
+        ORDER BY holder.priority, holder.run_at DESC, holder.id DESC
         LIMIT max(0, (SELECT count(*) FROM _skein_limited_jobs
             WHERE queue = NEW.queue AND key = NEW.key
                 AND slot_state = 1 /* SLOT_GRANTED */) - NEW.slot_count));
@@ -131,7 +125,7 @@ BEGIN
     UPDATE _skein_limited_jobs SET slot_state = 1 /* SLOT_GRANTED */ WHERE id IN (
         SELECT id FROM _skein_limited_jobs
         WHERE queue = NEW.queue AND key = NEW.key AND slot_state = 2 /* SLOT_BLOCKED */
-        ORDER BY priority DESC, has_begun DESC, run_at, id
+        ORDER BY priority DESC, run_at, id
         LIMIT max(0, NEW.slot_count - (SELECT count(*) FROM _skein_limited_jobs
             WHERE queue = NEW.queue AND key = NEW.key AND slot_state = 1 /* SLOT_GRANTED */)));
 END;

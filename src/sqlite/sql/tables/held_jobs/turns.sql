@@ -2,7 +2,7 @@
 -- shared index cannot express that, since it orders the jobs of one second by their ids. So unless
 -- the job sorts behind all others anyway, it awaits its turn as a 'scheduled' row whose run_at is
 -- AWAITING_TURN. skein's claims merge such jobs with the pending ones; other programs find them
--- due. A job that has begun never sorts behind the others by itself.
+-- due.
 
 -- Releases a job that is granted a slot.
 CREATE TRIGGER IF NOT EXISTS _skein_admit_job
@@ -24,8 +24,7 @@ BEGIN
         WHERE state = 'pending' AND queue = NEW.queue AND priority = NEW.priority
         ORDER BY run_at DESC, id DESC LIMIT 1)
     WHERE id = NEW.id AND OLD.slot_state = 2 /* SLOT_BLOCKED */
-        AND (coalesce(behind_run_at, iif(has_begun, -62135596801 /* AWAITING_TURN */, run_at)),
-            coalesce(behind_id, id)) < (
+        AND (coalesce(behind_run_at, run_at), coalesce(behind_id, id)) < (
             SELECT run_at, id FROM _honker_live
             WHERE state = 'pending' AND queue = NEW.queue AND priority = NEW.priority
             ORDER BY run_at DESC, id DESC LIMIT 1);
@@ -61,8 +60,7 @@ BEGIN
         SELECT run_at, id FROM _skein_paused_jobs WHERE state = 'pending' AND queue = NEW.queue
         ORDER BY run_at DESC, id DESC LIMIT 1)
     WHERE id = NEW.id AND OLD.slot_state = 2 /* SLOT_BLOCKED */
-        AND (coalesce(behind_run_at, iif(has_begun, -62135596801 /* AWAITING_TURN */, run_at)),
-            coalesce(behind_id, id)) < (
+        AND (coalesce(behind_run_at, run_at), coalesce(behind_id, id)) < (
             SELECT run_at, id FROM _skein_paused_jobs WHERE state = 'pending' AND queue = NEW.queue
             ORDER BY run_at DESC, id DESC LIMIT 1);
 
