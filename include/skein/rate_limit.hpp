@@ -63,7 +63,9 @@ struct paced {
 
     std::int64_t permits; ///< more than zero
     duration per;         ///< more than zero
-    std::int64_t burst;   ///< more than zero; with one, permits come one at a time
+    /// More than zero; with one, permits come one at a time. The rate must save up a whole burst
+    /// within 100,000 years.
+    std::int64_t burst;
 
     friend bool operator==(const paced&, const paced&) = default;
 };

@@ -2,22 +2,36 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <limits>
 #include <optional>
+#include <string>
 #include <string_view>
 
 namespace skein::core {
 
 /// The rate of a paced limit, which is a token bucket. One permit arrives every `per / permits`
 /// microseconds, rounded up so that the rate is never exceeded. Up to `burst` unused permits
-/// accumulate. All three members must be positive.
+/// accumulate.
 struct pace {
     std::int64_t permits = 1;
     std::int64_t per = 1'000'000; ///< microseconds
     std::int64_t burst = 1;
 
+    /// The time between two permits.
+    [[nodiscard]] std::int64_t interval() const noexcept { return (per - 1) / permits + 1; }
+
+    /// Whether all members are positive, and a whole burst is saved up within 100,000 years, so
+    /// that no sum of times overflows. Everything else in this file needs a valid pace.
+    [[nodiscard]] bool is_valid() const noexcept
+    {
+        constexpr std::int64_t longest_refill = std::int64_t{100'000} * 31'557'600 * 1'000'000;
+        return permits > 0 && per > 0 && burst > 0 && burst <= longest_refill / interval();
+    }
+
     friend bool operator==(const pace&, const pace&) = default;
 };
+
+/// The error for a pace whose members are positive, but which is not valid.
+[[nodiscard]] std::string absurd_burst_error(const pace& rate);
 
 /// Parses the stored form "permits/per/burst". Returns `nullopt` for any other text.
 [[nodiscard]] std::optional<pace> read_pace(std::string_view text);
@@ -29,9 +43,6 @@ struct pace {
 /// The parameters of the generic cell rate algorithm (GCRA) for a pace, in microseconds. The
 /// algorithm stores a single time, the arrival, at which the whole burst is available again.
 struct permit_spacing {
-    /// Caps both a time and the length of a whole burst, so that their sum cannot overflow.
-    static constexpr std::int64_t max_time = std::numeric_limits<std::int64_t>::max() / 2;
-
     explicit permit_spacing(const pace& rate);
 
     std::int64_t interval;  ///< the time between two permits

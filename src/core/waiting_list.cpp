@@ -7,7 +7,7 @@ namespace skein::core {
 /// The list mirrors the limit's token bucket, so it releases a job for each permit.
 release_rule release_rule::of_pace(const pace& rate)
 {
-    const std::int64_t spacing = std::min(permit_spacing(rate).interval, max_length);
+    const std::int64_t spacing = std::min(rate.interval(), max_length);
     const std::int64_t burst = std::min(rate.burst, max_jobs);
     return {.spacing = spacing, .batch = 1, .slack = std::min((burst - 1) * spacing, max_length)};
 }

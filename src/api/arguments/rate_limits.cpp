@@ -31,6 +31,9 @@ backend::rate_limit_settings checked_algorithm(const Algorithm& options)
     if constexpr (std::same_as<Algorithm, paced>) {
         require_positive("burst", options.burst);
         settings.pace = backend::stored_pace(options);
+        if (!settings.pace->is_valid()) {
+            throw error(errc::invalid_argument, core::absurd_burst_error(*settings.pace));
+        }
     }
     return settings;
 }

@@ -61,11 +61,16 @@ void renew_lock(function_call& call)
 }
 
 /// Rounds as the library does, because the period is part of what identifies a paced limit.
-std::int64_t period_in_microseconds(double seconds)
+core::pace checked_pace(std::int64_t permits, double seconds, std::int64_t burst)
 {
     const double microseconds = std::ceil(seconds * 1e6);
-    return microseconds < 0x1p63 ? static_cast<std::int64_t>(microseconds)
-                                 : std::numeric_limits<std::int64_t>::max();
+    const std::int64_t per = microseconds < 0x1p63 ? static_cast<std::int64_t>(microseconds)
+                                                   : std::numeric_limits<std::int64_t>::max();
+    const core::pace rate{permits, per, burst};
+    if (!rate.is_valid()) {
+        throw core::invalid_argument(core::absurd_burst_error(rate));
+    }
+    return rate;
 }
 
 result_rows try_rate_limit(function_call& call)
@@ -82,8 +87,7 @@ result_rows try_rate_limit(function_call& call)
         const core::exact_time now = call.exact_now();
         const store::permit_attempt attempt =
             burst ? store::take_paced_permit(
-                        db, name, {permits, period_in_microseconds(call.number(2)), *burst},
-                        now.microseconds())
+                        db, name, checked_pace(permits, call.number(2), *burst), now.microseconds())
                   : store::take_window_permit(db, {name, permits, per.rounded_up()}, now.second);
         if (attempt.is_taken) {
             return {{std::int64_t{1}, 0.0}};
@@ -102,9 +106,9 @@ store::stored_settings settings_of(const json_options& options)
                                     .key_concurrency =
                                         options.number_or_null("key_concurrency", 1)};
     if (options.positive_seconds("per_s")) {
-        settings.rate = {options.number_or_null("permits", 1).value_or(1),
-                         period_in_microseconds(options.value("per_s")),
-                         options.number_or_null("burst", 1).value_or(1)};
+        settings.rate =
+            checked_pace(options.number_or_null("permits", 1).value_or(1), options.value("per_s"),
+                         options.number_or_null("burst", 1).value_or(1));
     }
     return settings;
 }

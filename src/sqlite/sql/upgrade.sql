@@ -27,4 +27,8 @@ SELECT printf('keys no longer have stored rates; pace their jobs with skein::thr
     || ' run `skein configure %s --concurrency-key %s --rate none` with skein 1.0.0-rc.1, and'
     || ' likewise for any other such key', quote(queue), quote(key))
 FROM _skein_key_settings WHERE permits IS NOT NULL
+UNION ALL
+SELECT printf('a burst must be saved up within 100,000 years; first run `skein configure %s'
+    || ' --burst COUNT` with skein 1.0.0-rc.1 and a lower count', quote(queue))
+FROM _skein_queue_settings WHERE burst > 3155760000000000000 / ((per - 1) / permits + 1)
 LIMIT 1;

@@ -51,8 +51,7 @@ std::int64_t prune_windows(session& db, std::int64_t older_than, std::int64_t ma
                            std::int64_t now);
 
 // A paced limit is a `core::token_bucket`. It stores one time, its next arrival: when its whole
-// burst will be available again. Its times are epoch *microseconds*; times and bursts beyond some
-// 140,000 years count as that long.
+// burst will be available again. Its times are epoch *microseconds*.
 //
 // One name with two paces denotes two limits, because an arrival that is valid at one pace may be
 // too far ahead at the other and would be clamped.

@@ -6,6 +6,8 @@
 #include <SQLiteCpp/Database.h>
 
 #include <chrono>
+#include <cstdint>
+#include <limits>
 #include <string>
 #include <vector>
 
@@ -347,6 +349,23 @@ TEST_F(QueueRate, KeepsItsBucketUnlessItChanges)
     EXPECT_FALSE(waiting.is_done());
     replace_settings({});
     EXPECT_TRUE(waiting.is_done());
+}
+
+TEST_F(QueueRate, WorksWithTheLargestBurstAndRefusesALargerOne)
+{
+    constexpr std::int64_t largest = std::int64_t{100'000} * 31'557'600;
+    for (const std::int64_t burst : {largest + 1, std::numeric_limits<std::int64_t>::max()}) {
+        expect_refused("burst", [&] { replace_settings({.rate = paced(1, 1s, burst)}); });
+        expect_refused("burst", [&] {
+            return db_.database().rate_limit("r", paced(1, 1s, burst)).try_take();
+        });
+    }
+    replace_settings({.rate = paced(1, 1s, largest)});
+    add("a", 3);
+    EXPECT_EQ(served(), "a1 a2 a3");
+    const rate_limit limit = db_.database().rate_limit("r", paced(1, 1s, largest));
+    EXPECT_TRUE(db_.run(limit.try_take()));
+    EXPECT_TRUE(db_.run(limit.try_take()));
 }
 
 TEST_F(QueueRate, GoesOnAfterTheClockIsSetBack)

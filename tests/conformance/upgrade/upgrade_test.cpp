@@ -115,6 +115,13 @@ TEST(DatabaseOfRc1, IsRefusedWithoutAChangeIfAKeyHasARate)
                             "`skein configure 'configured' --concurrency-key 'k' --rate none`");
 }
 
+TEST(DatabaseOfRc1, IsRefusedWithoutAChangeIfABurstIsAbsurd)
+{
+    expect_refused_settings(
+        "skein_queue_settings SET burst = 9223372036854775807 WHERE permits > 0",
+        "`skein configure 'configured' --burst COUNT`");
+}
+
 asio::awaitable<void> do_nothing(job& /*held*/)
 {
     co_return;

@@ -159,7 +159,7 @@ TEST_F(PacedLimits, OldOrMalformedArrivalGrantsTheFullBurst)
 
 TEST_F(PacedLimits, ExtremeTimesAndIntervalsDoNotOverflow)
 {
-    for (const std::int64_t per : {200 * year, most_positive}) {
+    for (const std::int64_t per : {200 * year, 100'000 * year}) {
         for (const std::int64_t time :
              {now_in_us, std::int64_t{0}, -now_in_us, most_negative, most_positive}) {
             const std::string name = std::to_string(per) + " " + std::to_string(time);
@@ -177,9 +177,9 @@ TEST_F(PacedLimits, ExtremeTimesAndIntervalsDoNotOverflow)
 
 TEST_F(PacedLimits, BurstIsKeptWithExtremeIntervalsAndSizes)
 {
-    EXPECT_EQ(take_all({.permits = 1, .per = most_positive, .burst = 5}), 5);
+    EXPECT_EQ(take_all({.permits = 1, .per = 20'000 * year, .burst = 5}), 5);
     tables_.file().sql("DELETE FROM _skein_rate_limits");
-    EXPECT_EQ(take_all({.permits = 1, .per = one_second, .burst = most_positive}), 100);
+    EXPECT_EQ(take_all({.permits = 1, .per = 1, .burst = 100'000 * year}), 100);
 }
 
 TEST_F(PacedLimits, LimitsWithAFullBurstArePrunedInSlices)
@@ -210,6 +210,9 @@ TEST(PacedLimitModel, PermitIsFreeAtTheReturnedRetryTime)
             const auto any = [&] { return static_cast<std::int64_t>(chance()) >> (chance() % 63); };
             const auto positive = [&] { return std::max<std::int64_t>(1, any()); };
             const pace rate{.permits = positive(), .per = positive(), .burst = positive()};
+            if (!rate.is_valid()) {
+                continue;
+            }
             const std::int64_t time = any();
             const permit_attempt attempt = take_paced_permit(db, "r", rate, time);
             if (!attempt.is_taken && time < most_positive / 2) {

@@ -19,11 +19,9 @@ CREATE TABLE IF NOT EXISTS skein_queue_settings (
     burst BIGINT,
     -- The epoch microsecond from which the whole burst is available; NULL if no permit was taken.
     arrival BIGINT,
-    -- The interval between two permits, as `core::permit_spacing` computes it.
-    spacing BIGINT GENERATED ALWAYS AS (least((per - 1) / permits + 1,
-        4611686018427387903 / burst + (burst > 4611686018427387903)::int)) STORED,
     next_key TEXT, -- the first key to which `key_concurrency` is still to be applied, or NULL
-    keep_finished BIGINT -- for how many seconds an acknowledged job is kept; NULL deletes it
+    keep_finished BIGINT, -- for how many seconds an acknowledged job is kept; NULL deletes it
+    spacing BIGINT GENERATED ALWAYS AS ((per - 1) / permits + 1) STORED -- between two permits
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
 
 COMMENT ON TABLE skein_queue_settings IS 'Internal: the settings of queues. Call skein_settings.';

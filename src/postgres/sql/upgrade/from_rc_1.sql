@@ -17,6 +17,10 @@ BEGIN
         ' first run `skein configure %L --concurrency-key %L --rate none` with skein 1.0.0-rc.1,'
         ' and likewise for any other such key', queue, key)
     FROM skein_key_settings WHERE permits IS NOT NULL
+    UNION ALL
+    SELECT format('a burst must be saved up within 100,000 years; first run `skein configure %L'
+        ' --burst COUNT` with skein 1.0.0-rc.1 and a lower count', queue)
+    FROM skein_queue_settings WHERE burst > 3155760000000000000 / ((per - 1) / permits + 1)
     LIMIT 1 INTO advice;
     IF FOUND THEN
         RAISE 'cannot upgrade: %', advice;
@@ -77,6 +81,8 @@ BEGIN
         ALTER TABLE skein_job_limits DROP wakes_at;
         ALTER TABLE skein_key_settings
             DROP empty_second, DROP spacing, DROP permits, DROP per, DROP burst, DROP arrival;
+        ALTER TABLE skein_queue_settings DROP spacing,
+            ADD spacing BIGINT GENERATED ALWAYS AS ((per - 1) / permits + 1) STORED;
     END IF;
     IF 'locks' = ANY (modules) THEN
         ALTER TABLE skein_locks DROP renewed_at;

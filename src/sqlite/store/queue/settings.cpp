@@ -25,7 +25,7 @@ using queue_row = settings_sql::find_for_queue_row;
 std::optional<core::pace> rate_of(const queue_row& row)
 {
     const core::pace rate{row.permits.value_or(0), row.per.value_or(0), row.burst.value_or(0)};
-    return std::min({rate.permits, rate.per, rate.burst}) > 0 ? std::optional(rate) : std::nullopt;
+    return rate.is_valid() ? std::optional(rate) : std::nullopt;
 }
 
 std::optional<core::token_bucket> bucket_of(const queue_row& row, core::exact_time now)

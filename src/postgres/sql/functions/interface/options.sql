@@ -109,3 +109,17 @@ CREATE OR REPLACE FUNCTION _skein_period_of(seconds DOUBLE PRECISION)
 RETURNS BIGINT LANGUAGE sql AS $$
     SELECT CASE WHEN seconds >= 9.2e12 THEN _skein_max_bigint() ELSE ceil(seconds * 1e6)::bigint END
 $$;
+
+-- The microseconds between two permits of a rate. Refuses what `core::pace::is_valid` refuses.
+CREATE OR REPLACE FUNCTION _skein_checked_spacing(permits BIGINT, per BIGINT, burst BIGINT)
+RETURNS BIGINT LANGUAGE plpgsql AS $$
+DECLARE
+    longest_refill CONSTANT BIGINT := 3155760000000000000;
+    spacing CONSTANT BIGINT := (per - 1) / permits + 1;
+BEGIN
+    IF burst > longest_refill / spacing THEN
+        PERFORM _skein_refuse('burst', burst::text,
+            'a burst that this rate saves up within 100,000 years');
+    END IF;
+    RETURN spacing;
+END $$;

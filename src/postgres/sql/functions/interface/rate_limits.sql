@@ -21,12 +21,11 @@ BEGIN
         FROM _skein_take_in_window(NULL, stored_name, permits,
             ceil(least(per_s, max_time))::bigint, 1) AS p;
     ELSE -- with the numbers of `core::permit_spacing`, and the key of `backend::rate_limit`
-        spacing :=
-            least((_skein_period_of(per_s) - 1) / permits + 1, max_time / least(burst, max_time));
+        spacing := _skein_checked_spacing(permits, _skein_period_of(per_s), burst);
         RETURN QUERY SELECT p.number > 0, coalesce(p.pause, 0)
         FROM _skein_take_paced(NULL,
             format('permit %s/%s/%s %s', permits, _skein_period_of(per_s), burst, stored_name),
-            spacing, (least(burst, max_time) - 1) * spacing, 1) AS p;
+            spacing, (burst - 1) * spacing, 1) AS p;
     END IF;
 END $$;
 

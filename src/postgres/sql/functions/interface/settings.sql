@@ -10,6 +10,7 @@ BEGIN
     per := _skein_period_of(_skein_seconds_option(options, 'per_s', 'more than zero'));
     burst := CASE WHEN permits IS NOT NULL
         THEN coalesce(_skein_number_option(options, 'burst', 1), 1) END;
+    PERFORM _skein_checked_spacing(permits, per, burst);
 END $$;
 
 CREATE OR REPLACE FUNCTION skein_replace_settings(queue TEXT, options ANYCOMPATIBLE,
