@@ -2,8 +2,10 @@
 
 #include "core/saturating.hpp"
 #include "sqlite/sql/queue/claim.hpp"
+#include "sqlite/sql/queue/claim_features.hpp"
 #include "sqlite/sql/queue/finish.hpp"
 #include "sqlite/sql/queue/metadata.hpp"
+#include "sqlite/sql/queue/sweep.hpp"
 #include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/queue/settings.hpp"
@@ -15,6 +17,7 @@
 namespace skein::sqlite::store {
 
 namespace claim_sql = sql::queue::claim;
+namespace features_sql = sql::queue::claim_features;
 
 namespace {
 
@@ -27,7 +30,7 @@ constexpr std::int64_t max_held_per_claim = 500;
 claim_query& full_select(const sweep_result& sweep) noexcept
 {
     if (sweep.has_features) {
-        return claim_sql::select_in_turn;
+        return features_sql::select_in_turn;
     }
     return sweep.had_lapsed_leases ? claim_sql::select_pending_or_lapsed
                                    : claim_sql::select_pending;
@@ -176,7 +179,7 @@ job_claim_result claim_within_settings(session& db, claim_query& select, const j
     if (sql::queue::held_jobs::is_paused(db, {.queue = claim.queue})) {
         // The select would walk past all held jobs that await their turn.
         count_job_lapses(
-            db, claim_sql::end_lapsed_leases(db, {.queue = claim.queue, .now = now.second}));
+            db, features_sql::end_lapsed_leases(db, {.queue = claim.queue, .now = now.second}));
         job_claim_result nothing;
         nothing.is_finished = !move_paused_jobs(db, claim.queue, max_held_per_claim).may_have_more;
         return nothing;
@@ -231,7 +234,8 @@ job_claim_result claim_some_jobs(session& db, const job_claim& claim, std::int64
                                  core::exact_time now)
 {
     sweep_result swept = sweep_before_claim(db, {claim.queue, claim.lapse_error}, now);
-    claim_query& select = swept.may_have_more_dead ? claim_sql::select_bounded : full_select(swept);
+    claim_query& select =
+        swept.may_have_more_dead ? features_sql::select_bounded : full_select(swept);
     job_claim_result result = select_and_lease(db, select, claim, swept, limit, now);
     result.sweep = std::move(swept);
     if (!result.jobs.empty() && ends_claim(result.jobs.back(), claim)) {
@@ -248,7 +252,7 @@ job_claim_result claim_some_jobs(session& db, const job_claim& claim, std::int64
         std::cmp_equal(result.jobs.size(), limit) ||
         (result.is_finished && !result.sweep.may_have_more_dead && !result.sweep.may_have_more_due);
     if (result.jobs.empty() && result.is_finished && !result.is_limited &&
-        claim_sql::has_pending_job(
+        sql::queue::sweep::has_pending_job(
             db, {.queue = claim.queue,
                  .now = now.second,
                  .skips_suspects = claim.suspects == core::suspect_rule::skip})) {

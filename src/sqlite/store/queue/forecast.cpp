@@ -1,8 +1,8 @@
 #include "sqlite/store/queue/forecast.hpp"
 
 #include "core/saturating.hpp"
-#include "sqlite/sql/queue/claim.hpp"
 #include "sqlite/sql/queue/next_due.hpp"
+#include "sqlite/sql/queue/sweep.hpp"
 #include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/queue/settings.hpp"
@@ -12,7 +12,7 @@
 
 namespace skein::sqlite::store {
 
-namespace claim_sql = sql::queue::claim;
+namespace sweep_sql = sql::queue::sweep;
 namespace next_due_sql = sql::queue::next_due;
 
 namespace {
@@ -50,7 +50,7 @@ optional_time first_runnable(cursor<next_due_sql::scan_leases_row> scan)
 optional_time next_sweep_at(session& db, std::string_view queue, std::int64_t now,
                             bool has_skipped_jobs = false)
 {
-    if (claim_sql::has_expired_job(db, {.queue = queue, .now = now})) {
+    if (sweep_sql::has_expired_job(db, {.queue = queue, .now = now})) {
         return now;
     }
     const optional_time lapse = has_skipped_jobs
@@ -61,7 +61,7 @@ optional_time next_sweep_at(session& db, std::string_view queue, std::int64_t no
 
 bool has_pending_job(session& db, std::string_view queue, std::int64_t now)
 {
-    return claim_sql::has_pending_job(db, {.queue = queue, .now = now, .skips_suspects = false});
+    return sweep_sql::has_pending_job(db, {.queue = queue, .now = now, .skips_suspects = false});
 }
 
 /// Nothing limits a queue without features.
@@ -124,7 +124,7 @@ optional_time next_change_while_open(session& db, std::string_view queue, core::
 optional_time next_change_while_closed(session& db, std::string_view queue, core::exact_time time)
 {
     const std::int64_t now = time.second;
-    if (claim_sql::has_dead_job(db, {.queue = queue, .now = now})) {
+    if (sweep_sql::has_dead_job(db, {.queue = queue, .now = now})) {
         return time;
     }
     return earlier(next_due_sql::next_lapse(db, {.queue = queue, .now = now}),
@@ -140,10 +140,10 @@ bool has_claim_work(session& db, std::string_view queue, core::exact_time now)
         return true;
     }
     if (allowance.max_jobs != 0) {
-        return claim_sql::has_work(
+        return sweep_sql::has_work(
             db, {.queue = queue, .now = now.second, .exact_now = now.microseconds()});
     }
-    return claim_sql::has_dead_job(db, {.queue = queue, .now = now.second});
+    return sweep_sql::has_dead_job(db, {.queue = queue, .now = now.second});
 }
 
 optional_time next_job_claim_at(session& db, std::string_view queue, core::exact_time now)

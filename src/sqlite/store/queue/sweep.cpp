@@ -1,8 +1,9 @@
 #include "sqlite/store/queue/sweep.hpp"
 
-#include "sqlite/sql/queue/claim.hpp"
+#include "sqlite/sql/queue/claim_features.hpp"
 #include "sqlite/sql/queue/held_jobs.hpp"
 #include "sqlite/sql/queue/settings.hpp"
+#include "sqlite/sql/queue/sweep.hpp"
 #include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/queue/dead_letters.hpp"
 #include "sqlite/store/queue/due_times.hpp"
@@ -16,7 +17,8 @@
 
 namespace skein::sqlite::store {
 
-namespace claim_sql = sql::queue::claim;
+namespace features_sql = sql::queue::claim_features;
+namespace sweep_sql = sql::queue::sweep;
 
 namespace {
 
@@ -53,7 +55,7 @@ void dead_letter_with_error(session& db, std::span<const swept_job> jobs, std::s
 }
 
 /// Dead-letters the jobs that `select` finds, and appends them to `swept`. Returns how many.
-std::int64_t dead_letter_once(session& db, decltype(claim_sql::select_expired)& select,
+std::int64_t dead_letter_once(session& db, decltype(sweep_sql::select_expired)& select,
                               const job_sweep& sweep, std::int64_t now, std::int64_t limit,
                               std::vector<swept_job>& swept)
 {
@@ -71,7 +73,7 @@ std::int64_t dead_letter_once(session& db, decltype(claim_sql::select_expired)& 
 
 /// Dead-letters the jobs that `select` finds, and then the jobs of the queue that depend on them,
 /// directly or indirectly.
-std::int64_t dead_letter_selected(session& db, decltype(claim_sql::select_expired)& select,
+std::int64_t dead_letter_selected(session& db, decltype(sweep_sql::select_expired)& select,
                                   const job_sweep& sweep, std::int64_t now, std::int64_t limit,
                                   std::vector<swept_job>& swept)
 {
@@ -80,7 +82,7 @@ std::int64_t dead_letter_selected(session& db, decltype(claim_sql::select_expire
     while (found != limit &&
            std::ranges::any_of(std::span(swept).subspan(round_begin), &swept_job::has_dependents)) {
         round_begin = swept.size();
-        found += dead_letter_once(db, claim_sql::select_expired, sweep, now, limit - found, swept);
+        found += dead_letter_once(db, sweep_sql::select_expired, sweep, now, limit - found, swept);
     }
     return found;
 }
@@ -94,7 +96,7 @@ bool promote_due_jobs(session& db, std::string_view queue, core::exact_time now)
     const bool has_more_to_round =
         has_more([&](std::int64_t limit) { return round_down_due_jobs(db, queue, now, limit); });
     const bool has_more_to_promote = has_more([&](std::int64_t limit) {
-        return claim_sql::promote_due(db, {.queue = queue, .now = now.second, .limit = limit});
+        return sweep_sql::promote_due(db, {.queue = queue, .now = now.second, .limit = limit});
     });
     return has_more_to_round || has_more_to_promote;
 }
@@ -105,7 +107,7 @@ sweep_result sweep_before_claim(session& db, const job_sweep& sweep, core::exact
 {
     const std::string_view queue = sweep.queue;
     const std::int64_t now = time.second;
-    const auto work = claim_sql::find_sweep_work(
+    const auto work = sweep_sql::find_sweep_work(
                           db, {.queue = queue, .now = now, .exact_now = time.microseconds()})
                           .value();
     sweep_result result{.had_expired_jobs = work.has_expired,
@@ -125,14 +127,14 @@ sweep_result sweep_before_claim(session& db, const job_sweep& sweep, core::exact
         result.may_have_more_due = promote_due_jobs(db, queue, time);
     }
     if (result.had_expired_jobs) {
-        sweep_slice(claim_sql::select_expired);
+        sweep_slice(sweep_sql::select_expired);
     }
     if (result.had_lapsed_leases) {
-        sweep_slice(claim_sql::select_lapsed_dead);
-        if (claim_sql::has_limited_jobs(db)) {
+        sweep_slice(sweep_sql::select_lapsed_dead);
+        if (features_sql::has_limited_jobs(db)) {
             count_job_lapses(db, sql::queue::settings::end_lapsed_leases_of_keys(
                                      db, {.queue = queue, .now = now}));
-            count_job_lapses(db, claim_sql::release_overtaken(db, {.queue = queue, .now = now}));
+            count_job_lapses(db, features_sql::release_overtaken(db, {.queue = queue, .now = now}));
         }
     }
     if (!work.has_features && (work.has_due || work.has_expired || work.has_lapsed)) {
@@ -145,8 +147,8 @@ sweep_result sweep_before_claim(session& db, const job_sweep& sweep, core::exact
 std::vector<swept_job> sweep_expired_jobs(session& db, std::string_view queue, std::int64_t now)
 {
     std::vector<swept_job> swept;
-    dead_letter_selected(db, claim_sql::select_expired, {queue}, now, no_limit, swept);
-    dead_letter_selected(db, claim_sql::select_lapsed_expired, {queue}, now, no_limit, swept);
+    dead_letter_selected(db, sweep_sql::select_expired, {queue}, now, no_limit, swept);
+    dead_letter_selected(db, sweep_sql::select_lapsed_expired, {queue}, now, no_limit, swept);
     return swept;
 }
 
@@ -155,15 +157,15 @@ std::vector<swept_job> sweep_jobs(session& db, const job_sweep& sweep, std::int6
 {
     std::vector<swept_job> swept;
     const std::int64_t unclaimed =
-        dead_letter_selected(db, claim_sql::select_expired, sweep, now, limit, swept);
-    dead_letter_selected(db, claim_sql::select_lapsed_dead, sweep, now, limit - unclaimed, swept);
+        dead_letter_selected(db, sweep_sql::select_expired, sweep, now, limit, swept);
+    dead_letter_selected(db, sweep_sql::select_lapsed_dead, sweep, now, limit - unclaimed, swept);
     return swept;
 }
 
 std::optional<swept_job_in_queue> sweep_job(session& db, std::int64_t id,
                                             std::string_view lapse_error, std::int64_t now)
 {
-    auto row = claim_sql::select_if_dead(db, {.id = id, .now = now});
+    auto row = sweep_sql::select_if_dead(db, {.id = id, .now = now});
     if (!row) {
         return std::nullopt;
     }

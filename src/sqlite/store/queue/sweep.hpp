@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-// Applies the effects of time to a queue; the diagram in claim.sql shows them. Scheduled jobs that
+// Applies the effects of time to a queue; the diagram in sweep.sql shows them. Scheduled jobs that
 // are due become pending. Expired jobs, and jobs whose last lease has lapsed, become dead letters.
 // A job that expires while leased is left to its worker. A job whose required dependency has failed
 // counts as expired; see sql/tables/dependencies.sql.
