@@ -1,6 +1,6 @@
 // The time of a claim and its acknowledgement beside many jobs that are paused, blocked by a full
-// key of the same queue, unique, or held by the stored rates of as many keys, against 1,000 of
-// them. One file of each size, measured in turns. The measured jobs have a key of their own.
+// key of the same queue, or unique, against 1,000 of them. One file of each size, measured in
+// turns. The measured jobs have a key of their own.
 //
 // beside_others: the same in a queue that uses none of that, in a file where others use all of it,
 // against a file where nobody does.

@@ -203,6 +203,7 @@ TEST_F(InsideACallback, OtherQueueAndDatabaseVerbsAreRefused)
     expect_refused("errors", [&] { return queue.dead_letters().errors(); });
     expect_refused("inspect", [&] { return database_.inspect(); });
     expect_refused("check", [&] { return database_.check(); });
+    expect_refused("repair_future_times", [&] { return database_.repair_future_times(); });
     if (is_on_sqlite_) {
         expect_refused("backup", [&] { return database_.backup("copy"); });
     }

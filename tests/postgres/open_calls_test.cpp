@@ -65,7 +65,7 @@ const std::vector<work_of_others> other_work{
 
 struct open_sql_call {
     std::string text;
-    unsigned with_rates = delays::nothing;   ///< if its queue and its key have rates
+    unsigned with_rate = delays::nothing;    ///< if its queue has a rate
     unsigned if_immediate = delays::nothing; ///< if SET CONSTRAINTS ALL IMMEDIATE follows it
     unsigned in_wrapper = delays::nothing;   ///< inside a SECURITY DEFINER function
 };
@@ -85,7 +85,7 @@ const std::vector<open_sql_call> sql_calls_on_jobs{
     {"skein_release(3, 'w', 1)", delays::nothing, delays::own_key},
     {"skein_snooze(3, 'w', 1, '{}')", delays::nothing, delays::own_key},
     {"skein_cancel_job(8)", delays::nothing, delays::own_key},
-    {R"(skein_replace_key_settings('q', 'own', '{"concurrency":1}'))", delays::own_key,
+    {R"(skein_replace_key_settings('q', 'own', '{"concurrency":1}'))", delays::nothing,
      delays::own_key, delays::own_key},
     {R"(skein_replace_settings('q', '{"concurrency":1,"key_concurrency":1}'))", delays::own_queue,
      delays::all_keys, delays::all_keys},
@@ -340,9 +340,9 @@ TEST_F(PostgresOpenCall, DelaysNoOtherWorkUnderLimitsOrAfterImmediateConstraints
 
 TEST_F(PostgresOpenCall, DelaysOnlyTheJobsWhoseRatesItHasUsedOrChanged)
 {
-    set_scene(roomy_rate, roomy_rate);
+    set_scene(roomy_rate);
     for (const open_sql_call& call : sql_calls_on_jobs) {
-        leave_open("SELECT FROM " + call.text, call.with_rates);
+        leave_open("SELECT FROM " + call.text, call.with_rate);
     }
 }
 
@@ -374,7 +374,7 @@ TEST_F(PostgresOpenCall, OfEachOperationOfTheLibraryDelaysNoOtherWork)
 
 TEST_F(PostgresOpenCall, OutboxOperationsDelayNoOtherWork)
 {
-    set_scene(roomy_limits, roomy_rate);
+    set_scene(roomy_limits, R"({"concurrency":99})");
     const postgres::outbox outbox(other_.handle(), {.schema = schema_});
     const std::array<std::int64_t, 2> awaited{6, 11};
     const std::vector<new_job> batch(20, {"1", {.concurrency = {.key = "own"}}});
@@ -406,7 +406,7 @@ TEST_F(PostgresOpenCall, OutboxOperationsDelayNoOtherWork)
 
 TEST_F(PostgresOpenCall, BlockedQueueDoesNotDelayTheNextQueueOfAChoice)
 {
-    set_scene(roomy_rate, roomy_rate);
+    set_scene(roomy_rate);
     other_.sql(R"(BEGIN; SELECT skein_replace_key_settings('q', 'own', '{}'),
         skein_replace_settings('q', '{"key_concurrency":1}'); SET CONSTRAINTS ALL IMMEDIATE)");
     EXPECT_EQ(sync_wait(queue_choice{jobs_, db_.queue("far")}.try_claim()).value().id(), 13);

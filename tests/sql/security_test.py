@@ -48,7 +48,7 @@ DYNAMIC_SQL = {
     "queues/inspect.sql": (1, "the options that the owner has given to the view"),
     "transport/low_watermarks.sql": (1, "the quoted schema of the checked table"),
     "upgrade/checks.sql": (1, "quoted names from the catalog"),
-    "upgrade/from_rc_1.sql": (2, "quoted names from the catalog"),
+    "upgrade/from_rc_1.sql": (3, "quoted names from the catalog"),
 }
 
 # What C++ fills into statements.

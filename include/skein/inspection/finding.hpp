@@ -59,7 +59,7 @@ enum class finding_kind {
     unchecked,        ///< a part of a file was not checked for damage
     large_log,        ///< the write-ahead log keeps growing
     free_pages,       ///< most of a large file is unused
-    wrong_clock,      ///< the clock is behind the stored times
+    wrong_clock,      ///< the clock is behind the stored times, or was ahead
     unsafe_location,  ///< a file is stored where SQLite cannot protect it
     sqlite_bug,       ///< the loaded SQLite has a bug that can affect other programs
     altered_index,    ///< an index is not defined as skein needs it

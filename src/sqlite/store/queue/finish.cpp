@@ -12,7 +12,6 @@
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/queue/metadata.hpp"
 #include "sqlite/store/schema/upgrade.hpp"
-#include "sqlite/store/workflow/steps.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -52,11 +51,10 @@ bool change_all(session& db, job_fence_set fences, const Change& change)
 }
 
 /// Stores the exact due time, unless the disk is full; the job is then due at the next whole
-/// second. A workflow always gets its exact time, which is needed to correct its sleep after a
-/// wrong clock.
+/// second.
 void record_next_due_time(session& db, std::int64_t id, const core::job_due& due)
 {
-    if (db.limits.has_spare_room || has_job_begun(db, id)) {
+    if (db.limits.has_spare_room) {
         record_due_time(db, id, due);
     } else {
         sql::queue::due_times::forget(db, {.id = id});
