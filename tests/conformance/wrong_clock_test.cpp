@@ -325,7 +325,7 @@ TEST_P(ClockAhead, LeavesWorkThatCheckReportsAndARepairReleases)
 
 TEST_P(ClockAhead, LeavesMoreDelaysThanOneSliceRepairs)
 {
-    db_.run(queue_.enqueue_many(std::vector<std::string>(1200, "1"), {.due = 1min}));
+    db_.run(queue_.enqueue_many(std::vector<new_job>(1200, {"1", {.due = 1min}})));
     correct_clock();
     const auto waiting = db_.launch(queue_.claim());
     EXPECT_EQ(db_.run(db().repair_future_times()), 1200U);
