@@ -1,4 +1,4 @@
-// A database on a real file system of 12 MB. Each test mounts it in a child process. Where that is
+// A database on a small, real file system. Each test mounts it in a child process. Where that is
 // not allowed, `FailedWrite` in sqlite/engine still tests what follows a write that has failed.
 
 #include "support/manual_database.hpp"
@@ -69,7 +69,7 @@ protected:
         EXPECT_EQ(result, 0);
     }
 
-    void open() { db_.emplace(path_); }
+    void open() { db_.emplace(path_, options_); }
 
     [[nodiscard]] skein::queue jobs() { return db_->database().queue("jobs"); }
 
@@ -117,6 +117,8 @@ protected:
 
     const skein::support::temporary_directory folder_;
     const std::filesystem::path path_ = folder_ / "app.db";
+    int disk_megabytes_ = 12;
+    skein::database_options options_ = skein::support::manual_database::quick();
     std::optional<skein::support::manual_database> db_;
 
 private:
@@ -124,11 +126,12 @@ private:
     {
         const std::string user = "0 " + std::to_string(::geteuid()) + " 1";
         const std::string group = "0 " + std::to_string(::getegid()) + " 1";
+        const std::string size = "size=" + std::to_string(disk_megabytes_) + "m";
         return ::unshare(CLONE_NEWUSER | CLONE_NEWNS) == 0 &&
                std::ofstream("/proc/self/setgroups") << "deny" << std::flush &&
                std::ofstream("/proc/self/uid_map") << user << std::flush &&
                std::ofstream("/proc/self/gid_map") << group << std::flush &&
-               ::mount("tmpfs", folder_.path().c_str(), "tmpfs", 0, "size=12m") == 0;
+               ::mount("tmpfs", folder_.path().c_str(), "tmpfs", 0, size.c_str()) == 0;
     }
 };
 
@@ -153,6 +156,18 @@ TEST_F(SmallDisk, IsNotFilledByTheLogOfAnEmptyQueue)
             EXPECT_TRUE(db_->run(db_->run(jobs().claim()).ack()));
         }
         EXPECT_LT(std::filesystem::file_size(folder_ / "app.db-wal"), 1'000'000U);
+    });
+}
+
+TEST_F(SmallDisk, CausesNoExtraCheckpointsWhileItHasPlentyOfRoom)
+{
+    disk_megabytes_ = 100;
+    on_small_disk([&] {
+        const std::uintmax_t file_size = std::filesystem::file_size(path_);
+        for (int count = 0; count < 20; ++count) {
+            db_->run(jobs().enqueue(json_of_size(4000)));
+        }
+        EXPECT_EQ(std::filesystem::file_size(path_), file_size) << "the jobs are still in the log";
     });
 }
 

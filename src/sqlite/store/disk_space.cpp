@@ -26,8 +26,8 @@ constexpr std::uint64_t largest_default_log = 16'000 * kilobyte;
 // Room for a few small transactions.
 constexpr std::uint64_t smallest_log = 128 * kilobyte;
 
-// Another program can take this much between two commits.
-constexpr std::uint64_t small_disk = 512'000 * kilobyte;
+// Below this much free space, skein prepares for another program taking the rest. That costs syncs.
+constexpr std::uint64_t small_disk = 64'000 * kilobyte;
 
 // Between two measurements, a connection writes at most this many pages, and holds as many changed
 // pages in its cache as fit there. The margin covers both, for several connections.
@@ -369,8 +369,7 @@ bool disk_space::is_nearly_full() const noexcept
 
 bool disk_space::refresh() noexcept
 {
-    if (!is_ample_ || is_small() ||
-        pages_written() - pages_written_then_ >= pages_between_measurements ||
+    if (!is_ample_ || pages_written() - pages_written_then_ >= pages_between_measurements ||
         std::chrono::steady_clock::now() - measured_at_ >= time_between_measurements) {
         measure();
     }
