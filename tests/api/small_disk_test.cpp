@@ -182,6 +182,16 @@ TEST_F(SmallDisk, LetsANewWorkerFinishABacklogThatHasFilledIt)
     });
 }
 
+TEST_F(SmallDisk, HasTheSameReserveWithAHugeLogSize)
+{
+    options_.sqlite.log_size = 60'000'000'000;
+    on_small_disk([&] {
+        db_->run(jobs().enqueue("1"));
+        EXPECT_GT(fill_with_jobs(50'000), 150U);
+        expect_worker_finishes_all_jobs();
+    });
+}
+
 TEST_F(SmallDisk, GetsItsRoomBackFromMaintenanceWhenNoByteIsLeft)
 {
     on_small_disk([&] {

@@ -190,8 +190,7 @@ void check_disk_space(sqlite::connection connection, const engine::file_engine& 
         return;
     }
     const std::string rest = text::size_in_words(space.available);
-    const std::string shortage =
-        store::disk_space(connection, engine.options().sqlite.log_size).describe_shortage();
+    const std::string shortage = store::disk_space(connection).describe_shortage();
     if (!shortage.empty()) {
         findings.push_back({finding_kind::disk_full, log_level::error,
                             "the disk is full, with " + rest + " left, so " + shortage,

@@ -195,9 +195,8 @@ bool disk_space::admits(write_purpose purpose, const usage& now,
     if (purpose == write_purpose::addition) {
         // New pages also need room in the log. What a reader has added to the log is not room.
         // Nor are the blocks that the file system keeps for its administrator.
-        const std::uint64_t excluded =
-            excess_of(log_file_size_, std::max(usual_log_size(), kept_log_size())) +
-            excess_of(usable_bytes(), disk_->available);
+        const std::uint64_t excluded = excess_of(log_file_size_, default_log_size(disk_)) +
+                                       excess_of(usable_bytes(), disk_->available);
         return now.room >= room_to_leave(purpose) + now.growth + 2 * bytes_to_come + excluded;
     }
     const bool takes_pages = now.used() + bytes_to_come > write_.before.used();
@@ -422,7 +421,7 @@ std::uint64_t disk_space::usual_log_size() const noexcept
 /// One half is for the log, and the other for what jobs add until they end.
 std::uint64_t disk_space::reserve() const noexcept
 {
-    return 2 * std::max(usual_log_size(), default_log_size(disk_));
+    return 2 * default_log_size(disk_);
 }
 
 /// The part of the reserve that only accepted work may use.

@@ -154,10 +154,9 @@ runtime::request<queue_counts> file_queue::counts() const
 
 runtime::request<core::job_standing> file_queue::standing(std::int64_t id) const
 {
-    const auto read = [id, log_size = file().options().sqlite.log_size](session& db,
-                                                                        core::exact_time now) {
+    const auto read = [id](session& db, core::exact_time now) {
         core::job_standing standing = store::find_job_standing(db, id, now.second);
-        standing.disk_shortage = store::disk_space(db.connection(), log_size).describe_shortage();
+        standing.disk_shortage = store::disk_space(db.connection()).describe_shortage();
         return standing;
     };
     return make_scan_op(engine(), read);
