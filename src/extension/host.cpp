@@ -131,7 +131,6 @@ void host_connection::require_room(std::size_t bytes)
 {
     space_.begin_write();
     space_.note(store::write_purpose::addition);
-    space_.note_payload(bytes);
     space_.check_write(bytes);
 }
 

@@ -158,6 +158,15 @@ TEST_F(Schema, InvalidArgumentsAreRefusedByName)
     expect_refused("connection", [] { return schema::upgrade(nullptr, tables::main); });
 }
 
+TEST_F(Schema, UpgradeRemovesTheLargestPayloadThatRc1Recorded)
+{
+    migrate(schema::create(tables::main));
+    const std::vector<std::string> versions = owner_.sql("SELECT * FROM _skein_meta");
+    owner_.sql("INSERT INTO _skein_meta VALUES ('largest payload', 2000000)");
+    migrate(schema::upgrade(owner_.handle(), tables::main));
+    EXPECT_EQ(owner_.sql("SELECT * FROM _skein_meta"), versions);
+}
+
 TEST_F(Schema, NewerFileIsRefused)
 {
     migrate(schema::create(tables::main));

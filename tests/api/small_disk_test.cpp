@@ -415,27 +415,6 @@ TEST_F(SmallDisk, LetsAPipelinePassItsJobsOn)
     });
 }
 
-TEST_F(SmallDisk, KeepsRoomToClaimItsLargestJob)
-{
-    on_small_disk([&] {
-        db_->run(jobs().enqueue(json_of_size(2'000'000)));
-        open();
-        fill_with_jobs(50'000);
-        expect_worker_finishes_all_jobs();
-        EXPECT_GT(fill_with_jobs(50'000), 150U) << "that room is no longer kept";
-    });
-}
-
-TEST_F(SmallDisk, KeepsALogForItsLargestJobWhenNoByteIsLeft)
-{
-    on_small_disk([&] {
-        db_->run(jobs().enqueue(json_of_size(1'500'000)));
-        db_->run(jobs().enqueue("1"));
-        fill_with_other_file();
-        expect_worker_finishes_all_jobs();
-    });
-}
-
 TEST_F(SmallDisk, LetsARingGoOnAcrossARestartWhenNoByteIsLeft)
 {
     on_small_disk([&] {

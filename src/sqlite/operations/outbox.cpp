@@ -215,7 +215,6 @@ void write_messages(sqlite::operations::outbox_state& state, const backend::new_
     state.write(state.transport_tables, [&](sqlite::session& db, std::int64_t /*now*/) {
         const double now = runtime::to_epoch(state.wall_now());
         for (const backend::new_message& message : messages) {
-            state.space().note_payload(message.payload.size());
             sqlite::store::publish_message(db,
                                            {message.group, message.payload, message.priority,
                                             message.routing_key, message.takes_last_turn,

@@ -8,7 +8,7 @@ SELECT lower(name) AS name, sql AS definition FROM main.sqlite_schema;
 SELECT lower(name) FROM pragma_table_info(:table, 'main') ORDER BY cid;
 
 -- name: list_versions() -> many (name: text, version: int)
-SELECT name, version FROM main._skein_meta WHERE name <> 'largest payload';
+SELECT name, version FROM main._skein_meta;
 
 -- name: has_version(name: text) -> exists
 SELECT 1 FROM main._skein_meta WHERE name = :name;

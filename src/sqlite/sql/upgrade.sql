@@ -5,6 +5,10 @@
 INSERT INTO _skein_meta (name, version) VALUES ('<name>', <version>)
 ON CONFLICT (name) DO UPDATE SET version = excluded.version;
 
+-- text: forget_largest_payload
+-- 1.0.0-rc.1 stored this size among the versions.
+DELETE FROM _skein_meta WHERE name = 'largest payload';
+
 -- text: groups_of_messages
 -- Stands in for the table of groups, which the first version of the format did not have.
 SELECT min(seq) AS rowid, group_id, 0.0 AS last_claimed_at, 0 AS priority, NULL AS routing_key,

@@ -5,7 +5,6 @@
 #include "platform/paths.hpp"
 #include "sqlite/c_api/file_identity.hpp"
 #include "sqlite/c_api/statement.hpp"
-#include "sqlite/sql/disk_space.hpp"
 #include "sqlite/sql/queue/capacity.hpp"
 
 #include <algorithm>
@@ -137,7 +136,7 @@ std::string disk_space::describe_shortage()
     if (is_ample_) {
         return {};
     }
-    if (now.growth > usable_bytes() || now.room < smallest_log + largest_payload_) {
+    if (now.growth > usable_bytes() || now.room < smallest_log) {
         return "new work is refused, and workers may be unable to claim or finish jobs";
     }
     if (now.room < room_to_leave(write_purpose::other)) {
@@ -158,10 +157,8 @@ write_limits disk_space::begin_write()
         return {};
     }
     write_.before = read_usage();
-    largest_payload_ = read_largest_payload();
     const std::uint64_t room = write_.before.room;
-    const std::uint64_t rows =
-        (usable_bytes() + log_file_size_) / (2 * std::max(smallest_log, largest_payload_));
+    const std::uint64_t rows = (usable_bytes() + log_file_size_) / (2 * smallest_log);
     return {.max_rows = std::max<std::int64_t>(static_cast<std::int64_t>(rows), 1),
             .keeps_details = room >= room_to_leave(write_purpose::addition),
             .has_spare_room = room >= room_to_leave(write_purpose::other)};
@@ -169,7 +166,6 @@ write_limits disk_space::begin_write()
 
 void disk_space::note_job(session& db, std::string_view queue, std::uint64_t bytes)
 {
-    note_payload(bytes);
     const bool needs_look = !is_ample_ && write_.purpose < write_purpose::addition &&
                             connection_.has_table("_skein_capacities");
     note(needs_look ? purpose_of_enqueue(db, queue, bytes) : write_purpose::addition);
@@ -186,7 +182,6 @@ void disk_space::check_write(std::uint64_t bytes_to_come)
                              " are reserved for finishing jobs. This is accepted again once jobs "
                              "have ended or were removed, or the disk has more room");
     }
-    record_largest_payload();
 }
 
 bool disk_space::admits(write_purpose purpose, const usage& now,
@@ -201,7 +196,7 @@ bool disk_space::admits(write_purpose purpose, const usage& now,
     }
     const bool takes_pages = now.used() + bytes_to_come > write_.before.used();
     const std::uint64_t kept_for_claims =
-        purpose == write_purpose::exchange ? 0 : 4 * now.page_size + largest_payload_;
+        purpose == write_purpose::exchange ? 0 : 4 * now.page_size;
     const bool fits_into_file =
         now.size <= write_.before.size && now.free >= bytes_to_come + kept_for_claims;
     return !takes_pages || fits_into_file || now.room >= room_to_leave(purpose) + bytes_to_come;
@@ -209,20 +204,17 @@ bool disk_space::admits(write_purpose purpose, const usage& now,
 
 std::uint64_t disk_space::room_to_leave(write_purpose purpose) const noexcept
 {
-    // To change a row, SQLite writes its payload to new pages, first in the log and then in the
-    // file.
-    const std::uint64_t payload = 2 * std::max(largest_payload_, write_.largest_payload);
     switch (purpose) {
     case write_purpose::addition:
-        return payload + reserve();
+        return reserve();
     case write_purpose::other:
-        return payload + inner_reserve();
+        return inner_reserve();
     case write_purpose::first_step:
-        return payload + inner_reserve() * 7 / 8;
+        return inner_reserve() * 7 / 8;
     case write_purpose::later_step:
-        return payload + inner_reserve() / 2;
+        return inner_reserve() / 2;
     case write_purpose::exchange:
-        return payload + std::min(3 * smallest_log, inner_reserve() * 7 / 8);
+        return std::min(3 * smallest_log, inner_reserve() * 7 / 8);
     case write_purpose::finishing:
         break;
     }
@@ -242,37 +234,6 @@ std::optional<disk_space::scarce_growth> disk_space::find_scarce_growth() const
                                          static_cast<double>(std::max(now.room, smallest_log))};
 }
 
-std::uint64_t disk_space::read_largest_payload() const
-{
-    if (!connection_.has_table("_skein_meta")) {
-        return 0;
-    }
-    session db(connection_);
-    return static_cast<std::uint64_t>(sql::disk_space::find_largest_payload(db).value_or(0));
-}
-
-/// Stores the size of a payload that is too large for the usual reserve. The record is removed once
-/// the database is too small to hold that payload. Its size is capped, because that may never
-/// happen.
-void disk_space::record_largest_payload()
-{
-    const bool is_outdated = write_.before.size != 0 && write_.before.used() < largest_payload_;
-    const bool is_large = disk_ && write_.largest_payload > inner_reserve() / 8;
-    if ((!is_outdated && !is_large) || !connection_.has_table("_skein_meta")) {
-        return;
-    }
-    const sqlite::last_rowid_guard users_rowid(connection_);
-    session db(connection_);
-    if (is_outdated) {
-        sql::disk_space::forget_largest_payload(db);
-    }
-    if (is_large) {
-        const std::uint64_t bytes = std::min(write_.largest_payload, unmeasured_margin / 4);
-        largest_payload_ = std::max(largest_payload_, bytes);
-        sql::disk_space::raise_largest_payload(db, {.bytes = static_cast<std::int64_t>(bytes)});
-    }
-}
-
 // ---- Transactions, and the write-ahead log ------------------------------------------------------
 
 void disk_space::begin_transaction()
@@ -281,7 +242,6 @@ void disk_space::begin_transaction()
     if (!is_small()) {
         return;
     }
-    largest_payload_ = read_largest_payload();
     // Leave half of the room for the growth of the database file.
     const std::uint64_t size = std::min(kept_log_size(), (usable_bytes() + log_file_size_) / 2);
     if (size_on_disk(log_file_) < size) {
@@ -346,7 +306,7 @@ std::uint64_t disk_space::log_file_limit() const noexcept
 
 bool disk_space::is_log_file_wasteful() const noexcept
 {
-    return !is_ample_ && log_file_size_ > 2 * std::max(usual_log_size(), kept_log_size());
+    return !is_ample_ && log_file_size_ > 2 * usual_log_size();
 }
 
 std::uint64_t disk_space::returnable_bytes() const
@@ -410,7 +370,7 @@ std::uint64_t disk_space::usable_bytes() const noexcept
 /// The size of the log file that lets a worker continue when the disk has no byte left.
 std::uint64_t disk_space::kept_log_size() const noexcept
 {
-    return std::min(8 * smallest_log, usual_log_size()) + 2 * largest_payload_;
+    return std::min(8 * smallest_log, usual_log_size());
 }
 
 std::uint64_t disk_space::usual_log_size() const noexcept

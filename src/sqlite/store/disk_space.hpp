@@ -29,8 +29,8 @@ enum class write_purpose : std::uint8_t {
 /// for those that are more urgent; examples/reference/sqlite.md has the table. *Room* is the free
 /// space of the disk, the log's file, and the free pages of the database.
 ///
-/// While the disk has ample room, this class asks the system once a second and runs no statement,
-/// except to record a very large payload. The functions that refuse a write throw
+/// While the disk has ample room, this class asks the system once a second and runs no statement.
+/// The functions that refuse a write throw
 /// `sqlite::api_error` with the code SQLITE_FULL. Call them under the write lock.
 class disk_space {
 public:
@@ -56,13 +56,7 @@ public:
         write_.purpose = std::max(purpose, write_.purpose.value_or(purpose));
     }
 
-    /// Notes the payload of a job or message, which each claim will write again.
-    void note_payload(std::uint64_t bytes) noexcept
-    {
-        write_.largest_payload = std::max(write_.largest_payload, bytes);
-    }
-
-    /// Notes the purpose and the payload of an enqueue that is about to happen.
+    /// Notes the purpose of an enqueue that is about to happen.
     void note_job(session& db, std::string_view queue, std::uint64_t bytes);
 
     /// Refuses a write that leaves too little room for its purpose, which is `other` unless one was
@@ -129,8 +123,6 @@ private:
     [[nodiscard]] bool is_small() const noexcept;
     [[nodiscard]] std::uint32_t pages_written() const noexcept;
     [[nodiscard]] usage read_usage() const;
-    [[nodiscard]] std::uint64_t read_largest_payload() const;
-    void record_largest_payload();
     [[nodiscard]] bool admits(write_purpose purpose, const usage& now,
                               std::uint64_t bytes_to_come) const noexcept;
     [[nodiscard]] std::uint64_t room_to_leave(write_purpose purpose) const noexcept;
@@ -155,10 +147,8 @@ private:
     struct {
         usage before; ///< zero if the room was ample then
         std::optional<write_purpose> purpose;
-        std::uint64_t largest_payload = 0;
     } write_;
-    std::uint64_t largest_payload_ = 0; ///< as the file had recorded it at the last look
-    std::uint64_t size_at_begin_ = 0;   ///< of the transaction; zero if the room was ample then
+    std::uint64_t size_at_begin_ = 0; ///< of the transaction; zero if the room was ample then
     bool has_refused_growth_ = false;
 };
 

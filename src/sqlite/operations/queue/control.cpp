@@ -65,7 +65,6 @@ bool change_in(const file_queue& queue, engine::batch& batch, std::int64_t id,
                const core::job_change& changes)
 {
     batch.space().note(store::write_purpose::other);
-    batch.space().note_payload(changes.payload ? changes.payload->size() : 0);
     const drop_watch drops(batch);
     const bool is_changed = store::change_job(batch.tables(), queue.name(), id, changes,
                                               runtime::to_exact_time(batch.now()));

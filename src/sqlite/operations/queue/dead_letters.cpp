@@ -45,7 +45,6 @@ bool redrive_in(const file_queue& queue, engine::batch& batch, std::int64_t id,
                 std::optional<std::string_view> new_payload = {})
 {
     batch.space().note(store::write_purpose::other);
-    batch.space().note_payload(new_payload ? new_payload->size() : 0);
     std::shared_ptr<transport_source> transport;
     const auto transport_tables = [&](const std::string& prefix) -> session& {
         transport = batch.engine().registry().share<transport_source>(prefix, prefix);

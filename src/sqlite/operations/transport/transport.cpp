@@ -63,7 +63,6 @@ void publish_op::run_together(std::span<write_op* const> group, engine::batch& b
     rows.reserve(group.size());
     for (const write_op* const op : group) {
         for (const backend::new_message& message : static_cast<const publish_op*>(op)->messages_) {
-            batch.space().note_payload(message.payload.size());
             rows.push_back({message.group, message.payload, message.priority, message.routing_key,
                             message.takes_last_turn, message.headers});
         }

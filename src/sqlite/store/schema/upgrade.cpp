@@ -242,6 +242,9 @@ upgrade_plan plan_upgrade(const catalog& file, const schema& target, trigger_cho
             records.push_back(*source.triggers);
         }
     }
+    if (file.versions().contains("largest payload")) {
+        plan.statements.emplace_back(sql::upgrade::forget_largest_payload);
+    }
     plan_records(file, records, plan);
     return plan;
 }
