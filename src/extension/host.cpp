@@ -130,7 +130,7 @@ sqlite::session& host_connection::with_limits(sqlite::session& db)
 void host_connection::require_room(std::size_t bytes)
 {
     space_.begin_write();
-    space_.note(store::write_purpose::addition);
+    space_.note_new_work();
     space_.check_write(bytes);
 }
 

@@ -117,8 +117,8 @@ public:
     /// Throws `sqlite::api_error` if the disk has no room to add `bytes`. Needs the write lock.
     void require_room(std::size_t bytes);
 
-    /// Like `require_room`, for a job. A full `drop_oldest` queue needs less room, because the new
-    /// job replaces an old one.
+    /// Like `require_room`, for a job. A job that replaces the oldest of a `drop_oldest` queue is
+    /// never refused.
     void require_room_for_job(std::string_view queue, std::size_t bytes);
 
     /// Sets the session's `write_limits` from the free disk space, and returns the session.

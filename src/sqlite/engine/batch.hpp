@@ -155,8 +155,8 @@ public:
         }
     }
 
-    /// Where the current operation notes what it writes. It fails at its end if it has taken room
-    /// that is reserved for more urgent writes.
+    /// Where the current operation notes whether it adds new work. If it does, it fails at its end
+    /// unless it has left the reserve of the disk.
     [[nodiscard]] store::disk_space& space() const noexcept;
 
     /// Whether there is an observer. Call `record_event` only if there is.

@@ -150,10 +150,8 @@ void committer::renew_lapsed_leases(batch& batch)
         if (!renewal || batch_error_ || has_lost_lock_) {
             continue;
         }
-        const std::exception_ptr failure = run_undoable(batch, false, [&] {
-            space_.note(store::write_purpose::finishing);
-            lease_renewer::renew(*target, *renewal, grace, batch);
-        });
+        const std::exception_ptr failure = run_undoable(
+            batch, false, [&] { lease_renewer::renew(*target, *renewal, grace, batch); });
         if (failure && grace.note_failure(*renewal)) {
             owner_.log(log_level::info,
                        "lapsed leases were not renewed: " + runtime::text_of(failure));
@@ -208,7 +206,7 @@ void committer::run_groups(std::deque<std::shared_ptr<write_op>>& writes, batch&
             group_.front()->run_together(group_, batch);
         }
         if (!space_.is_ample()) {
-            return; // each kind of write may use another part of the room
+            return; // only new work may be refused, so each kind of write is checked by itself
         }
     }
 }
@@ -250,7 +248,6 @@ void committer::run_one_by_one(std::size_t first, batch& batch)
 void committer::run_write(write_op& op, batch& batch)
 {
     if (op.is_callback()) {
-        space_.note(store::write_purpose::other); // even if the callback also finishes a job
         const callback_guard::scope guarded(guard_, callback_guard::mode::writing);
         events_.run_callback([&] { op.run_for_caller([&] { op.run(batch); }); });
     } else {
@@ -311,7 +308,6 @@ void committer::serve_queue(wait_queue& queue, wait_list& waiters, batch& batch)
 serve_result committer::serve(const std::vector<waiter*>& waiters, batch& batch)
 {
     const bool is_claim = waiters.front()->is_claim();
-    space_.note(is_claim ? store::write_purpose::finishing : store::write_purpose::exchange);
     const serve_result result = waiters.front()->serve(waiters, &batch);
     if (is_claim) {
         throttle_.check_claim(batch);

@@ -86,16 +86,12 @@ public:
     void run_together(std::span<engine::write_op* const> group, engine::batch& batch) override = 0;
 };
 
-/// Makes a step whose slices are `work(batch, range)`. A slice may run again after a rollback. On a
-/// full disk it may use all the room, as a removal does, unless `work` notes another purpose.
+/// Makes a step whose slices are `work(batch, range)`. A slice may run again after a rollback.
 template <class Work>
 [[nodiscard]] backend::bulk_step make_bulk_step(Work work)
 {
     return {.run_slice = [work = std::move(work)](const backend::slice_range& range) {
-        return make_write_op([work, range](engine::batch& batch) {
-            batch.space().note(store::write_purpose::finishing);
-            return work(batch, range);
-        });
+        return make_write_op([work, range](engine::batch& batch) { return work(batch, range); });
     }};
 }
 

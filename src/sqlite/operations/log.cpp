@@ -63,7 +63,7 @@ public:
 
     void run_together(std::span<engine::write_op* const> group, engine::batch& batch) override
     {
-        batch.space().note(store::write_purpose::addition);
+        batch.space().note_new_work();
         std::vector<store::new_entry> rows;
         rows.reserve(group.size());
         for (const engine::write_op* const op : group) {

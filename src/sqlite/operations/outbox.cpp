@@ -54,13 +54,11 @@ public:
     /// Runs `work(db, now)` atomically, with `now` in epoch seconds, and returns its
     /// result. Calls it again if the tables turn out to have vanished. Throws `skein::error`.
     template <class Work>
-    auto write(outbox_schema& tables, Work work,
-               store::write_purpose purpose = store::write_purpose::addition)
+    auto write(outbox_schema& tables, Work work)
     {
         const sqlite::last_rowid_guard users_rowid(connection_);
         const auto add = [&](session& db, std::int64_t now) {
             space_.begin_write();
-            space_.note(purpose);
             auto result = work(db, now);
             space_.check_write();
             return result;
@@ -207,12 +205,13 @@ std::vector<enqueued_job> write_jobs(sqlite::operations::outbox_state& state,
         }
         return enqueued;
     };
-    return state.write(state.main_tables, enqueue, sqlite::store::write_purpose::exchange);
+    return state.write(state.main_tables, enqueue);
 }
 
 void write_messages(sqlite::operations::outbox_state& state, const backend::new_messages& messages)
 {
     state.write(state.transport_tables, [&](sqlite::session& db, std::int64_t /*now*/) {
+        state.space().note_new_work();
         const double now = runtime::to_epoch(state.wall_now());
         for (const backend::new_message& message : messages) {
             sqlite::store::publish_message(db,
@@ -234,6 +233,7 @@ std::vector<std::int64_t> write_events(sqlite::operations::outbox_state& state,
                                        std::string_view topic, const backend::new_events& checked)
 {
     return state.write(state.main_tables, [&](sqlite::session& db, std::int64_t now) {
+        state.space().note_new_work();
         std::vector<std::int64_t> offsets;
         offsets.reserve(checked.size());
         for (const backend::new_event& event : checked) {
@@ -295,8 +295,12 @@ bool outbox::signal(std::string_view name, const new_payload& value, time_to_liv
     const core::new_signal checked =
         arguments::checked_signal(state_->length_limit(), name, value, ttl);
     return state_->write(state_->main_tables, [&](sqlite::session& db, std::int64_t /*now*/) {
-        return sqlite::store::send_signal(db, checked, runtime::to_exact_time(state_->wall_now()))
-            .is_stored;
+        const sqlite::store::signal_outcome outcome =
+            sqlite::store::send_signal(db, checked, runtime::to_exact_time(state_->wall_now()));
+        if (outcome.is_stored && !outcome.has_woken_jobs) {
+            state_->space().note_new_work();
+        }
+        return outcome.is_stored;
     });
 }
 
@@ -321,6 +325,7 @@ std::int64_t outbox::notify(std::string_view channel, const new_payload& payload
     const backend::new_event checked = arguments::checked_notification(
         channel, payload.text(encoded), options, state_->length_limit());
     return state_->write(state_->main_tables, [&](sqlite::session& db, std::int64_t now) {
+        state_->space().note_new_work();
         return sqlite::store::append(db, sqlite::store::log_kind::notifications,
                                      entry_for(channel, checked), now);
     });

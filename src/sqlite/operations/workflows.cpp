@@ -146,10 +146,7 @@ template <class Work>
 auto make_step_op(std::shared_ptr<backend::job_lease> lease, Work work)
 {
     return make_write_op([lease = std::move(lease), work = std::move(work)](engine::batch& batch) {
-        const bool is_first =
-            !batch.space().is_ample() && !store::has_job_begun(batch.tables(), lease->fence.id);
-        batch.space().note(is_first ? store::write_purpose::first_step
-                                    : store::write_purpose::later_step);
+        batch.space().note_progress();
         auto result = work(batch.tables(), lease->fence, runtime::to_exact_time(batch.now()));
         if (!result) {
             emit_lease_lost(batch, *lease, "step");
@@ -222,7 +219,6 @@ public:
     runtime::request<bool> end_wait(std::int64_t job_id) const override
     {
         return make_write_op([job_id](engine::batch& batch) {
-            batch.space().note(store::write_purpose::exchange);
             const bool has_ended =
                 store::end_wait(batch.tables(), job_id, runtime::to_exact_time(batch.now()));
             if (has_ended) {
@@ -245,12 +241,10 @@ public:
         return make_write_op([signal = std::move(signal)](engine::batch& batch) {
             const store::signal_outcome outcome =
                 store::send_signal(batch.tables(), signal, runtime::to_exact_time(batch.now()));
-            if (outcome.is_stored) {
-                batch.space().note(outcome.has_woken_jobs ? store::write_purpose::later_step
-                                                          : store::write_purpose::addition);
-            }
             if (outcome.has_woken_jobs) {
                 batch.notify_all_waiters();
+            } else if (outcome.is_stored) {
+                batch.space().note_new_work();
             }
             return outcome.is_stored;
         });

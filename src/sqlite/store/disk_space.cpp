@@ -75,22 +75,22 @@ void preallocate_log(sqlite::connection connection, std::uint64_t bytes)
     log->pMethods->xFileControl(log, SQLITE_FCNTL_CHUNK_SIZE, &no_chunks);
 }
 
-/// A `drop_oldest` queue that is nearly full or nearly empty cannot take much more room, so it may
-/// use the reserve. In between, it may grow towards a limit that the disk cannot hold.
-write_purpose purpose_of_enqueue(session& db, std::string_view queue, std::uint64_t bytes)
+/// Whether the queue is so full that it drops its oldest job for a new one of this size.
+bool replaces_oldest(session& db, std::string_view queue, std::uint64_t bytes)
 {
-    constexpr std::int64_t small_load = 64'000;
-    constexpr std::int64_t row_overhead = 100;
-    const auto row = sql::queue::capacity::find(db, {.queue = queue});
-    const core::capacity limits = row ? core::capacity_in(*row) : core::capacity();
-    if (!row || limits.when_full != overflow_policy::drop_oldest ||
-        (!limits.max_jobs && !limits.max_bytes)) {
-        return write_purpose::addition;
+    if (!db.connection().has_table("_skein_capacities")) {
+        return false;
     }
-    const core::job_load load{row->jobs * 4 / 3 + 1,
-                              row->bytes * 4 / 3 + static_cast<std::int64_t>(bytes)};
-    const bool is_nearly_empty = row->bytes + row_overhead * row->jobs < small_load;
-    return is_nearly_empty || !limits.holds(load) ? write_purpose::exchange : write_purpose::other;
+    const auto row = sql::queue::capacity::find(db, {.queue = queue});
+    if (!row) {
+        return false;
+    }
+    // Dropping a large job leaves a gap below `max_bytes`. If the jobs that fit into that gap were
+    // refused, the queue would never drop another.
+    const std::int64_t gap = row->bytes / 8;
+    const core::capacity limits = core::capacity_in(*row);
+    return limits.when_full == overflow_policy::drop_oldest &&
+           !limits.holds({row->jobs + 1, row->bytes + gap + static_cast<std::int64_t>(bytes)});
 }
 
 std::string in_kilobytes(std::uint64_t bytes)
@@ -139,11 +139,7 @@ std::string disk_space::describe_shortage()
     if (now.growth > usable_bytes() || now.room < smallest_log) {
         return "new work is refused, and workers may be unable to claim or finish jobs";
     }
-    if (now.room < room_to_leave(write_purpose::other)) {
-        return "new work is refused, errors are not recorded, and claims, steps and results that "
-               "would enlarge the file are delayed or refused";
-    }
-    return admits(write_purpose::addition, now, batch_bytes)
+    return leaves_reserve(now, batch_bytes)
                ? ""
                : "new work is refused, and the errors of attempts may not be recorded";
 }
@@ -160,65 +156,38 @@ write_limits disk_space::begin_write()
     const std::uint64_t room = write_.before.room;
     const std::uint64_t rows = (usable_bytes() + log_file_size_) / (2 * smallest_log);
     return {.max_rows = std::max<std::int64_t>(static_cast<std::int64_t>(rows), 1),
-            .keeps_details = room >= room_to_leave(write_purpose::addition),
-            .has_spare_room = room >= room_to_leave(write_purpose::other)};
+            .keeps_details = room >= reserve(),
+            .has_spare_room = room >= inner_reserve()};
 }
 
 void disk_space::note_job(session& db, std::string_view queue, std::uint64_t bytes)
 {
-    const bool needs_look = !is_ample_ && write_.purpose < write_purpose::addition &&
-                            connection_.has_table("_skein_capacities");
-    note(needs_look ? purpose_of_enqueue(db, queue, bytes) : write_purpose::addition);
+    if (is_ample_ || write_.adds_work || !replaces_oldest(db, queue, bytes)) {
+        note_new_work();
+    }
 }
 
 void disk_space::check_write(std::uint64_t bytes_to_come)
 {
-    const write_purpose purpose = write_.purpose.value_or(write_purpose::other);
-    const bool is_huge = disk_ && bytes_to_come >= unmeasured_margin / 4;
-    if (purpose != write_purpose::finishing && (!refresh() || is_huge) && disk_ &&
-        !admits(purpose, read_usage(), bytes_to_come)) {
+    if (!write_.adds_work || write_.makes_progress) {
+        return;
+    }
+    const bool is_huge = bytes_to_come >= unmeasured_margin / 4;
+    if ((!refresh() || is_huge) && disk_ && !leaves_reserve(read_usage(), bytes_to_come)) {
         throw sqlite::api_error(
-            SQLITE_FULL, "the disk is full: the last " + in_kilobytes(room_to_leave(purpose)) +
+            SQLITE_FULL, "the disk is full: the last " + in_kilobytes(reserve()) +
                              " are reserved for finishing jobs. This is accepted again once jobs "
                              "have ended or were removed, or the disk has more room");
     }
 }
 
-bool disk_space::admits(write_purpose purpose, const usage& now,
-                        std::uint64_t bytes_to_come) const noexcept
+bool disk_space::leaves_reserve(const usage& now, std::uint64_t bytes_to_come) const noexcept
 {
-    if (purpose == write_purpose::addition) {
-        // New pages also need room in the log. What a reader has added to the log is not room.
-        // Nor are the blocks that the file system keeps for its administrator.
-        const std::uint64_t excluded = excess_of(log_file_size_, default_log_size(disk_)) +
-                                       excess_of(usable_bytes(), disk_->available);
-        return now.room >= room_to_leave(purpose) + now.growth + 2 * bytes_to_come + excluded;
-    }
-    const bool takes_pages = now.used() + bytes_to_come > write_.before.used();
-    const std::uint64_t kept_for_claims =
-        purpose == write_purpose::exchange ? 0 : 4 * now.page_size;
-    const bool fits_into_file =
-        now.size <= write_.before.size && now.free >= bytes_to_come + kept_for_claims;
-    return !takes_pages || fits_into_file || now.room >= room_to_leave(purpose) + bytes_to_come;
-}
-
-std::uint64_t disk_space::room_to_leave(write_purpose purpose) const noexcept
-{
-    switch (purpose) {
-    case write_purpose::addition:
-        return reserve();
-    case write_purpose::other:
-        return inner_reserve();
-    case write_purpose::first_step:
-        return inner_reserve() * 7 / 8;
-    case write_purpose::later_step:
-        return inner_reserve() / 2;
-    case write_purpose::exchange:
-        return std::min(3 * smallest_log, inner_reserve() * 7 / 8);
-    case write_purpose::finishing:
-        break;
-    }
-    return 0;
+    // New pages also need room in the log. What a reader has added to the log is not room. Nor are
+    // the blocks that the file system keeps for its administrator.
+    const std::uint64_t excluded = excess_of(log_file_size_, default_log_size(disk_)) +
+                                   excess_of(usable_bytes(), disk_->available);
+    return now.room >= reserve() + now.growth + 2 * bytes_to_come + excluded;
 }
 
 std::optional<disk_space::scarce_growth> disk_space::find_scarce_growth() const
@@ -227,7 +196,7 @@ std::optional<disk_space::scarce_growth> disk_space::find_scarce_growth() const
         return std::nullopt;
     }
     const usage now = read_usage();
-    if (now.size <= write_.before.size || now.room >= room_to_leave(write_purpose::other)) {
+    if (now.size <= write_.before.size || now.room >= inner_reserve()) {
         return std::nullopt;
     }
     return scarce_growth{now.used(), static_cast<double>(now.page_size) /

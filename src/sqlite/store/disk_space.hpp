@@ -3,7 +3,6 @@
 #include "sqlite/c_api/connection.hpp"
 #include "sqlite/c_api/session.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
@@ -13,25 +12,14 @@
 
 namespace skein::sqlite::store {
 
-/// What a write is for, which decides how much room it must leave. If a write has several purposes,
-/// the one that is declared last applies.
-enum class write_purpose : std::uint8_t {
-    finishing,  ///< claims, acks and removals, which are the way out of a full disk
-    exchange,   ///< replaces a row with a similar one: a snooze, a dead letter, a full ring's job
-    other,      ///< results, settings, the application's rows, and so on
-    addition,   ///< new jobs, messages and events
-    first_step, ///< of a workflow, with all that the step adds
-    later_step,
-};
-
 /// Keeps a full disk from becoming a trap. Finishing, cancelling and purging jobs are writes too,
-/// so the way out of a full disk needs some of that disk. The rule is that each write leaves room
-/// for those that are more urgent; examples/reference/sqlite.md has the table. *Room* is the free
-/// space of the disk, the log's file, and the free pages of the database.
+/// so the way out of a full disk needs some of that disk. New work must therefore leave a reserve,
+/// while every other write may use all the room. *Room* is the free space of the disk, the log's
+/// file, and the free pages of the database.
 ///
 /// While the disk has ample room, this class asks the system once a second and runs no statement.
-/// The functions that refuse a write throw
-/// `sqlite::api_error` with the code SQLITE_FULL. Call them under the write lock.
+/// The functions that refuse a write throw `sqlite::api_error` with the code SQLITE_FULL. Call them
+/// under the write lock.
 class disk_space {
 public:
     /// For `log_size`, see `sqlite_options::log_size`.
@@ -51,16 +39,19 @@ public:
     /// Returns what the write should leave out, and how many rows surely fit.
     write_limits begin_write();
 
-    void note(write_purpose purpose) noexcept
-    {
-        write_.purpose = std::max(purpose, write_.purpose.value_or(purpose));
-    }
+    /// Notes that the write adds jobs, messages, events, notifications or signals.
+    void note_new_work() noexcept { write_.adds_work = true; }
 
-    /// Notes the purpose of an enqueue that is about to happen.
+    /// Notes a job that is about to be enqueued. It is new work unless it replaces the oldest job
+    /// of a `drop_oldest` queue.
     void note_job(session& db, std::string_view queue, std::uint64_t bytes);
 
-    /// Refuses a write that leaves too little room for its purpose, which is `other` unless one was
-    /// noted. Call it after the write, and undo that if it throws; or before, with its size.
+    /// Notes that the write stores a step or acknowledges work. Whatever it adds is then no new
+    /// work, since the accepted work could not end without it.
+    void note_progress() noexcept { write_.makes_progress = true; }
+
+    /// Refuses new work that does not leave the reserve. Call it after the write, and undo that if
+    /// it throws; or before, with its size.
     void check_write(std::uint64_t bytes_to_come = 0);
 
     /// How a write has enlarged the file while little room is left.
@@ -123,9 +114,7 @@ private:
     [[nodiscard]] bool is_small() const noexcept;
     [[nodiscard]] std::uint32_t pages_written() const noexcept;
     [[nodiscard]] usage read_usage() const;
-    [[nodiscard]] bool admits(write_purpose purpose, const usage& now,
-                              std::uint64_t bytes_to_come) const noexcept;
-    [[nodiscard]] std::uint64_t room_to_leave(write_purpose purpose) const noexcept;
+    [[nodiscard]] bool leaves_reserve(const usage& now, std::uint64_t bytes_to_come) const noexcept;
     [[nodiscard]] std::uint64_t reserve() const noexcept;
     [[nodiscard]] std::uint64_t inner_reserve() const noexcept;
     [[nodiscard]] std::uint64_t usable_bytes() const noexcept;
@@ -146,7 +135,8 @@ private:
 
     struct {
         usage before; ///< zero if the room was ample then
-        std::optional<write_purpose> purpose;
+        bool adds_work = false;
+        bool makes_progress = false;
     } write_;
     std::uint64_t size_at_begin_ = 0; ///< of the transaction; zero if the room was ample then
     bool has_refused_growth_ = false;

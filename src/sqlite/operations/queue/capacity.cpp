@@ -61,7 +61,6 @@ backend::bulk_operation file_queue::count_earlier_jobs() const
 {
     return {
         make_bulk_step([queue = self()](engine::batch& batch, const backend::slice_range& range) {
-            batch.space().note(store::write_purpose::other);
             return backend::slice_result{.has_more = store::count_earlier_jobs(
                                              batch.tables(), queue->name(), range.max_rows)};
         })};

@@ -38,9 +38,6 @@ bool sweep_after_empty_claim(engine::batch& batch, const claim_target& target)
         const std::vector<store::swept_job> swept = store::sweep_jobs(
             db, {queue->name(), core::lapsed_error}, runtime::to_seconds(batch.now()),
             std::min(max_jobs, db.limits.max_rows));
-        if (!swept.empty()) {
-            batch.space().note(store::write_purpose::exchange);
-        }
         emit_swept(batch, *queue->source, swept);
         return !swept.empty();
     });

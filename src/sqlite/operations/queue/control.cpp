@@ -47,7 +47,6 @@ backend::bulk_step for_live_jobs(const std::shared_ptr<const file_queue>& queue,
 
 bool cancel_in(const file_queue& queue, engine::batch& batch, std::int64_t id)
 {
-    batch.space().note(store::write_purpose::finishing);
     const auto job = find_reported_job(batch, id);
     const bool is_cancelled = store::cancel_job(batch.tables(), queue.name(), id);
     if (is_cancelled) {
@@ -64,7 +63,6 @@ bool cancel_in(const file_queue& queue, engine::batch& batch, std::int64_t id)
 bool change_in(const file_queue& queue, engine::batch& batch, std::int64_t id,
                const core::job_change& changes)
 {
-    batch.space().note(store::write_purpose::other);
     const drop_watch drops(batch);
     const bool is_changed = store::change_job(batch.tables(), queue.name(), id, changes,
                                               runtime::to_exact_time(batch.now()));
@@ -81,7 +79,6 @@ bool change_in(const file_queue& queue, engine::batch& batch, std::int64_t id,
 /// Dead-letters at most `limit` jobs.
 std::int64_t sweep_in(const file_queue& queue, engine::batch& batch, std::int64_t limit)
 {
-    batch.space().note(store::write_purpose::exchange);
     const std::vector<store::swept_job> swept =
         store::sweep_jobs(batch.tables(), {queue.name(), core::lapsed_error},
                           runtime::to_seconds(batch.now()), limit);
@@ -127,7 +124,6 @@ backend::bulk_operation file_queue::change_many(core::job_filter filter,
 runtime::request<bool> file_queue::request_stop(std::int64_t id) const
 {
     return make_write_op([queue = self(), id](engine::batch& batch) {
-        batch.space().note(store::write_purpose::exchange);
         return store::request_job_stop(batch.tables(), queue->name(), id,
                                        runtime::to_seconds(batch.now()));
     });
@@ -139,9 +135,6 @@ backend::bulk_operation file_queue::set_paused(bool is_paused) const
     return {make_bulk_step([queue = self(), is_paused](engine::batch& batch,
                                                        const backend::slice_range& range) {
         session& db = batch.tables();
-        if (is_paused) {
-            batch.space().note(store::write_purpose::other);
-        }
         const bool is_changed =
             range.is_first && store::set_queue_paused(db, queue->name(), is_paused);
         batch.notify_waiters(*queue->source);

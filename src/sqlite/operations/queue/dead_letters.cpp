@@ -44,7 +44,6 @@ list_page<job_info> make_page(session& db, store::dead_letter_page stored)
 bool redrive_in(const file_queue& queue, engine::batch& batch, std::int64_t id,
                 std::optional<std::string_view> new_payload = {})
 {
-    batch.space().note(store::write_purpose::other);
     std::shared_ptr<transport_source> transport;
     const auto transport_tables = [&](const std::string& prefix) -> session& {
         transport = batch.engine().registry().share<transport_source>(prefix, prefix);
@@ -66,7 +65,6 @@ bool redrive_in(const file_queue& queue, engine::batch& batch, std::int64_t id,
 /// Returns false if the queue has no such dead letter.
 bool remove_in(const file_queue& queue, engine::batch& batch, std::int64_t id)
 {
-    batch.space().note(store::write_purpose::finishing);
     const bool is_removed = store::remove_dead_job(batch.tables(), queue.name(), id);
     if (is_removed) {
         job_end_source::notify_end(batch, id);

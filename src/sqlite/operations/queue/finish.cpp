@@ -141,21 +141,10 @@ void notify_affected_waiters(engine::batch& batch, const job_lease& lease, actio
     }
 }
 
-store::write_purpose purpose_of(const job_action& action, retry_outcome outcome) noexcept
-{
-    if (action.result) {
-        return store::write_purpose::other;
-    }
-    const bool may_add_rows = action.what == action_kind::fail ||
-                              action.what == action_kind::snooze || outcome == retry_outcome::dead;
-    return may_add_rows ? store::write_purpose::exchange : store::write_purpose::finishing;
-}
-
 /// Applies the side effects of an action, after the job's own row has changed.
 void follow_up(engine::batch& batch, const job_lease& lease, const job_action& action,
                retry_outcome outcome)
 {
-    batch.space().note(purpose_of(action, outcome));
     if (outcome != retry_outcome::stale) {
         notify_affected_waiters(batch, lease, action.what, outcome);
         if (action.result) {
@@ -381,7 +370,7 @@ void finish_jobs_op::transaction_ends(engine::batch& tx)
         still_leased_.push_back(store::job_leased_until(tx.tables_to_read(), update.lease->fence));
         if (!still_leased_.back() && update.action.what == action_kind::ack) {
             // What the transaction has added takes the place of the job, as in a pipeline.
-            tx.space().note(store::write_purpose::later_step);
+            tx.space().note_progress();
         }
     }
 }

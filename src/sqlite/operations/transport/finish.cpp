@@ -122,9 +122,6 @@ void finish_messages_op::run_together(std::span<write_op* const> group, engine::
     for (const write_op* const op : group) {
         for (const backend::message_update& update :
              static_cast<const finish_messages_op*>(op)->updates_) {
-            batch.space().note(update.action.what == action_kind::fail
-                                   ? store::write_purpose::exchange
-                                   : store::write_purpose::finishing);
             if (update.action.what == action_kind::ack) {
                 batch.engine().throttle().note_ack();
             }
@@ -161,7 +158,7 @@ void finish_messages_op::transaction_ends(engine::batch& tx)
         still_leased_.push_back(leased ? std::optional(leased->expires_at) : std::nullopt);
         if (!still_leased_.back() && update.action.what == action_kind::ack) {
             // What the transaction has added takes the place of the message, as in a pipeline.
-            tx.space().note(store::write_purpose::later_step);
+            tx.space().note_progress();
         }
     }
 }

@@ -58,7 +58,7 @@ std::optional<clock::wall_time> transport_source::next_due(store::file_tables& f
 
 void publish_op::run_together(std::span<write_op* const> group, engine::batch& batch)
 {
-    batch.space().note(store::write_purpose::addition);
+    batch.space().note_new_work();
     std::vector<store::new_message> rows;
     rows.reserve(group.size());
     for (const write_op* const op : group) {
