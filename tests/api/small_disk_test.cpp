@@ -384,23 +384,6 @@ TEST_F(SmallDisk, MakesClaimsSmallerUntilTheyFit)
     });
 }
 
-TEST_F(SmallDisk, ClaimsPastJobsWhoseDeadLettersDoNotFit)
-{
-    on_small_disk([&] {
-        // Each page keeps a live job, so the dead letters need new ones.
-        const std::string payload = json_of_size(1800);
-        for (int pair = 0; pair < 200; ++pair) {
-            db_->run(jobs().enqueue(payload, {.expires_in = 1s}));
-            db_->run(jobs().enqueue(payload));
-        }
-        fill_with_other_file();
-        db_->advance(5s);
-        for (int count = 0; count < 200; ++count) {
-            EXPECT_TRUE(db_->run(db_->run(jobs().try_claim()).value().ack()));
-        }
-    });
-}
-
 TEST_F(SmallDisk, LetsAPipelinePassItsJobsOn)
 {
     on_small_disk([&] {

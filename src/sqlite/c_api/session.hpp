@@ -25,8 +25,6 @@ struct write_limits {
     std::int64_t max_rows = unlimited; ///< of one claim, or of one slice of other work
     /// Whether to store what no job needs in order to finish, such as the errors of its attempts.
     bool keeps_details = true;
-    /// False in the inner reserve, where even due times and dead letters yield to claims.
-    bool has_spare_room = true;
 };
 
 /// A connection, and the generated queries that have been prepared on it. A query is prepared at

@@ -15,9 +15,8 @@ class batch;
 /// limit bounds the operations of a batch, the jobs of a claim, and the rows of a slice.
 ///
 /// A claim enlarges its rows, so pages split, and they stay split if the jobs are retried. Handlers
-/// that fail their way through a backlog would thus use up any reserve. So in the inner reserve,
-/// only a claim of one job may enlarge the file, and the pauses between such claims grow. Jobs that
-/// finish leave free pages, and claims that use those are not delayed.
+/// that fail their way through a backlog would use up any reserve within seconds. So once half of
+/// it is gone, claims may enlarge the file for only one job a second, or after an ack.
 class write_throttle {
 public:
     explicit write_throttle(store::disk_space& space) noexcept : space_(space) {}
@@ -43,11 +42,7 @@ private:
     store::disk_space& space_;
     std::int64_t max_rows_ = write_limits::unlimited;
     std::optional<runtime::steady_time> warned_at_;
-
-    // The last claim that has enlarged the file in the inner reserve.
-    std::optional<runtime::steady_time> grown_at_;
-    std::uint64_t used_bytes_then_ = 0;
-    duration pause_{};
+    std::optional<runtime::steady_time> grown_at_; ///< by the last claim that was slowed down
 };
 
 } // namespace skein::sqlite::engine

@@ -131,13 +131,13 @@ std::string disk_space::describe_shortage()
 {
     // The room of a small batch, since a producer is refused before the last byte is used.
     constexpr std::uint64_t batch_bytes = 128'000;
-    begin_write();
-    const usage& now = write_.before;
-    if (is_ample_) {
+    if (refresh()) {
         return {};
     }
-    if (now.growth > usable_bytes() || now.room < smallest_log) {
-        return "new work is refused, and workers may be unable to claim or finish jobs";
+    const usage now = read_usage();
+    if (now.growth > usable_bytes() || is_running_out(now)) {
+        return "new work is refused, and the reserve is running out: jobs may stall until there is "
+               "more room";
     }
     return leaves_reserve(now, batch_bytes)
                ? ""
@@ -153,11 +153,9 @@ write_limits disk_space::begin_write()
         return {};
     }
     write_.before = read_usage();
-    const std::uint64_t room = write_.before.room;
     const std::uint64_t rows = (usable_bytes() + log_file_size_) / (2 * smallest_log);
     return {.max_rows = std::max<std::int64_t>(static_cast<std::int64_t>(rows), 1),
-            .keeps_details = room >= reserve(),
-            .has_spare_room = room >= inner_reserve()};
+            .keeps_details = write_.before.room >= reserve()};
 }
 
 void disk_space::note_job(session& db, std::string_view queue, std::uint64_t bytes)
@@ -190,17 +188,19 @@ bool disk_space::leaves_reserve(const usage& now, std::uint64_t bytes_to_come) c
     return now.room >= reserve() + now.growth + 2 * bytes_to_come + excluded;
 }
 
-std::optional<disk_space::scarce_growth> disk_space::find_scarce_growth() const
+bool disk_space::has_grown_into_last_room() const
 {
     if (is_ample_) {
-        return std::nullopt;
+        return false;
     }
     const usage now = read_usage();
-    if (now.size <= write_.before.size || now.room >= inner_reserve()) {
-        return std::nullopt;
-    }
-    return scarce_growth{now.used(), static_cast<double>(now.page_size) /
-                                         static_cast<double>(std::max(now.room, smallest_log))};
+    return now.size > write_.before.size && is_running_out(now);
+}
+
+/// Whether half of the reserve is gone.
+bool disk_space::is_running_out(const usage& now) const noexcept
+{
+    return now.room < reserve() / 2;
 }
 
 // ---- Transactions, and the write-ahead log ------------------------------------------------------
@@ -319,12 +319,12 @@ disk_space::usage disk_space::read_usage() const
         return static_cast<std::uint64_t>(sqlite::query_integer(connection_, pragma).value_or(0));
     };
     const std::uint64_t file_size = size_on_disk(file_);
+    const std::uint64_t page_size = read("PRAGMA page_size");
     usage now;
-    now.page_size = read("PRAGMA page_size");
-    now.size = read("PRAGMA page_count") * now.page_size;
-    now.free = read("PRAGMA freelist_count") * now.page_size;
+    now.size = read("PRAGMA page_count") * page_size;
     now.growth = excess_of(now.size, file_size);
-    now.room = excess_of(usable_bytes() + log_file_size_ + file_size, now.used());
+    const std::uint64_t used = excess_of(now.size, read("PRAGMA freelist_count") * page_size);
+    now.room = excess_of(usable_bytes() + log_file_size_ + file_size, used);
     return now;
 }
 
@@ -351,12 +351,6 @@ std::uint64_t disk_space::usual_log_size() const noexcept
 std::uint64_t disk_space::reserve() const noexcept
 {
     return 2 * default_log_size(disk_);
-}
-
-/// The part of the reserve that only accepted work may use.
-std::uint64_t disk_space::inner_reserve() const noexcept
-{
-    return std::min(default_log_size(disk_) * 3 / 2, 4000 * kilobyte);
 }
 
 } // namespace skein::sqlite::store

@@ -54,12 +54,8 @@ public:
     /// it throws; or before, with its size.
     void check_write(std::uint64_t bytes_to_come = 0);
 
-    /// How a write has enlarged the file while little room is left.
-    struct scarce_growth {
-        std::uint64_t used_bytes = 0; ///< of the database
-        double share_of_room = 0;     ///< that one more page takes
-    };
-    [[nodiscard]] std::optional<scarce_growth> find_scarce_growth() const;
+    /// Whether the write has enlarged the file although half of the reserve is gone.
+    [[nodiscard]] bool has_grown_into_last_room() const;
 
     // ---- Transactions, and the write-ahead log --------------------------------------------------
 
@@ -100,13 +96,9 @@ public:
 private:
     /// The database as this connection sees it, in bytes.
     struct usage {
-        std::uint64_t page_size = 0;
         std::uint64_t size = 0;
-        std::uint64_t free = 0;
         std::uint64_t growth = 0; ///< of the file, once the log is copied into it
         std::uint64_t room = 0;   ///< what is left after that growth
-
-        [[nodiscard]] std::uint64_t used() const noexcept { return size - free; }
     };
 
     /// Measures if the last result may be out of date. Returns whether the room is ample.
@@ -115,8 +107,8 @@ private:
     [[nodiscard]] std::uint32_t pages_written() const noexcept;
     [[nodiscard]] usage read_usage() const;
     [[nodiscard]] bool leaves_reserve(const usage& now, std::uint64_t bytes_to_come) const noexcept;
+    [[nodiscard]] bool is_running_out(const usage& now) const noexcept;
     [[nodiscard]] std::uint64_t reserve() const noexcept;
-    [[nodiscard]] std::uint64_t inner_reserve() const noexcept;
     [[nodiscard]] std::uint64_t usable_bytes() const noexcept;
     [[nodiscard]] std::uint64_t usual_log_size() const noexcept;
     [[nodiscard]] std::uint64_t kept_log_size() const noexcept;

@@ -28,21 +28,6 @@ namespace {
 /// Bounds how long one call of `serve` holds the write lock.
 constexpr std::size_t max_jobs_per_serve = 1000;
 
-/// In the inner reserve of a full disk, claims pass over dead jobs, and only one that has found
-/// nothing sweeps them. Returns whether there were any.
-bool sweep_after_empty_claim(engine::batch& batch, const claim_target& target)
-{
-    constexpr std::int64_t max_jobs = 64;
-    session& db = batch.tables();
-    return std::ranges::any_of(target.queues, [&](const file_queue* queue) {
-        const std::vector<store::swept_job> swept = store::sweep_jobs(
-            db, {queue->name(), core::lapsed_error}, runtime::to_seconds(batch.now()),
-            std::min(max_jobs, db.limits.max_rows));
-        emit_swept(batch, *queue->source, swept);
-        return !swept.empty();
-    });
-}
-
 /// Waits for at least one job. Consecutive waiters with the same worker and lease length are served
 /// by one claim, whose jobs they divide among themselves.
 class job_claim_waiter final : public engine::waiter {
@@ -223,9 +208,6 @@ job_claim_waiter::group_claim job_claim_waiter::claim(engine::batch& batch, std:
         if (total.jobs.size() == limit || claimed.has_stopped) {
             break;
         }
-    }
-    if (!db.limits.has_spare_room && total.jobs.empty() && total.is_finished) {
-        total.is_finished = !sweep_after_empty_claim(batch, target_);
     }
     return total;
 }

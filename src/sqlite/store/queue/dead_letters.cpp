@@ -110,12 +110,10 @@ void publish_again(session& transport, const dead_letters_sql::find_message_row&
 std::string storable_last_error(const session& db, std::string_view error)
 {
     constexpr std::size_t short_length = 80;
-    constexpr std::size_t shortest_length = 12;
-    const std::size_t length = db.limits.has_spare_room ? short_length : shortest_length;
-    if (db.limits.keeps_details || error.size() <= length) {
+    if (db.limits.keeps_details || error.size() <= short_length) {
         return core::storable_error_text(error);
     }
-    return core::storable_error_text(error, length) + "...";
+    return core::storable_error_text(error, short_length) + "...";
 }
 
 void dead_letter_jobs(session& db, std::span<const std::int64_t> ids, std::string_view error,

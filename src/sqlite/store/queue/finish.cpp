@@ -54,7 +54,7 @@ bool change_all(session& db, job_fence_set fences, const Change& change)
 /// second.
 void record_next_due_time(session& db, std::int64_t id, const core::job_due& due)
 {
-    if (db.limits.has_spare_room) {
+    if (db.limits.keeps_details) {
         record_due_time(db, id, due);
     } else {
         sql::queue::due_times::forget(db, {.id = id});

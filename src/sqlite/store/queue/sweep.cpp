@@ -115,9 +115,6 @@ sweep_result sweep_before_claim(session& db, const job_sweep& sweep, core::exact
                         .has_features = work.has_features};
 
     const auto sweep_slice = [&](const auto& select) {
-        if (!db.limits.has_spare_room) {
-            return; // a dead letter that does not fit on the disk must not fail the claim
-        }
         const auto step = [&](std::int64_t limit) {
             return dead_letter_selected(db, select, sweep, now, limit, result.jobs);
         };
