@@ -281,8 +281,8 @@ void committer::serve_queue(wait_queue& queue, wait_list& waiters, batch& batch)
         serve_result result;
         const std::exception_ptr failure =
             run_undoable(batch, false, [&] { result = serve(tried, batch); });
-        if (failure && !batch_error_ && tried.front()->is_claim() && may_lack_space(failure) &&
-            throttle_.shrink()) {
+        if (failure && !batch_error_ && tried.front()->is_claim() &&
+            runtime::is_disk_full(failure) && throttle_.halve()) {
             continue;
         }
         if (failure && !batch_error_ && tried.size() > 1) {
@@ -356,7 +356,7 @@ std::exception_ptr committer::run_undoable(batch& batch, bool is_callback, Work 
         failure = translate(std::current_exception(), file_);
         batch.discard_actions_from(actions);
         events_.discard_from(events);
-        lacks_space_ = lacks_space_ || may_lack_space(failure);
+        lacks_space_ = lacks_space_ || runtime::is_disk_full(failure);
     }
     batch.discard_checks();
     // Whatever the error code is, the batch is lost once SQLite has ended the transaction.

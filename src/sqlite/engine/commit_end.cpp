@@ -23,10 +23,10 @@ void committer::end(batch& batch, std::deque<std::shared_ptr<write_op>>& writes,
         throttle_.grow();
     }
     const bool was_repeating = std::exchange(is_repeating_, false);
-    if (batch_error_ && may_lack_space(*batch_error_)) {
+    if (batch_error_ && batch_error_->code() == errc::disk_full) {
         lacks_space_ = true;
         // Even the smallest batch gets a second try, because a checkpoint comes first.
-        is_repeating_ = throttle_.shrink() || (!was_repeating && !space_.is_ample());
+        is_repeating_ = throttle_.halve() || (!was_repeating && !space_.is_ample());
     }
     if (is_repeating_) {
         repeat_later(writes, waiters);

@@ -82,22 +82,6 @@ error lost_batch_error(const std::exception_ptr& failure, sqlite::connection con
     }
 }
 
-bool may_lack_space(const error& failure) noexcept
-{
-    return failure.code() == errc::disk_full || failure.sqlite_code() == SQLITE_IOERR_WRITE;
-}
-
-bool may_lack_space(const std::exception_ptr& failure) noexcept
-{
-    try {
-        std::rethrow_exception(failure);
-    } catch (const error& reason) {
-        return may_lack_space(reason);
-    } catch (...) {
-        return false;
-    }
-}
-
 error memory_error(const std::string& file)
 {
     return to_error(sqlite::api_error(SQLITE_NOMEM, "out of memory"), file);

@@ -33,8 +33,4 @@ namespace skein::sqlite::engine {
 /// `file` is the one that was lost: the database, its `-wal` or its `-shm`.
 [[nodiscard]] error file_replaced_error(const std::string& file);
 
-/// Whether the disk is full, or a write has failed as it does when a quota is used up.
-[[nodiscard]] bool may_lack_space(const error& failure) noexcept;
-[[nodiscard]] bool may_lack_space(const std::exception_ptr& failure) noexcept;
-
 } // namespace skein::sqlite::engine

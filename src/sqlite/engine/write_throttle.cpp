@@ -53,15 +53,14 @@ void write_throttle::check_claim(batch& batch)
     batch.after_commit([this, now] { grown_at_ = now; });
 }
 
-/// If the disk seems to have room, the cause may be a quota or a fault. The callers then get the
-/// error, and their next tries are only somewhat smaller.
-bool write_throttle::shrink() noexcept
+bool write_throttle::halve() noexcept
 {
-    constexpr std::int64_t fewest_rows_with_room = 16;
     space_.measure();
-    const std::int64_t fewest = space_.is_ample() ? fewest_rows_with_room : 1;
-    const std::int64_t rows = std::max(std::min(max_rows_, full_size_rows) / 4, fewest);
-    return std::exchange(max_rows_, rows) > 1 && !space_.is_ample();
+    if (space_.is_ample() || max_rows_ == 1) {
+        return false;
+    }
+    max_rows_ = std::min(max_rows_, full_size_rows) / 2;
+    return true;
 }
 
 void write_throttle::grow() noexcept

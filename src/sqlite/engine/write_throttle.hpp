@@ -33,7 +33,7 @@ public:
     void note_ack() noexcept { grown_at_.reset(); }
 
     /// Call it when work did not fit. Returns whether to try that work again at once.
-    [[nodiscard]] bool shrink() noexcept;
+    [[nodiscard]] bool halve() noexcept;
 
     /// Call it after a commit for which the room was enough.
     void grow() noexcept;

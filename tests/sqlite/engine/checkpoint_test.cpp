@@ -86,7 +86,6 @@ TEST(LogSize, LimitsTheLog)
     }
 }
 
-// A quota looks like this: the disk seems to have room, and yet a write fails.
 TEST(FailedWrite, RestartsTheLogIfItWasForLackOfSpace)
 {
     skein::support::failing_disk disk;
@@ -94,14 +93,12 @@ TEST(FailedWrite, RestartsTheLogIfItWasForLackOfSpace)
     const skein::transport messages = db.database().transport();
     const auto log_size = [&] { return std::filesystem::file_size(db.path().string() + "-wal"); };
     const std::string payload(megabyte, 'x');
-    for (const int code : {SQLITE_FULL, SQLITE_IOERR_WRITE}) {
-        db.run(messages.publish("g", payload));
-        const std::uintmax_t size_at_failure = log_size();
-        disk.refuse(skein::support::disk_call::write, 1, 1, code);
-        EXPECT_THROW(db.run(messages.publish("g", "m")), skein::error);
-        db.run(messages.publish("g", "m"));
-        EXPECT_EQ(log_size(), size_at_failure);
-    }
+    db.run(messages.publish("g", payload));
+    const std::uintmax_t size_at_failure = log_size();
+    disk.refuse(skein::support::disk_call::write, 1, 1, SQLITE_FULL);
+    EXPECT_THROW(db.run(messages.publish("g", "m")), skein::error);
+    db.run(messages.publish("g", "m"));
+    EXPECT_EQ(log_size(), size_at_failure);
 }
 
 TEST_F(Checkpoint, GoesOnOnceAReaderHasLeft)
