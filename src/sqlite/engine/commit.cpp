@@ -77,8 +77,7 @@ bool committer::run_transaction(std::deque<std::shared_ptr<write_op>>& writes, w
     batch current(owner_, database_, time_, waiters, events_, op_savepoint_);
     renew_lapsed_leases(current);
     // On a full disk, heartbeats may need several batches, and must not start over in each of them.
-    const bool is_catching_up =
-        !space_.is_ample() && throttle_.max_rows() != write_limits::unlimited && !writes.empty();
+    const bool is_catching_up = throttle_.is_limiting() && !writes.empty();
     if ((is_catching_up || !owner_.queue_overdue_heartbeats()) && waiters_go_first_) {
         serve_queues(waiters, current);
     }
@@ -140,8 +139,7 @@ void committer::renew_lapsed_leases(batch& batch)
 {
     runtime::lease_grace& grace = owner_.grace();
     // A renewal cannot be made smaller, so it waits while only the smallest batch fits on the disk.
-    if (!grace.look() || owner_.options().read_only ||
-        (is_repeating_ && throttle_.max_rows() == 1)) {
+    if (!grace.look() || owner_.options().read_only || throttle_.is_last_try()) {
         return;
     }
     for (const store::schema* const target : owner_.renewer().schemas()) {
@@ -356,7 +354,7 @@ std::exception_ptr committer::run_undoable(batch& batch, bool is_callback, Work 
         failure = translate(std::current_exception(), file_);
         batch.discard_actions_from(actions);
         events_.discard_from(events);
-        lacks_space_ = lacks_space_ || runtime::is_disk_full(failure);
+        throttle_.note_failure(failure);
     }
     batch.discard_checks();
     // Whatever the error code is, the batch is lost once SQLite has ended the transaction.

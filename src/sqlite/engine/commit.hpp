@@ -62,9 +62,6 @@ public:
     };
     [[nodiscard]] const outcome& last() const noexcept { return last_; }
 
-    /// Whether a write has failed for lack of space since the last call.
-    [[nodiscard]] bool take_lack_of_space() noexcept { return std::exchange(lacks_space_, false); }
-
     [[nodiscard]] write_throttle& throttle() noexcept { return throttle_; }
     [[nodiscard]] callback_guard& guard() noexcept { return guard_; }
 
@@ -122,8 +119,6 @@ private:
     sqlite::savepoint savepoint_;    ///< around a step
     sqlite::savepoint op_savepoint_; ///< around an operation inside a user's callback
     bool waiters_go_first_ = false;  ///< the last batch was full before it served them
-    bool lacks_space_ = false;
-    bool is_repeating_ = false; ///< the last batch did not fit, and its operations wait again
     outcome last_;
 
     // The state of the running batch.

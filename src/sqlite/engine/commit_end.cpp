@@ -19,23 +19,16 @@ void committer::end(batch& batch, std::deque<std::shared_ptr<write_op>>& writes,
     if (batch_error_) {
         rollback_.run();
         waiters.set_all_dirty(); // what the wait queues found was rolled back
-    } else if (!is_repeating_) {
-        throttle_.grow();
     }
-    const bool was_repeating = std::exchange(is_repeating_, false);
-    if (batch_error_ && batch_error_->code() == errc::disk_full) {
-        lacks_space_ = true;
-        // Even the smallest batch gets a second try, because a checkpoint comes first.
-        is_repeating_ = throttle_.halve() || (!was_repeating && !space_.is_ample());
-    }
-    if (is_repeating_) {
+    const bool is_repeated = throttle_.end_batch(batch_error_);
+    if (is_repeated) {
         repeat_later(writes, waiters);
     }
     const bool is_reported = !members_.empty() || !unserved_.empty();
-    if (is_reported || !is_repeating_) {
+    if (is_reported || !is_repeated) {
         complete_members(batch);
     }
-    last_ = is_repeating_ ? outcome() : outcome{batch_error_, is_reported};
+    last_ = is_repeated ? outcome() : outcome{batch_error_, is_reported};
     reset();
 }
 

@@ -293,7 +293,7 @@ bool file_engine::write_batch()
     is_lock_taken_ = true;
     const bool has_run = file_->commits.run(file_->pending_writes, file_->waiters);
     is_lock_taken_ = !has_run;
-    const bool lacks_space = file_->commits.take_lack_of_space();
+    const bool lacks_space = throttle().take_lack_of_space();
     if (lacks_space && !is_disowned()) {
         file_->checkpoints.make_room();
     }

@@ -1,5 +1,6 @@
 #include "sqlite/engine/write_throttle.hpp"
 
+#include "runtime/errors.hpp"
 #include "sqlite/engine/engine.hpp"
 
 #include <algorithm>
@@ -63,10 +64,23 @@ bool write_throttle::halve() noexcept
     return true;
 }
 
-void write_throttle::grow() noexcept
+void write_throttle::note_failure(const std::exception_ptr& failure)
 {
-    max_rows_ =
-        max_rows_ < full_size_rows ? max_rows_ + max_rows_ / 8 + 1 : write_limits::unlimited;
+    lacks_space_ = lacks_space_ || runtime::is_disk_full(failure);
+}
+
+bool write_throttle::end_batch(const std::optional<error>& failure) noexcept
+{
+    const bool was_repeating = std::exchange(is_repeating_, false);
+    if (failure && failure->code() == errc::disk_full) {
+        lacks_space_ = true;
+        // Even the smallest batch gets a second try, because a checkpoint comes first.
+        is_repeating_ = halve() || (!was_repeating && !space_.is_ample());
+    } else if (!failure && !was_repeating) {
+        max_rows_ =
+            max_rows_ < full_size_rows ? max_rows_ + max_rows_ / 8 + 1 : write_limits::unlimited;
+    }
+    return is_repeating_;
 }
 
 } // namespace skein::sqlite::engine
