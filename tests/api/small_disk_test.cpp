@@ -24,6 +24,7 @@
 #include <fstream>
 #include <functional>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <utility>
 #include <vector>
@@ -37,6 +38,12 @@ using skein::support::expect_refused;
 
 asio::awaitable<void> finish_at_once(skein::job& /*job*/)
 {
+    co_return;
+}
+
+asio::awaitable<void> fail_at_once(skein::job& /*job*/)
+{
+    throw std::runtime_error(std::string(1000, 'e'));
     co_return;
 }
 
@@ -93,6 +100,31 @@ protected:
     {
         const std::string payload = json_of_size(size);
         return fill_with([&] { db_->run(jobs().enqueue(payload)); });
+    }
+
+    /// Like `fill_with_jobs`, in far fewer commits.
+    void flood_with_jobs(std::size_t size, const skein::enqueue_options& options)
+    {
+        const skein::new_job sample(json_of_size(size), options);
+        for (std::size_t count = 1'000'000 / size; count != 0; count /= 10) {
+            const std::vector<skein::new_job> batch(count, sample);
+            fill_with([&] { db_->run(jobs().enqueue_many(batch)); });
+        }
+    }
+
+    /// The application's own rows may use all the room, including the reserve.
+    void fill_with_rows(int size)
+    {
+        const auto insert = [&](skein::transaction& tx) {
+            tx.execute("CREATE TABLE IF NOT EXISTS scans (bytes)");
+            tx.execute("INSERT INTO scans VALUES (randomblob($1))", size);
+        };
+        fill_with([&] { db_->run(db_->database().transaction(insert)); });
+    }
+
+    void enlarge_disk() const
+    {
+        EXPECT_EQ(::mount("tmpfs", folder_.path().c_str(), "tmpfs", MS_REMOUNT, "size=20m"), 0);
     }
 
     /// Runs a worker for some seconds, and expects that no job is left.
@@ -255,6 +287,9 @@ TEST_F(SmallDisk, RefusesEveryKindOfAdditionWhenItIsNearlyFull)
         expect_full([&] { db_->run(db.scheduler().run_now("tick")); });
         SQLite::Database own(path_, SQLite::OPEN_READWRITE);
         expect_full([&] { skein::outbox(own).enqueue("jobs", payload); });
+        expect_full([&] { skein::outbox(own).publish("g", payload); });
+        expect_full([&] { skein::outbox(own).notify("c", payload); });
+        expect_full([&] { skein::outbox(own).signal("nobody waits", payload); });
     });
 }
 
@@ -326,11 +361,7 @@ TEST_F(SmallDisk, LetsAWorkerGoOnWhenTheApplicationsRowsHaveFilledIt)
         for (int count = 0; count < 200; ++count) {
             db_->run(jobs().enqueue(json_of_size(1000)));
         }
-        const auto insert = [](skein::transaction& tx) {
-            tx.sqlite().exec("CREATE TABLE IF NOT EXISTS scans (bytes);"
-                             "INSERT INTO scans VALUES (randomblob(100000))");
-        };
-        fill_with([&] { db_->run(db_->database().transaction(insert)); });
+        fill_with_rows(100'000);
         expect_worker_finishes_all_jobs();
     });
 }
@@ -349,20 +380,40 @@ TEST_F(SmallDisk, LetsAWorkerUseTheLogAgainWhenAnotherProgramHasFilledIt)
 // Two of these jobs share a page until they are claimed, so retries could double the file.
 TEST_F(SmallDisk, LetsAWorkerFinishABacklogThatHasFailedForAWhile)
 {
+    disk_megabytes_ = 64;
     on_small_disk([&] {
-        fill_with_other_file(5'000'000);
-        fill_with_jobs(1995);
-        const auto fail_some = [&] {
-            for (skein::job& job : db_->run(jobs().claim_many_within(0s, 100))) {
-                EXPECT_EQ(db_->run(job.retry(60s, std::string(1000, 'e'))),
-                          skein::retry_outcome::waiting);
-            }
-        };
-        for (int round = 0; round < 200; ++round) {
-            const std::error_code failure = code_of(fail_some);
-            EXPECT_TRUE(!failure || failure == errc::disk_full);
-        }
-        db_->advance(61s);
+        flood_with_jobs(1995, {.max_attempts = 1000});
+        auto worker =
+            db_->launch(skein::run(jobs(), fail_at_once, {.concurrency = 16, .backoff = {1s, 1s}}));
+        db_->pass(5min, 1s);
+        worker.cancel();
+        db_->advance(1min);
+        expect_worker_finishes_all_jobs();
+    });
+}
+
+TEST_F(SmallDisk, LetsAWorkerFinishLargeJobsThatFallDueTogether)
+{
+    disk_megabytes_ = 64;
+    on_small_disk([&] {
+        flood_with_jobs(1'000'000, {.due = 2s});
+        EXPECT_GT(db_->run(jobs().counts()).scheduled, 50U);
+        db_->advance(3s);
+        expect_worker_finishes_all_jobs();
+    });
+}
+
+TEST_F(SmallDisk, ReportsAUsedUpReserveAndLosesNoJob)
+{
+    on_small_disk([&] {
+        const std::size_t backlog = fill_with_jobs(50'000);
+        const auto report = [&] { return db_->run(db_->database().check()).at(0).what; };
+        EXPECT_THAT(report(), ::testing::Not(::testing::HasSubstr("stall")));
+        fill_with_rows(10'000);
+        EXPECT_EQ(code_of([&] { db_->run(jobs().try_claim()); }), errc::disk_full);
+        EXPECT_THAT(report(), ::testing::HasSubstr("jobs may stall until there is more room"));
+        EXPECT_EQ(db_->run(jobs().counts()).pending, backlog);
+        enlarge_disk();
         expect_worker_finishes_all_jobs();
     });
 }
@@ -395,6 +446,29 @@ TEST_F(SmallDisk, LetsAPipelinePassItsJobsOn)
                 EXPECT_TRUE(job->ack(tx));
             }));
         }
+    });
+}
+
+TEST_F(SmallDisk, LetsOnlyAFullRingTakeJobsInTheReserve)
+{
+    disk_megabytes_ = 256;                // the smallest that has the whole reserve of 32 MB
+    options_.sqlite.log_size = 1'000'000; // the log's file counts as room
+    on_small_disk([&] {
+        const skein::queue by_bytes = db_->database().queue("by bytes");
+        const auto drop_oldest = skein::overflow_policy::drop_oldest;
+        db_->run(jobs().replace_settings({.max_jobs = 100, .when_full = drop_oldest}));
+        db_->run(by_bytes.replace_settings({.max_bytes = 100'000, .when_full = drop_oldest}));
+        const auto record = [&] {
+            for (std::size_t count = 0; count < 300; ++count) {
+                db_->run(jobs().enqueue(json_of_size(1000)));
+                db_->run(by_bytes.enqueue(json_of_size(count % 10 == 0 ? 5000 : 500)));
+            }
+        };
+        record();
+        fill_with_other_file(25'000'000);
+        record();
+        db_->run(jobs().cancel_many({.all = true}));
+        EXPECT_EQ(code_of([&] { db_->run(jobs().enqueue("1")); }), errc::disk_full);
     });
 }
 
