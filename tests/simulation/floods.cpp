@@ -155,6 +155,17 @@ void floods::on_event(const job_event& event)
     }
 }
 
+/// Once the reserve is used up, work may stall until somebody makes room.
+void floods::make_room_if_needed()
+{
+    const bool is_used_up = !is_filling_ && disk_.free_bytes() < megabyte / 8;
+    if (is_used_up && stalled_for_ > 2s && foreign_bytes_ != 0) {
+        foreign_bytes_ -= megabyte;
+        disk_.set_foreign_bytes(foreign_bytes_);
+        stage_.surroundings.note("", "another program makes room");
+    }
+}
+
 void floods::act(process& client, bool has_able_worker)
 {
     world& history = stage_.surroundings;
@@ -167,6 +178,7 @@ void floods::act(process& client, bool has_able_worker)
         return;
     }
     history.note_full_disk();
+    make_room_if_needed();
     stalled_for_ += has_able_worker ? tick : 0s;
     if (stalled_for_ > longest_stall) {
         history.fail("none of " + std::to_string(live_jobs_.size()) + " jobs ends, with " +

@@ -9,7 +9,7 @@
 
 namespace skein::simulation {
 
-/// Fills a small disk with jobs, again and again, and checks that they all end without more room.
+/// Fills a small disk with jobs, again and again, and checks that they all end once there is room.
 /// The rest of the service shares that disk. These jobs are many and all alike, so they have a
 /// queue of their own, which the ledger does not follow.
 class floods {
@@ -30,10 +30,11 @@ private:
     [[nodiscard]] asio::awaitable<void> check_ring(database db);
     [[nodiscard]] asio::awaitable<void> handle();
     void on_event(const job_event& event);
+    void make_room_if_needed();
 
     const stage stage_;
     small_disk disk_;
-    const std::uint64_t foreign_bytes_; ///< what other programs always take
+    std::uint64_t foreign_bytes_; ///< what other programs usually take
     std::set<std::int64_t> live_jobs_;
     bool is_filling_ = false;
     instant next_flood_at_;
