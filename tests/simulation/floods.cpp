@@ -179,7 +179,7 @@ void floods::act(process& client, bool has_able_worker)
     }
     history.note_full_disk();
     make_room_if_needed();
-    stalled_for_ += has_able_worker ? tick : 0s;
+    stalled_for_ += has_able_worker && history.lag() == 0s ? tick : 0s;
     if (stalled_for_ > longest_stall) {
         history.fail("none of " + std::to_string(live_jobs_.size()) + " jobs ends, with " +
                          std::to_string(disk_.free_bytes()) + " bytes free",

@@ -155,7 +155,7 @@ void world::advance()
 
 instant world::wall_now() const
 {
-    return now() + clock_->wall_offset;
+    return now() + clock_->wall_offset.load();
 }
 
 void world::ring_short_alarms()
