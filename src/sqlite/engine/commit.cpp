@@ -62,42 +62,46 @@ bool committer::run(std::deque<std::shared_ptr<write_op>>& writes, wait_list& wa
         return false;
     }
     try {
-        return run_transaction(writes, waiters);
+        batch current = make_batch(waiters);
+        run_urgent_work(writes, waiters, current);
+        // Operations that arrive meanwhile share this commit. Otherwise the callers resumed by the
+        // previous commit would be split over two batches, because the first of them already wakes
+        // the strand.
+        do {
+            run_writes(writes, current);
+            serve_queues(waiters, current);
+        } while (can_continue() && owner_.take_late_arrivals());
+        if (has_lost_lock_) {
+            requeue(writes);
+            return false;
+        }
+        commit_and_complete(current, writes, waiters);
+        return true;
     } catch (...) {
         abandon(std::current_exception());
         throw;
     }
 }
 
-bool committer::run_transaction(std::deque<std::shared_ptr<write_op>>& writes, wait_list& waiters)
+batch committer::make_batch(wait_list& waiters)
 {
     started_ = time_.steady_now();
     owner_.tables().notice_changes();
     space_.begin_transaction();
-    batch current(owner_, database_, time_, waiters, events_, op_savepoint_);
-    renew_lapsed_leases(current);
+    return {owner_, database_, time_, waiters, events_, op_savepoint_};
+}
+
+/// Saves the leases that are in danger, and then serves the waiters for whom the last batch had no
+/// room.
+void committer::run_urgent_work(std::deque<std::shared_ptr<write_op>>& writes, wait_list& waiters,
+                                batch& batch)
+{
+    renew_lapsed_leases(batch);
     // On a full disk, heartbeats may need several batches, and must not start over in each of them.
     const bool is_catching_up = throttle_.is_limiting() && !writes.empty();
     if ((is_catching_up || !owner_.queue_overdue_heartbeats()) && waiters_go_first_) {
-        serve_queues(waiters, current);
+        serve_queues(waiters, batch);
     }
-    // Operations that arrive meanwhile share this commit. Otherwise the callers resumed by the
-    // previous commit would be split over two batches, because the first of them already wakes the
-    // strand.
-    do {
-        run_writes(writes, current);
-        if (waiters.has_dirty()) {
-            renew_lapsed_leases(current); // the clock may have stepped during the writes
-        }
-        serve_queues(waiters, current);
-    } while (can_continue() && owner_.take_late_arrivals());
-    if (has_lost_lock_) {
-        requeue(writes);
-        return false;
-    }
-    waiters_go_first_ = !waiters_go_first_ && !has_room() && waiters.has_dirty();
-    end(current, writes, waiters);
-    return true;
 }
 
 /// Fails the batch when there is no memory to keep track of it. Each operation gets its own
@@ -255,6 +259,9 @@ void committer::run_write(write_op& op, batch& batch)
 
 void committer::serve_queues(wait_list& waiters, batch& batch)
 {
+    if (waiters.has_dirty()) {
+        renew_lapsed_leases(batch); // the clock may have stepped during the writes
+    }
     waiters.visit_dirty([&](wait_queue& queue) {
         // Waiters that only read are served after the commit.
         const bool needs_batch =

@@ -74,7 +74,9 @@ private:
     };
 
     bool begin();
-    bool run_transaction(std::deque<std::shared_ptr<write_op>>& writes, wait_list& waiters);
+    batch make_batch(wait_list& waiters);
+    void run_urgent_work(std::deque<std::shared_ptr<write_op>>& writes, wait_list& waiters,
+                         batch& batch);
     void abandon(const std::exception_ptr& failure) noexcept;
     void renew_lapsed_leases(batch& batch);
     void run_writes(std::deque<std::shared_ptr<write_op>>& writes, batch& batch);
@@ -93,7 +95,8 @@ private:
     void check_step(batch& batch);
     void undo(bool has_savepoint, const std::exception_ptr& failure);
     void requeue(std::deque<std::shared_ptr<write_op>>& writes);
-    void end(batch& batch, std::deque<std::shared_ptr<write_op>>& writes, wait_list& waiters);
+    void commit_and_complete(batch& batch, std::deque<std::shared_ptr<write_op>>& writes,
+                             wait_list& waiters);
     void repeat_later(std::deque<std::shared_ptr<write_op>>& writes, wait_list& waiters);
     void commit();
     void complete_members(batch& batch) noexcept;

@@ -11,8 +11,10 @@
 
 namespace skein::sqlite::engine {
 
-void committer::end(batch& batch, std::deque<std::shared_ptr<write_op>>& writes, wait_list& waiters)
+void committer::commit_and_complete(batch& batch, std::deque<std::shared_ptr<write_op>>& writes,
+                                    wait_list& waiters)
 {
+    waiters_go_first_ = !waiters_go_first_ && !has_room() && waiters.has_dirty();
     if (!batch_error_) {
         commit();
     }
