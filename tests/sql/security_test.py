@@ -162,7 +162,7 @@ class DefaultPrivileges(Roles):
 
     def restore_rc_1(self):
         folder = ROOT / "tests/conformance/upgrade/1.0.0-rc.1"
-        dump = (folder / "postgres.sql").read_text() + (folder / "postgres_preparation.sql").read_text()
+        dump = "".join((folder / name).read_text() for name in ("postgres.sql", "postgres_preparation.sql"))
         self.admin.execute(f"DROP SCHEMA {SCHEMA}; ALTER ROLE {OWNER} SUPERUSER")
         self.log_in(OWNER).execute(re.sub(r"\bskein_stored\b", SCHEMA, dump))
         self.admin.execute(f"ALTER ROLE {OWNER} NOSUPERUSER; GRANT USAGE ON SCHEMA {SCHEMA} TO PUBLIC")

@@ -8,7 +8,8 @@ SELECT _skein_repair_future_jobs(:queue, _skein_now(:clock));
 -- name: repair_groups(clock: real?) -> one int
 -- Written for the default prefix.
 WITH moment AS MATERIALIZED (
-    SELECT now, pg_current_xact_id(), _skein_harel_follow_clock(now), _skein_wake('transport harel_')
+    SELECT now, pg_current_xact_id(), _skein_harel_follow_clock(now),
+        _skein_wake('transport harel_')
     FROM _skein_instant(:clock) AS now
 ), moved AS (
     UPDATE harel_transport_groups g

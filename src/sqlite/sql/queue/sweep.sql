@@ -41,7 +41,8 @@ _honker_live INDEXED BY _honker_live_expiry WHERE queue = :queue
     SELECT min(expires_at) FROM {{expiring_jobs}}
         AND expires_at BETWEEN {{first_true_time}} AND :now
     UNION ALL
-    SELECT (SELECT min(expires_at) FROM {{expiring_jobs}} AND expires_at <= :now AND expires_at > at)
+    SELECT (
+        SELECT min(expires_at) FROM {{expiring_jobs}} AND expires_at <= :now AND expires_at > at)
     FROM seconds WHERE at IS NOT NULL)
 SELECT id FROM {{expiring_jobs}} AND expires_at = 0 AND state IN ('pending', 'scheduled')
 UNION ALL

@@ -68,8 +68,8 @@ ON _skein_paused_jobs (queue, run_at);
 CREATE INDEX IF NOT EXISTS _skein_paused_jobs_ready
 ON _skein_paused_jobs (queue, run_at) WHERE state = 'pending';
 
--- The queues that have used turns, stored settings or waiting lists. Claims of other queues look for
--- none of these.
+-- The queues that have used turns, stored settings or waiting lists. Claims of other queues look
+-- for none of these.
 CREATE TABLE IF NOT EXISTS _skein_queue_features (
     queue TEXT PRIMARY KEY
 ) WITHOUT ROWID;

@@ -50,7 +50,8 @@ DECLARE
         first_request + greatest(_skein_to_microseconds(least(max_wait, 1e12)), 1);
 BEGIN
     IF max_wait < 1e12 AND coalesce(due_at > latest, run_at > _skein_to_seconds(latest)) THEN
-        SELECT d.run_at, d.due_at INTO run_at, due_at FROM _skein_due_time(instant, NULL, latest) AS d;
+        SELECT d.run_at, d.due_at INTO run_at, due_at
+        FROM _skein_due_time(instant, NULL, latest) AS d;
     END IF;
 END $$;
 

@@ -3,7 +3,8 @@
 
 -- Finds such jobs among the `examined` leases and delays that end last, or among all if that is
 -- NULL. `lead` is how many seconds ahead one begins. What ends before it begins has been renewed
--- since. A wait without a limit ends in 100 years, and any number of those must not hide the delays.
+-- since. A wait without a limit ends in 100 years, and any number of those must not hide the
+-- delays.
 CREATE OR REPLACE FUNCTION _skein_future_jobs(queue_name TEXT, now BIGINT, examined BIGINT)
 RETURNS TABLE (id BIGINT, lead BIGINT) LANGUAGE sql STABLE AS $$
     SELECT job.id, job.began_at - now FROM (
@@ -17,7 +18,8 @@ RETURNS TABLE (id BIGINT, lead BIGINT) LANGUAGE sql STABLE AS $$
             WHERE s.job_id = j.id AND (s.ended_at IS NULL) IS TRUE), j.created_at), j.run_at
         FROM skein_jobs j
         WHERE j.queue = queue_name AND j.state = _skein_scheduled()
-            AND j.run_at > now + _skein_max_clock_skew() AND j.run_at < now + 90::bigint * 365 * 86400
+            AND j.run_at > now + _skein_max_clock_skew()
+            AND j.run_at < now + 90::bigint * 365 * 86400
         ORDER BY j.run_at DESC LIMIT examined)) AS job
     WHERE job.began_at > now + _skein_max_clock_skew() AND job.began_at <= job.ends_at
 $$;

@@ -1,8 +1,8 @@
 -- The low watermarks of queues; `functions/common/low_watermarks.sql` explains how they move.
 --
 -- A position is `(~priority, run_at, id)`, which sorts like the index of pending jobs. A job's turn
--- replaces the last two; see turns.sql. Each range ends with a whole priority. A queue in steady use
--- has these ranges, however many priorities it had:
+-- replaces the last two; see turns.sql. Each range ends with a whole priority. A queue in steady
+-- use has these ranges, however many priorities it had:
 --
 -- * the priorities above and below all that were claimed;
 -- * what is enqueued from now on with the priority 0;
