@@ -116,7 +116,7 @@ enum class engine_kind {
 ///   after a crash, first check whether they have taken effect. Each `run`, `relay` and `maintain`
 ///   tries again after a pause, but `errc::damaged` ends them. On a nearly full disk, a file
 ///   refuses new jobs, messages and events early, so that the existing ones can still be finished
-///   or removed; see `sqlite_options::log_size`;
+///   or removed;
 /// - `errc::damaged`: the stored data is corrupt; restore a backup, or set the file aside;
 /// - `errc::unavailable`: the server could not be reached, or is read-only, as during a failover;
 ///   nothing was done;

@@ -105,10 +105,6 @@ struct sqlite_options {
     /// 64 KiB to 64 GiB. Absent: 16 MB, or a sixteenth of the disk if that is less. A smaller log
     /// needs more checkpoints. The log exceeds this size by its last commit, and for as long as
     /// another connection keeps a read open. It stays smaller while the disk is nearly full.
-    ///
-    /// Twice this size, and at least twice the default, is reserved for finishing jobs: when less
-    /// is left, new jobs, messages and events are refused with `errc::disk_full`. Lower the size if
-    /// a quota limits the files, since skein sees only the free space of the whole disk.
     std::optional<std::uint64_t> log_size = {};
 };
 
