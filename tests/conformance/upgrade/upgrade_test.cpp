@@ -122,6 +122,29 @@ TEST(DatabaseOfRc1, IsRefusedWithoutAChangeIfABurstIsAbsurd)
         "`skein configure 'configured' --burst COUNT`");
 }
 
+TEST(DatabaseOfRc1, IsUpgradedWithoutTouchingTheDefinitionsOfTheApplication)
+{
+    const std::unique_ptr<stored_database> stored = make_empty_database();
+    stored->restore("1.0.0-rc.1");
+    stored->change(support::tested_engine() == engine_kind::sqlite
+                       ? R"(CREATE TABLE own_table (x CHECK (x <> "bad"));
+                            CREATE VIEW own_view AS SELECT * FROM a_table_that_is_gone)"
+                       : "CREATE TABLE own_table (x TEXT CHECK (x <> 'bad'))");
+    const auto own_definitions = [&] {
+        std::vector<std::string> definitions = stored->schema();
+        std::erase_if(definitions, [](const std::string& definition) {
+            return definition.find("own_table") == std::string::npos;
+        });
+        return definitions;
+    };
+    const std::vector<std::string> before = own_definitions();
+    ASSERT_THAT(before, ::testing::Not(IsEmpty()));
+    support::manual_database db(stored->storage(), support::manual_database::quick());
+    db.run(db.database().queue("waiting").enqueue("1"));
+    db.run(db.database().transport().publish("g", "1"));
+    EXPECT_EQ(own_definitions(), before);
+}
+
 asio::awaitable<void> do_nothing(job& /*held*/)
 {
     co_return;
@@ -157,12 +180,24 @@ void use_every_feature(support::manual_database& db)
     db.settle();
 }
 
+/// The upgrade of a file leaves these columns of 1.0.0-rc.1 in place.
+constexpr const char* drop_unused_columns = R"sql(
+    ALTER TABLE _skein_due_times DROP delayed_at; ALTER TABLE _skein_due_times DROP true_start;
+    ALTER TABLE _skein_job_limits DROP review_at; ALTER TABLE _skein_job_limits DROP reviewed_at;
+    ALTER TABLE _skein_key_settings DROP permits; ALTER TABLE _skein_key_settings DROP per;
+    ALTER TABLE _skein_key_settings DROP burst; ALTER TABLE _skein_key_settings DROP arrival;
+    ALTER TABLE _skein_limited_jobs DROP has_begun;
+    ALTER TABLE harel_transport_groups DROP true_start)sql";
+
 TEST_P(StoredDatabase, GetsTheSchemaOfANewOne)
 {
     const std::unique_ptr<stored_database> fresh = make_empty_database();
     support::manual_database fresh_db = open(*fresh);
     use_every_feature(fresh_db);
     use_every_feature(db_);
+    if (support::tested_engine() == engine_kind::sqlite) {
+        stored_->change(drop_unused_columns);
+    }
 
     const auto only_in = [](const stored_database& first, const stored_database& second) {
         std::vector<std::string> definitions;

@@ -69,17 +69,15 @@ std::string as_stored(std::string_view statement)
 
 declaration::declaration(std::string statement) : text(std::move(statement))
 {
-    constexpr std::array<std::pair<std::string_view, kind>, 6> beginnings{
+    constexpr std::array<std::pair<std::string_view, kind>, 5> beginnings{
         {{"CREATE TABLE ", kind::table},
          {"CREATE INDEX ", kind::index},
          {"CREATE UNIQUE INDEX ", kind::index},
          {"CREATE TRIGGER ", kind::trigger},
-         {"DROP ", kind::removal},
-         {"ALTER TABLE ", kind::column_removal}}};
+         {"DROP ", kind::removal}}};
     for (const auto& [beginning, its_kind] : beginnings) {
         if (text.starts_with(beginning)) {
-            const std::string_view rest =
-                after(text, its_kind == kind::column_removal ? beginning : " EXISTS ");
+            const std::string_view rest = after(text, " EXISTS ");
             type = its_kind;
             name = rest.substr(0, rest.find_first_of(" \n"));
         }
@@ -137,12 +135,6 @@ bool catalog::has_as_declared(const declaration& object) const
     return stored->second == declared || tokens_of(stored->second) == tokens_of(declared);
 }
 
-bool catalog::has_column_of(const declaration& removal) const
-{
-    return has(removal.name) && has_word(sql::catalog::list_columns(*db_, {.table = removal.name}),
-                                         after(removal.text, " COLUMN "));
-}
-
 std::vector<column_definition> catalog::missing_columns(const declaration& table) const
 {
     if (has_as_declared(table)) {
@@ -157,7 +149,7 @@ std::vector<column_definition> catalog::missing_columns(const declaration& table
 
 std::string catalog::advise_on_rc_1_settings() const
 {
-    if (!has("_skein_queue_settings") ||
+    if (version_of(file_version().name) != 2 || !has("_skein_queue_settings") ||
         !has_word(sql::catalog::list_columns(*db_, {.table = "_skein_key_settings"}), "permits")) {
         return "";
     }

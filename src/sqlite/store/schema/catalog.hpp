@@ -21,12 +21,11 @@ struct column_definition {
 /// One statement of a script.
 struct declaration {
     enum class kind {
-        table,          ///< CREATE TABLE IF NOT EXISTS, with a line for each column
-        index,          ///< CREATE INDEX IF NOT EXISTS
-        trigger,        ///< CREATE TRIGGER IF NOT EXISTS
-        removal,        ///< DROP … IF EXISTS
-        column_removal, ///< ALTER TABLE … DROP COLUMN
-        repair,         ///< any other statement; it changes rows
+        table,   ///< CREATE TABLE IF NOT EXISTS, with a line for each column
+        index,   ///< CREATE INDEX IF NOT EXISTS
+        trigger, ///< CREATE TRIGGER IF NOT EXISTS
+        removal, ///< DROP … IF EXISTS
+        repair,  ///< any other statement; it changes rows
     };
 
     /// Reads a statement whose prefix has been filled in.
@@ -60,14 +59,11 @@ public:
     /// and a claim would then sort the whole queue.
     [[nodiscard]] bool has_as_declared(const declaration& object) const;
 
-    /// Whether the file has the column that a `column_removal` names.
-    [[nodiscard]] bool has_column_of(const declaration& removal) const;
-
     /// The declared columns that a table of the file lacks.
     [[nodiscard]] std::vector<column_definition> missing_columns(const declaration& table) const;
 
     /// Why the settings of a file of 1.0.0-rc.1 cannot be upgraded, and what to do; empty if they
-    /// can.
+    /// can, or if the file is of another version.
     [[nodiscard]] std::string advise_on_rc_1_settings() const;
 
     /// The version that `_skein_meta` records under this name, or 0.

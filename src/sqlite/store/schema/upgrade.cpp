@@ -125,8 +125,6 @@ void plan_script(const catalog& file, const std::vector<declaration>& declaratio
             plan.statements.push_back(object.text);
             plan.converts_older_honker =
                 plan.converts_older_honker || object.name.starts_with("_honker_live_");
-        } else if (object.type == declared::column_removal && file.has_column_of(object)) {
-            plan.statements.push_back(object.text);
         }
     }
     if (!has_triggers) {

@@ -1,2 +1,3 @@
 -- What the changelog asks for before the upgrade: keys lose their stored rates.
 UPDATE _skein_key_settings SET permits = NULL, per = NULL, burst = NULL, arrival = NULL;
+DELETE FROM _skein_key_settings WHERE concurrency IS NULL;

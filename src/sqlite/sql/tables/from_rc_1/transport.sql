@@ -3,7 +3,3 @@
 -- Written for the default prefix `harel`; skein substitutes the prefix of the transport.
 
 DROP INDEX IF EXISTS _skein_harel_restarted_parks;
-
-ALTER TABLE harel_transport_groups DROP COLUMN blocked_at;
-
-ALTER TABLE harel_transport_groups DROP COLUMN true_start;
