@@ -323,6 +323,20 @@ TEST_P(ClockAhead, LeavesWorkThatCheckReportsAndARepairReleases)
     EXPECT_EQ(finish_due_items(), 2);
 }
 
+TEST_P(ClockAhead, DoesNotMakeARepairCutALeaseThatTheRightClockHasGiven)
+{
+    const transport messages = db().transport();
+    db_.run(messages.publish("early", "1"));
+    db_.run(messages.publish("late", "1"));
+    EXPECT_TRUE(db_.run(db_.run(messages.claim()).nack()));
+    const clock::wall_time wrong_time = db_.now();
+    correct_clock();
+    const auto lead = std::chrono::ceil<std::chrono::seconds>(wrong_time - db_.now());
+    const message held = db_.run(messages.claim({.visibility = lead + 5s}));
+    EXPECT_THAT(subjects_of_wrong_clock(), ::testing::IsEmpty());
+    EXPECT_EQ(db_.run(db().repair_future_times()), 0U);
+}
+
 TEST_P(ClockAhead, LeavesMoreDelaysThanOneSliceRepairs)
 {
     db_.run(queue_.enqueue_many(std::vector<new_job>(1200, {"1", {.due = 1min}})));

@@ -39,12 +39,12 @@ UPDATE _skein_steps SET began_at = began_at - :lead * 1000000, deadline = deadli
 WHERE job_id = :id AND ended_at IS NULL;
 
 -- name: list_groups(now: real, examined: int, limit: int) -> many (rowid: int, lead: real)
-SELECT rowid, last_claimed_at - :now AS lead FROM (
-    SELECT rowid, last_claimed_at, blocked_until
+SELECT rowid, blocked_at - :now AS lead FROM (
+    SELECT rowid, blocked_at, blocked_until
     FROM harel_transport_groups INDEXED BY _skein_harel_blocked_by_time
     WHERE blocked_until > :now + :MAX_CLOCK_SKEW AND blocked_until < 9e999
     ORDER BY blocked_until DESC LIMIT :examined)
-WHERE last_claimed_at > :now + :MAX_CLOCK_SKEW AND last_claimed_at <= blocked_until LIMIT :limit;
+WHERE blocked_at > :now + :MAX_CLOCK_SKEW AND blocked_at <= blocked_until LIMIT :limit;
 
 -- name: move_lock(rowid: int, lead: real)
 -- A trigger moves `blocked_until` of the group.
@@ -54,4 +54,4 @@ WHERE seq = (
     WHERE group_id = (SELECT group_id FROM harel_transport_groups WHERE rowid = :rowid));
 
 -- name: move_claim(rowid: int, now: real)
-UPDATE harel_transport_groups SET last_claimed_at = :now WHERE rowid = :rowid;
+UPDATE harel_transport_groups SET last_claimed_at = :now, blocked_at = :now WHERE rowid = :rowid;

@@ -13,7 +13,8 @@ DELETE FROM _skein_meta WHERE name = 'largest payload';
 -- Stands in for the table of groups, which the first version of the format did not have.
 SELECT min(seq) AS rowid, group_id, 0.0 AS last_claimed_at, 0 AS priority, NULL AS routing_key,
     (SELECT lock_expiry FROM main.harel_transport_messages head
-        WHERE head.group_id = m.group_id ORDER BY seq LIMIT 1) AS blocked_until
+        WHERE head.group_id = m.group_id ORDER BY seq LIMIT 1) AS blocked_until,
+    NULL AS blocked_at
 FROM main.harel_transport_messages m GROUP BY group_id;
 
 -- text: expiry_of_head

@@ -60,7 +60,7 @@ TEST_F(TransportSchema, HasTheColumnsOfTheFormatInTheirOrder)
     EXPECT_THAT(columns(client.file(), "harel_transport_groups"),
                 ElementsAre("group_id|TEXT|0|NULL|1", "last_claimed_at|REAL|1|0.0|0",
                             "priority|INT|1|0|0", "routing_key|TEXT|0|NULL|0",
-                            "blocked_until|REAL|0|NULL|0"));
+                            "blocked_until|REAL|0|NULL|0", "blocked_at|REAL|0|NULL|0"));
 }
 
 TEST_F(TransportSchema, HasTheIndexesOfTheFormat)

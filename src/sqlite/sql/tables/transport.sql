@@ -1,4 +1,5 @@
--- A transport: the shared tables of messages and groups, and our column `blocked_until`.
+-- A transport: the shared tables of messages and groups, and our columns `blocked_until` and
+-- `blocked_at`.
 --
 -- Written for the default prefix `harel`; skein substitutes the prefix of the transport.
 
@@ -16,13 +17,15 @@ CREATE INDEX IF NOT EXISTS harel_transport_messages_by_group
 ON harel_transport_messages (group_id, seq);
 
 -- `blocked_until` is the end of the lease or park of the group's oldest message, or NULL if the
--- group is free.
+-- group is free. `blocked_at` is when skein last claimed the group. `last_claimed_at` cannot say
+-- that, because it never falls, even if the clock does.
 CREATE TABLE IF NOT EXISTS harel_transport_groups (
     group_id TEXT PRIMARY KEY,
     last_claimed_at REAL NOT NULL DEFAULT 0.0,
     priority INT NOT NULL DEFAULT 0,
     routing_key TEXT,
-    blocked_until REAL
+    blocked_until REAL,
+    blocked_at REAL
 );
 
 CREATE INDEX IF NOT EXISTS harel_transport_groups_by_last_claimed

@@ -41,8 +41,9 @@ WHERE blocked_until >= :now AND blocked_until < 9e999;
 -- name: set_blocked(rowid: int, blocked_until: real)
 UPDATE harel_transport_groups SET blocked_until = :blocked_until WHERE rowid = :rowid;
 
--- name: set_claimed(stamp: real, blocked_until: real, ids: int[])
-UPDATE harel_transport_groups SET last_claimed_at = :stamp, blocked_until = :blocked_until
+-- name: set_claimed(stamp: real, now: real, blocked_until: real, ids: int[])
+UPDATE harel_transport_groups
+SET last_claimed_at = :stamp, blocked_at = :now, blocked_until = :blocked_until
 WHERE rowid IN :ids;
 
 -- name: set_free(ids: int[])

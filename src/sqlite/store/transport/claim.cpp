@@ -43,7 +43,7 @@ void mark_groups_claimed(session& db, std::span<const std::int64_t> groups, doub
         const auto next = std::ranges::is_sorted_until(groups);
         stamp = next_stamp(stamp, now);
         group_sql::set_claimed(
-            db, {.stamp = stamp, .blocked_until = end, .ids = {groups.begin(), next}});
+            db, {.stamp = stamp, .now = now, .blocked_until = end, .ids = {groups.begin(), next}});
         groups = {next, groups.end()};
     }
 }
