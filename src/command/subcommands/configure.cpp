@@ -393,10 +393,11 @@ void add_configure(const command_group& program)
     command.footer(
         R"text(The value `none` removes a setting, and settings that are not given stay. A
 change applies to the next claim or ack of every worker. Without a change, this
-prints the settings of the queue and of its keys. With --json, each line has the
-members queue, concurrency_key, concurrency, key_concurrency, rate (permits, per_s
-and burst) and keep_finished_s. A bounded queue also has max_jobs, max_bytes,
-when_full, max_dead_letters, jobs, bytes, dropped_jobs and dropped_dead_letters.)text");
+prints the settings of the queue and of its keys. With --json, the first line has
+the members queue, concurrency, key_concurrency, rate (permits, per_s and burst)
+and keep_finished_s. A bounded queue also has max_jobs, max_bytes, when_full,
+max_dead_letters, jobs, bytes, dropped_jobs and dropped_dead_letters. The line of
+a key has queue, concurrency_key and concurrency.)text");
 }
 
 } // namespace skein::command

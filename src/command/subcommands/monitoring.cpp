@@ -52,7 +52,7 @@ void print_finding(const output& out, const finding& problem)
               ".\n    To do: " + without_controls(problem.advice + ending));
 }
 
-/// Repairs what can be repaired without a decision: groups that another program has left without
+/// Repairs groups that another program has left without
 /// their row, what is left of deleted jobs, times in the future, and jobs that have expired or lost
 /// their last lease.
 asio::awaitable<void> repair_all(session ctx, skein::database db)
@@ -296,7 +296,8 @@ void add_check(const command_group& program)
         program.add("check", "Look for problems, and say how to fix them", args, check);
     command.group("Database");
     command.add_flag("--repair", args->is_repairing,
-                     "First repair groups and queues that lack rows, and dead-letter expired jobs");
+                     "First repair groups and queues that lack rows, dead-letter expired jobs, and "
+                     "let leases and delays from the future begin now; the clock must be right");
     add_thresholds(command, args->thresholds);
     command.footer(
         R"text(A value above its threshold is a warning, and ten times as much is an error. The

@@ -54,13 +54,7 @@ core::job_due due_in_order(session& db, const core::new_job& job, std::int64_t n
 }
 
 /// After the clock was set back, a ready job may have a future `run_at`. An equal `created_at`
-/// marks it as due. But a job that expires needs its real `created_at`, and so gets a row in
-/// `_skein_due_times` instead.
-bool needs_due_time_row(const core::new_job& job, const core::job_due& due, std::int64_t now)
-{
-    return due.scheduled_for || (due.run_at > now && job.expires_in);
-}
-
+/// marks it as due.
 enqueue_sql::insert_parameters new_job_row(const core::new_job& job, const core::job_due& due,
                                            std::int64_t now, bool is_held = false)
 {
@@ -69,7 +63,7 @@ enqueue_sql::insert_parameters new_job_row(const core::new_job& job, const core:
             .priority = job.priority,
             .run_at = is_held ? held_until : avoid_held_marker(due.run_at),
             .max_attempts = job.max_attempts,
-            .created_at = needs_due_time_row(job, due, now) ? now : std::max(now, due.run_at),
+            .created_at = due.scheduled_for ? now : std::max(now, due.run_at),
             .expires_at = core::expiry_of(job, now),
             .payload = job.payload};
 }
@@ -128,7 +122,7 @@ std::int64_t insert_job(session& db, const core::new_job& job, const core::job_k
     const std::int64_t id =
         keys.limit ? enqueue_limited(db, job, *keys.limit, due, now.second, is_held)
                    : insert_job_row(db, new_job_row(job, due, now.second, is_held), now.second);
-    if (needs_due_time_row(job, due, now.second)) {
+    if (due.scheduled_for) {
         record_due_time(db, id, due);
     }
     if (!predecessors.empty()) {
@@ -223,7 +217,7 @@ std::vector<std::int64_t> enqueue_jobs(session& db, std::span<const core::new_jo
     bool has_scheduled = false;
     const auto make_row = [&](const core::new_job* job) {
         const core::job_due due = due_of(*job);
-        has_scheduled = has_scheduled || due.run_at > now.second;
+        has_scheduled = has_scheduled || due.scheduled_for;
         return new_job_row(*job, due, now.second);
     };
     std::vector<std::int64_t> ids = naming_full_queue(jobs.empty() ? "" : jobs.front()->queue, [&] {
@@ -231,7 +225,7 @@ std::vector<std::int64_t> enqueue_jobs(session& db, std::span<const core::new_jo
     });
     for (std::size_t index = 0; has_scheduled && index != jobs.size(); ++index) {
         const core::job_due due = due_of(*jobs[index]);
-        if (needs_due_time_row(*jobs[index], due, now.second)) {
+        if (due.scheduled_for) {
             record_due_time(db, ids[index], due);
         }
     }

@@ -9,7 +9,6 @@ DECLARE
     start CONSTANT BIGINT := _skein_cleanup_start('results', now);
     next_start BIGINT;
 BEGIN
-    -- A lifetime from a clock that has not been set must also begin by that clock.
     INSERT INTO skein_job_results (id, result, created_at, expires_at)
     SELECT r.id, r.result, now, _skein_add(now, nullif(r.ttl, 0))
     FROM unnest(ids, results, ttls) AS r (id, result, ttl)
@@ -189,7 +188,7 @@ BEGIN
         SELECT * INTO job FROM skein_jobs j WHERE j.id = job_id; -- it may just have been committed
     END IF;
     IF FOUND AND job.state < _skein_finished()
-        AND (job.expires_at <= now OR job.attempts >= job.max_attempts)
+        AND (_skein_has_expired(job.expires_at, now) OR job.attempts >= job.max_attempts)
         AND (job.state <> _skein_processing()
             OR _skein_lease_end(job_id, job.attempts, job.leased_until) < now)
     THEN -- the job can never run again, and no claim may come to sweep it
