@@ -194,9 +194,6 @@ runtime::request<bool> plain_queue::replace_settings(queue_settings stored) cons
 
 runtime::request<bool> plain_queue::replace_key_settings(std::string key, key_settings stored) const
 {
-    if (stored.rate) {
-        refuse_settings();
-    }
     return make_step([of = self(), key = std::move(key), slots = stored.concurrency] {
         return of->jobs().store_limit(of->name(), key, slots);
     });

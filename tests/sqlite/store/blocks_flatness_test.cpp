@@ -143,7 +143,8 @@ TEST_P(NotificationFlatness, CostDoesNotGrowWithTheNumberOfRows)
             return sql::notifications::delete_older(db, {.created_before = -300'000, .limit = 10});
         });
         all.count("purge", [&] {
-            return sql::notifications::delete_older(db, {.created_before = now + 1, .limit = 10});
+            return sql::notifications::delete_older(
+                db, {.created_before = now + 1, .now = now, .limit = 10});
         });
     });
 }

@@ -53,8 +53,8 @@ protected:
     std::int64_t purge(std::int64_t before, std::int64_t max_count)
     {
         return tables_.write([&] {
-            return sql::notifications::delete_older(db_,
-                                                    {.created_before = before, .limit = max_count});
+            return sql::notifications::delete_older(
+                db_, {.created_before = before, .now = before, .limit = max_count});
         });
     }
 

@@ -247,8 +247,8 @@ private:
         save(2, 0);
         count("purge results", [&] {
             return client_.write([&] {
-                return results_sql::prune_results_before(client_.db(),
-                                                         {.saved_before = 801, .limit = 100});
+                return results_sql::prune_results_before(
+                    client_.db(), {.saved_before = 801, .now = 801, .limit = 100});
             });
         });
         save(3, 0);
