@@ -16,14 +16,18 @@ struct pace {
     std::int64_t per = 1'000'000; ///< microseconds
     std::int64_t burst = 1;
 
-    /// The time between two permits.
-    [[nodiscard]] std::int64_t interval() const noexcept { return (per - 1) / permits + 1; }
+    static constexpr std::int64_t longest_refill = std::int64_t{100'000} * 31'557'600 * 1'000'000;
+
+    /// The time between two permits. It has a bound, so that a period may be "forever".
+    [[nodiscard]] std::int64_t interval() const noexcept
+    {
+        return std::min((per - 1) / permits + 1, longest_refill);
+    }
 
     /// Whether all members are positive, and a whole burst is saved up within 100,000 years, so
     /// that no sum of times overflows. Everything else in this file needs a valid pace.
     [[nodiscard]] bool is_valid() const noexcept
     {
-        constexpr std::int64_t longest_refill = std::int64_t{100'000} * 31'557'600 * 1'000'000;
         return permits > 0 && per > 0 && burst > 0 && burst <= longest_refill / interval();
     }
 

@@ -108,8 +108,11 @@ TEST_F(RateLimitFunctions, SpreadPermitsOverTime)
         refusal_of("is_taken FROM skein_rate_limit_try('p', 0, 1, json_object('burst', 1))"),
         HasSubstr("must be at least 1"));
     EXPECT_EQ(call("is_taken FROM skein_rate_limit_try('huge', 1, 9223372036854775807,"
-                   " json_object('burst', 9223372036854775807))"),
+                   " json_object('burst', 1))"),
               "1");
+    EXPECT_THAT(refusal_of("is_taken FROM skein_rate_limit_try('huge', 1, 1,"
+                           " json_object('burst', 9223372036854775807))"),
+                HasSubstr("within 100,000 years"));
 }
 
 } // namespace

@@ -26,8 +26,8 @@ WHERE m.group_id = main.harel_transport_groups.group_id ORDER BY seq LIMIT 1;
 -- Stands in for SQLite's table `sqlite_sequence`.
 SELECT NULL AS name, NULL AS seq WHERE 0;
 
--- text: advise_on_rc_1_settings
--- Says what to do about a setting of 1.0.0-rc.1 that no longer exists.
+-- text: advise_on_rc_1
+-- Says what to do if 1.0.0-rc.1 has stored something that this version cannot continue.
 SELECT printf('keys no longer have stored rates; pace their jobs with skein::throttled, and first'
     || ' run `skein configure %s --concurrency-key %s --rate none` with skein 1.0.0-rc.1, and'
     || ' likewise for any other such key', quote(queue), quote(key))
@@ -35,5 +35,11 @@ FROM _skein_key_settings WHERE permits IS NOT NULL
 UNION ALL
 SELECT printf('a burst must be saved up within 100,000 years; first run `skein configure %s'
     || ' --burst COUNT` with skein 1.0.0-rc.1 and a lower count', quote(queue))
-FROM _skein_queue_settings WHERE burst > 3155760000000000000 / ((per - 1) / permits + 1)
+FROM _skein_queue_settings
+WHERE burst > 1 AND burst > 3155760000000000000 / ((per - 1) / permits + 1)
+UNION ALL
+SELECT printf('a wrong clock has restarted delays in the queue %s; set the clock, and first let a'
+    || ' worker claim from that queue with skein 1.0.0-rc.1', quote(queue))
+FROM _skein_due_times
+WHERE true_start IS NOT NULL AND due_at IS NOT NULL AND delayed_at < :EARLIEST_TRUE_TIME * 1000000
 LIMIT 1;

@@ -89,7 +89,7 @@ TEST(DatabaseBeforeRc1, IsRefusedWithoutAChange)
 }
 
 /// Expects that a database of 1.0.0-rc.1 with this change of a table is refused and stays as it is.
-void expect_refused_settings(const std::string& change, const char* advice)
+void expect_refused_after(const std::string& change, const char* advice)
 {
     const std::unique_ptr<stored_database> stored = make_empty_database();
     stored->restore("1.0.0-rc.1");
@@ -111,15 +111,22 @@ void expect_refused_settings(const std::string& change, const char* advice)
 
 TEST(DatabaseOfRc1, IsRefusedWithoutAChangeIfAKeyHasARate)
 {
-    expect_refused_settings("skein_key_settings SET permits = 9, per = 1000000, burst = 1",
-                            "`skein configure 'configured' --concurrency-key 'k' --rate none`");
+    expect_refused_after("skein_key_settings SET permits = 9, per = 1000000, burst = 1",
+                         "`skein configure 'configured' --concurrency-key 'k' --rate none`");
 }
 
 TEST(DatabaseOfRc1, IsRefusedWithoutAChangeIfABurstIsAbsurd)
 {
-    expect_refused_settings(
-        "skein_queue_settings SET burst = 9223372036854775807 WHERE permits > 0",
-        "`skein configure 'configured' --burst COUNT`");
+    expect_refused_after("skein_queue_settings SET burst = 9223372036854775807 WHERE permits > 0",
+                         "`skein configure 'configured' --burst COUNT`");
+}
+
+TEST(DatabaseOfRc1, IsRefusedWithoutAChangeIfAClockFrom1970HasRestartedADelay)
+{
+    const std::string table =
+        support::tested_engine() == engine_kind::sqlite ? "skein_due_times" : "skein_jobs";
+    expect_refused_after(table + " SET true_start = delayed_at, delayed_at = 100 WHERE id = 1",
+                         "restarted delays in the queue 'rebooted'; set the clock");
 }
 
 TEST(DatabaseOfRc1, IsUpgradedWithoutTouchingTheDefinitionsOfTheApplication)
@@ -187,7 +194,8 @@ constexpr const char* drop_unused_columns = R"sql(
     ALTER TABLE _skein_key_settings DROP permits; ALTER TABLE _skein_key_settings DROP per;
     ALTER TABLE _skein_key_settings DROP burst; ALTER TABLE _skein_key_settings DROP arrival;
     ALTER TABLE _skein_limited_jobs DROP has_begun;
-    ALTER TABLE harel_transport_groups DROP true_start)sql";
+    ALTER TABLE harel_transport_groups DROP true_start;
+    ALTER TABLE second_transport_groups DROP true_start)sql";
 
 TEST_P(StoredDatabase, GetsTheSchemaOfANewOne)
 {

@@ -21,7 +21,9 @@ CREATE TABLE IF NOT EXISTS skein_queue_settings (
     arrival BIGINT,
     next_key TEXT, -- the first key to which `key_concurrency` is still to be applied, or NULL
     keep_finished BIGINT, -- for how many seconds an acknowledged job is kept; NULL deletes it
-    spacing BIGINT GENERATED ALWAYS AS ((per - 1) / permits + 1) STORED -- between two permits
+    -- The time between two permits, as `core::pace::interval` has it.
+    spacing BIGINT GENERATED ALWAYS AS
+        (CASE WHEN permits > 0 THEN least((per - 1) / permits + 1, 3155760000000000000) END) STORED
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
 
 COMMENT ON TABLE skein_queue_settings IS 'Internal: the settings of queues. Call skein_settings.';

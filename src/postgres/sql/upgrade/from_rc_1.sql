@@ -5,7 +5,7 @@
 -- that is missing. So this file has only what they cannot do. No statement has an effect on a
 -- schema that is empty or current.
 
--- Refuses the settings that no longer exist, and says what to do.
+-- Refuses what this version cannot continue, and says what to do.
 DO $$
 DECLARE
     advice TEXT;
@@ -20,7 +20,13 @@ BEGIN
     UNION ALL
     SELECT format('a burst must be saved up within 100,000 years; first run `skein configure %L'
         ' --burst COUNT` with skein 1.0.0-rc.1 and a lower count', queue)
-    FROM skein_queue_settings WHERE burst > 3155760000000000000 / ((per - 1) / permits + 1)
+    FROM skein_queue_settings
+    WHERE burst > 1 AND burst > 3155760000000000000 / ((per - 1) / permits + 1)
+    UNION ALL
+    SELECT format('a wrong clock has restarted delays in the queue %L; set the clock, and first let'
+        ' a worker claim from that queue with skein 1.0.0-rc.1', queue)
+    FROM skein_jobs WHERE state = _skein_scheduled() AND true_start IS NOT NULL
+        AND delayed_at < _skein_earliest_true_time() * 1000000
     LIMIT 1 INTO advice;
     IF FOUND THEN
         RAISE 'cannot upgrade: %', advice;
@@ -82,7 +88,8 @@ BEGIN
         ALTER TABLE skein_key_settings
             DROP empty_second, DROP spacing, DROP permits, DROP per, DROP burst, DROP arrival;
         ALTER TABLE skein_queue_settings DROP spacing,
-            ADD spacing BIGINT GENERATED ALWAYS AS ((per - 1) / permits + 1) STORED;
+            ADD spacing BIGINT GENERATED ALWAYS AS (CASE WHEN permits > 0
+                THEN least((per - 1) / permits + 1, 3155760000000000000) END) STORED;
     END IF;
     IF 'locks' = ANY (modules) THEN
         ALTER TABLE skein_locks DROP renewed_at;

@@ -100,7 +100,7 @@ CREATE TABLE IF NOT EXISTS _skein_limited_jobs (
     behind_id INTEGER
 );
 
-CREATE INDEX IF NOT EXISTS _skein_limited_jobs_in_order
+CREATE INDEX IF NOT EXISTS _skein_limited_jobs_by_key
 ON _skein_limited_jobs (queue, key, slot_state, priority DESC, run_at);
 
 CREATE INDEX IF NOT EXISTS _skein_limited_jobs_blocked

@@ -147,13 +147,13 @@ std::vector<column_definition> catalog::missing_columns(const declaration& table
     return missing;
 }
 
-std::string catalog::advise_on_rc_1_settings() const
+std::string catalog::advise_on_rc_1() const
 {
     if (version_of(file_version().name) != 2 || !has("_skein_queue_settings") ||
         !has_word(sql::catalog::list_columns(*db_, {.table = "_skein_key_settings"}), "permits")) {
         return "";
     }
-    sqlite::statement query(db_->connection(), sql::upgrade::advise_on_rc_1_settings);
+    sqlite::statement query(db_->connection(), sql::upgrade::advise_on_rc_1);
     sqlite::execution rows = query.start();
     return rows.step() ? std::string(rows.text(0)) : "";
 }

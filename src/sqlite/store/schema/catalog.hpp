@@ -62,9 +62,9 @@ public:
     /// The declared columns that a table of the file lacks.
     [[nodiscard]] std::vector<column_definition> missing_columns(const declaration& table) const;
 
-    /// Why the settings of a file of 1.0.0-rc.1 cannot be upgraded, and what to do; empty if they
-    /// can, or if the file is of another version.
-    [[nodiscard]] std::string advise_on_rc_1_settings() const;
+    /// Why a file of 1.0.0-rc.1 cannot be upgraded, and what to do; empty if it can, or if the file
+    /// is of another version.
+    [[nodiscard]] std::string advise_on_rc_1() const;
 
     /// The version that `_skein_meta` records under this name, or 0.
     [[nodiscard]] std::int64_t version_of(const std::string& name) const;

@@ -214,8 +214,8 @@ upgrade_plan plan_upgrade(const catalog& file, const schema& target, trigger_cho
     require_known_version(file, target.record);
     require_known_version(file, file_version());
     refuse_before_rc_1(file);
-    // The upgrade of any schema would lock out the release that can still change those settings.
-    if (const std::string advice = file.advise_on_rc_1_settings(); !advice.empty()) {
+    // The upgrade of any schema would lock out the release that can still cure the cause.
+    if (const std::string advice = file.advise_on_rc_1(); !advice.empty()) {
         throw outdated_schema(advice);
     }
     std::vector<version_row> records{target.record, file_version()};

@@ -115,7 +115,7 @@ CREATE OR REPLACE FUNCTION _skein_checked_spacing(permits BIGINT, per BIGINT, bu
 RETURNS BIGINT LANGUAGE plpgsql AS $$
 DECLARE
     longest_refill CONSTANT BIGINT := 3155760000000000000;
-    spacing CONSTANT BIGINT := (per - 1) / permits + 1;
+    spacing CONSTANT BIGINT := least((per - 1) / permits + 1, longest_refill);
 BEGIN
     IF burst > longest_refill / spacing THEN
         PERFORM _skein_refuse('burst', burst::text,

@@ -19,6 +19,8 @@ DROP INDEX IF EXISTS _skein_job_limits_reviewed;
 
 DROP INDEX IF EXISTS _skein_begun_jobs_ready;
 
+DROP INDEX IF EXISTS _skein_limited_jobs_in_order;
+
 DROP INDEX IF EXISTS _skein_limited_jobs_begun;
 
 DROP INDEX IF EXISTS _skein_limited_jobs_begun_by_turn;
