@@ -13,7 +13,7 @@ asio::awaitable<void> set_limits(skein::queue exports)
 {
     // Eight exports at once, two for each tenant, and at most a hundred a second.
     co_await exports.replace_settings(
-        {.concurrency = 8, .key_concurrency = 2, .rate = skein::paced(100, 1s, 10)});
+        {.concurrency = 8, .key_concurrency = 2, .rate = skein::paced(100, 1s, 20)});
 
     // A tenant on trial gets one at a time.
     co_await exports.replace_settings("trial", {.concurrency = 1});
@@ -35,8 +35,6 @@ asio::awaitable<void> work(skein::queue exports)
         std::cout << "export " << job->payload() << '\n';
         co_await job->ack();
     }
-    const skein::queue_counts counts = co_await exports.counts();
-    std::cout << counts.held << " exports wait for a permit\n";
 }
 
 asio::awaitable<void> bound_queues(skein::database db)

@@ -325,14 +325,12 @@ TEST_P(ClockAhead, LeavesWorkThatCheckReportsAndARepairReleases)
 
 TEST_P(ClockAhead, DoesNotMakeARepairCutALeaseThatTheRightClockHasGiven)
 {
-    const transport messages = db().transport();
-    db_.run(messages.publish("early", "1"));
-    db_.run(messages.publish("late", "1"));
-    EXPECT_TRUE(db_.run(db_.run(messages.claim()).nack()));
+    db_.run(db().transport().publish("g", "1"));
+    EXPECT_TRUE(db_.run(db_.run(db().transport().claim()).nack()));
     const clock::wall_time wrong_time = db_.now();
     correct_clock();
     const auto lead = std::chrono::ceil<std::chrono::seconds>(wrong_time - db_.now());
-    const message held = db_.run(messages.claim({.visibility = lead + 5s}));
+    const message held = db_.run(db().transport().claim({.visibility = lead + 5s}));
     EXPECT_THAT(subjects_of_wrong_clock(), ::testing::IsEmpty());
     EXPECT_EQ(db_.run(db().repair_future_times()), 0U);
 }

@@ -160,8 +160,8 @@ TEST_F(NotificationPruning, WorksInSlicesWhateverTheGaps)
         leave(1200, "50");
         const statement_counter statements(db_.handle());
         EXPECT_EQ(prune(limits), 1200U);
-        // `keep` looks for its bound in a transaction of its own, and `older_than` corrects dates.
-        EXPECT_EQ(statements.count("COMMIT"), limits.keep && limits.older_than ? 5U : 4U);
+        // `keep` looks for its bound in a transaction of its own.
+        EXPECT_EQ(statements.count("COMMIT"), limits.keep ? 4U : 3U);
         EXPECT_THAT(left(), IsEmpty());
     }
 }

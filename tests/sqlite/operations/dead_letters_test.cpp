@@ -185,7 +185,7 @@ TEST_F(DeadLetterSlices, ArePrunedInSlices)
     const ids_type all = left();
     support::statement_counter statements(db_.handle());
     EXPECT_EQ(db_.run(letters_.prune({.keep = 800})), 1500U);
-    EXPECT_EQ(statements.count("COMMIT"), 5U) << "the dates, the bound, and three slices";
+    EXPECT_EQ(statements.count("COMMIT"), 4U) << "the bound, and three slices";
     EXPECT_EQ(left(), ids_type(all.begin() + 1500, all.end()));
 }
 

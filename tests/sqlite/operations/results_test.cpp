@@ -118,7 +118,7 @@ TEST_F(ManyResults, AreRemovedInSlicesBetweenWhichOthersCommit)
     statements.when_finished(
         "COMMIT", [&] { seen.push_back(beside.value("SELECT count(*) FROM _honker_results")); });
     EXPECT_EQ(db_.run(results_.prune()), 1200U);
-    EXPECT_THAT(seen, ElementsAre("1200", "700", "200", "0")) << "the first only corrects dates";
+    EXPECT_THAT(seen, ElementsAre("700", "200", "0"));
 }
 
 TEST_F(ManyResults, ArePrunedInSlicesByAgeAndByCount)
@@ -127,7 +127,7 @@ TEST_F(ManyResults, ArePrunedInSlicesByAgeAndByCount)
                "UPDATE _honker_results SET created_at = 100 WHERE job_id > 600");
     statement_counter statements(db_.handle());
     EXPECT_EQ(db_.run(results_.prune({.older_than = 10s, .keep = 50})), 1150U);
-    EXPECT_EQ(statements.count("COMMIT"), 6U) << "the last one finds none whose time is over";
+    EXPECT_EQ(statements.count("COMMIT"), 5U) << "the last one finds none whose time is over";
     EXPECT_EQ(value("SELECT count(*), min(job_id) FROM _honker_results"), "50|1151");
 }
 
@@ -135,12 +135,7 @@ TEST_F(ManyResults, PruningStopsBetweenSlicesWhenCancelled)
 {
     statement_counter statements(db_.handle());
     auto pruning = db_.start(results_.prune());
-    int commits = 0;
-    statements.when_finished("COMMIT", [&] {
-        if (++commits == 2) { // the first only corrects dates
-            pruning.cancel();
-        }
-    });
+    statements.when_finished("COMMIT", [&] { pruning.cancel(); });
     db_.settle();
     EXPECT_EQ(pruning.error(), support::operation_aborted);
     EXPECT_EQ(value("SELECT count(*) FROM _honker_results"), "700");
@@ -150,13 +145,8 @@ TEST_F(ManyResults, PruningStopsBetweenSlicesWhenCancelled)
 TEST_F(ManyResults, PruningStopsBetweenSlicesWhenTheDatabaseIsClosed)
 {
     auto pruning = db_.start(results_.prune());
-    const auto idle = [](transaction&) {};
     const auto close = [&](transaction&) { static_cast<void>(db_.start(db_.database().close())); };
-    const auto close_in_second_commit = [&]() -> asio::awaitable<void> {
-        co_await db_.database().transaction(idle); // the first commit only corrects dates
-        co_await db_.database().transaction(close);
-    };
-    EXPECT_TRUE(db_.launch(close_in_second_commit()).is_done());
+    EXPECT_TRUE(db_.launch(db_.database().transaction(close)).is_done());
     EXPECT_EQ(pruning.error(), make_error_code(errc::closed));
     EXPECT_EQ(value("SELECT count(*) FROM _honker_results"), "700");
 }

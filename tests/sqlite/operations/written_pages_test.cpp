@@ -119,7 +119,7 @@ TEST_F(WrittenPages, AreNoneForAnIdleWorkerThatDoesNotRegister)
 
 TEST_F(WrittenPages, AreOnlyTheRenewalsOfItsLockForIdleMaintenance)
 {
-    EXPECT_EQ(count_in_ten_minutes_of(db_.database().maintain()), 6 * 2);
+    EXPECT_EQ(count_in_ten_minutes_of(db_.database().maintain()), 6);
 }
 
 TEST_F(WrittenPages, AreNoneForASinglePassWithNothingToRemove)

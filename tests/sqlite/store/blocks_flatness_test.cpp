@@ -140,7 +140,8 @@ TEST_P(NotificationFlatness, CostDoesNotGrowWithTheNumberOfRows)
         all.count("remove_through",
                   [&] { return sql::notifications::delete_through(db, {.id = id, .limit = 10}); });
         all.count("purge nothing", [&] {
-            return sql::notifications::delete_older(db, {.created_before = -300'000, .limit = 10});
+            return sql::notifications::delete_older(
+                db, {.created_before = -300'000, .now = now, .limit = 10});
         });
         all.count("purge", [&] {
             return sql::notifications::delete_older(

@@ -84,7 +84,7 @@ bool store_client::park(const core::message_fence& fence, double end)
 
 bool store_client::extend(const core::message_fence& fence, double end)
 {
-    return write([&] { return extend_message(db(), fence, end, 0); });
+    return write([&] { return extend_message(db(), fence, end); });
 }
 
 std::optional<double> store_client::next_lapse(double now)
