@@ -206,6 +206,7 @@ class StoreAndForward(unittest.TestCase):
         self.boot()
         self.start_broker()
         self.assertEqual(values_of(self.receive(149)), list(range(102, 251)))
+        self.tell("set_clock", TRUE_TIME)  # the leases are from a later time than this boot has reached
         wait_until(lambda: self.tell("advance", 1) < BATCH)
         self.assertEqual(values_of(self.receive(BATCH)), list(range(2, 102)))
 

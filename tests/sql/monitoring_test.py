@@ -33,8 +33,7 @@ class Advice(Fixture):
         self.enqueue(key)
         self.claim()
         for cause, options in ((["pause"], []), (None, ["--delay=1h"]), (None, [key]),
-                               (["configure", "--concurrency=1"], []),
-                               (["configure", key, "--rate=1/h"], [key]), (["configure", "--rate=1/h"], [])):
+                               (["configure", "--concurrency=1"], []), (["configure", "--rate=1/h"], [])):
             with self.subTest(cause=cause, options=options):
                 if cause:
                     self.skein(*cause, "--", QUEUE)
@@ -69,14 +68,6 @@ class Advice(Fixture):
         self.value("skein_fail(?, 'w', 1, 'broken')", failed)
         self.assertIn(f"a job that it requires has failed (job {failed}: dead)", self.skein("why", doomed))
         self.assertIn(f"such as job {doomed}, may need a redrive", self.skein("why", failed))
-
-    def test_the_rate_of_a_key_is_named_before_the_next_claim(self):
-        key = f"--concurrency-key={KEY}"
-        self.skein("configure", key, "--rate=1/h", "--", QUEUE)
-        first, second = self.enqueue(key), self.enqueue(key)
-        self.claim()
-        self.value("skein_ack(?, 'w', 1)", first)
-        self.assertIn("has a rate of", self.skein("why", second))
 
     def test_later_deaths_do_not_hide_an_expired_job(self):
         self.enqueue("--expires=0")

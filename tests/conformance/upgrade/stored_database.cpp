@@ -115,8 +115,9 @@ SELECT concat_ws('|', relname, relkind, relpersistence, reloptions, obj_descript
     pg_get_viewdef(oid))
 FROM own
 UNION ALL
-SELECT concat_ws('|', table_name, ordinal_position, column_name, udt_name, collation_name,
-    is_nullable, column_default, identity_generation, generation_expression)
+SELECT concat_ws('|', table_name, rank() OVER (PARTITION BY table_name ORDER BY ordinal_position),
+    column_name, udt_name, collation_name, is_nullable, column_default, identity_generation,
+    generation_expression)
 FROM information_schema.columns WHERE table_schema = current_schema()
 UNION ALL
 SELECT concat_ws('|', relname, conname, pg_get_constraintdef(c.oid))
