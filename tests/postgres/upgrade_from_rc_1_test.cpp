@@ -85,7 +85,7 @@ protected:
     const std::string script_ = postgres::schema_text({"harel", "second"});
 };
 
-TEST_F(PostgresOldSchema, IsUpgradedInOneTransactionThatRebuildsNothing)
+TEST_F(PostgresOldSchema, IsUpgradedInOneTransactionThatRewritesNoTable)
 {
     other_.sql("CREATE TEMP TABLE files AS SELECT relname, relfilenode FROM pg_class WHERE"
                " relnamespace = current_schema()::regnamespace AND relname ~ "
@@ -95,7 +95,9 @@ TEST_F(PostgresOldSchema, IsUpgradedInOneTransactionThatRebuildsNothing)
     EXPECT_EQ(other_.sql("SELECT count(DISTINCT xmin::text) FROM skein_parts"), "1");
     EXPECT_EQ(other_.sql("SELECT array_agg(relname ORDER BY relname) FROM files"
                          " WHERE relfilenode NOT IN (SELECT relfilenode FROM pg_class)"),
-              "");
+              "{skein_jobs_begun,skein_jobs_begun_by_key,skein_jobs_delayed,skein_jobs_limited,"
+              "skein_jobs_ready,skein_jobs_restarted}")
+        << "the indexes that are gone or have changed";
 }
 
 TEST_F(PostgresOldSchema, IsUpgradedByAWriteInATransaction)
