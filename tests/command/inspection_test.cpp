@@ -139,7 +139,7 @@ TEST_F(CommandInspection, PruneNeedsARetentionAndAConfirmationToRemoveData)
 TEST_F(CommandInspection, SkipsLongNamesOfOtherProgramsWithAWarning)
 {
     output_of(R"sh(skein enqueue mail 1; skein stream publish orders 1; sqlite3 app.db "
-        UPDATE _honker_live SET expires_at = 1;
+        UPDATE _honker_live SET expires_at = unixepoch() - 1;
         INSERT INTO _honker_live (queue, payload) VALUES (hex(zeroblob(501)), '1');
         INSERT INTO _honker_stream (topic, payload) VALUES (hex(zeroblob(501)), '1');
         INSERT INTO _honker_stream_consumers (name, topic)

@@ -6,6 +6,6 @@ REFUSED_RELEASES = {"1.0.0-rc.1"}
 # Each pattern matches the beginning of facts that those releases have stored, and that no longer hold.
 LOST_FACTS = [
     r"notifications has version |.* accepts programs from ",
-    r"an insert into skein_harel_clock ",
-    r"function skein_settings_of_key\(",  # it has lost the columns of the rate
+    r"an insert into (skein_harel_clock|_skein_lock_renewals|_skein_true_occurrences) ",
+    r"function skein_settings_of_key\(|column [123] of skein_settings_of_key ",  # a key has no rate
 ]

@@ -54,7 +54,7 @@ protected:
     {
         return tables_.write([&] {
             return sql::notifications::delete_older(
-                db_, {.created_before = before, .now = before, .limit = max_count});
+                db_, {.created_before = before, .now = now, .limit = max_count});
         });
     }
 

@@ -93,9 +93,10 @@ TEST_P(EachSchema, ChangesOfNextReleaseSurviveRollbackAndSecondUpgrade)
         "CREATE INDEX IF NOT EXISTS _skein_message_errors_by_expiry ON _skein_message_errors (seq)",
         "CREATE TABLE IF NOT EXISTS _skein_regions (\n    name TEXT\n)"};
     schema next_release = target_;
-    ASSERT_EQ(next_release.scripts.back().name, "workers");
-    next_release.scripts.back().statements = revised_workers;
-    ++next_release.scripts.back().revision;
+    const auto workers = std::ranges::find(next_release.scripts, "workers", &script::name);
+    ASSERT_NE(workers, next_release.scripts.end());
+    workers->statements = revised_workers;
+    ++workers->revision;
     upgrade(file_, target_);
     const std::vector<std::string> original = definitions();
     upgrade(file_, next_release);
