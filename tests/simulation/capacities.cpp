@@ -136,6 +136,9 @@ void capacities::on_event(const process& host, const job_event& event)
         enqueued_.insert(event.id);
     } else if (what == "dropped") {
         require(dropped_.insert(event.id).second, name_of_job(event.id) + " is dropped twice");
+        if (enqueued_.insert(event.id).second) { // its producer may be killed before it learns that
+            dropped_on_arrival_.insert(event.id);
+        }
     } else if (what == "acked" || has_died || what == "cancelled") {
         ended_.insert(event.id);
         deaths_ += has_died ? 1 : 0;
@@ -212,7 +215,7 @@ asio::awaitable<void> capacities::enqueue(producer* self)
         self->first_id = added.front().id;
         for (const auto& [id, outcome] : added) {
             if (outcome == enqueue_outcome::dropped) { // it has no other event
-                require(enqueued_.insert(id).second,
+                require(dropped_on_arrival_.contains(id) || enqueued_.insert(id).second,
                         name_of_job(id) + " is both enqueued and dropped");
             }
         }

@@ -76,6 +76,7 @@ private:
     std::set<std::string> unwritten_payloads_; ///< of refused and cancelled enqueues
     std::set<std::int64_t> enqueued_;
     std::set<std::int64_t> dropped_;
+    std::set<std::int64_t> dropped_on_arrival_;
     std::set<std::int64_t> ended_; ///< acknowledged, failed or cancelled
     std::set<std::int64_t> begun_; ///< those with a stored step
     std::int64_t deaths_ = 0;

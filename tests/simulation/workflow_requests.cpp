@@ -356,10 +356,10 @@ asio::awaitable<void> send_all_signals(stage parts, database db)
     }
 }
 
-/// Setting a clock that started in 1970 ends every limited lifetime of a signal.
+/// Correcting a clock that is a year behind ends every limited lifetime of a signal.
 time_to_live time_to_live_of_signal(const world& clocks)
 {
-    return clocks.is_clock_set() ? time_to_live() : forever;
+    return clocks.is_clock_set() && clocks.lag() > 1min ? forever : time_to_live();
 }
 
 } // namespace skein::simulation
