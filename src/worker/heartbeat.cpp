@@ -215,8 +215,11 @@ void heartbeat::tick()
     if (!is_ticking_ || (last != nullptr && !last->running.empty())) {
         return;
     }
+    // A clock that is set back and then forward again would otherwise seem not to have jumped, and
+    // would end the leases that were taken in between.
+    const bool was_set_back = engine_->read_clocks().wall < tried_at_.wall;
     const operations started =
-        begin_round(has_failed_ || engine_->time_since(tried_at_) >= interval_);
+        begin_round(has_failed_ || was_set_back || engine_->time_since(tried_at_) >= interval_);
     for (const std::shared_ptr<runtime::operation>& operation : started) {
         engine_->submit(operation);
     }
