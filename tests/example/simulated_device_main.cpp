@@ -57,6 +57,8 @@ int main(int /*argc*/, char* argv[])
             clock->advance(number * 1s);
         } else if (command == "set_clock") {
             set_clock(skein::clock::wall_time(number * 1s));
+        } else if (command == "set_clock_while_online") {
+            clock->set_wall(skein::clock::wall_time(number * 1s));
         } else if (command == "cut_power") {
             disk.lose_power(argv[3], number);
             std::raise(SIGKILL);

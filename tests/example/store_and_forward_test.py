@@ -206,7 +206,9 @@ class StoreAndForward(unittest.TestCase):
         self.boot()
         self.start_broker()
         self.assertEqual(values_of(self.receive(149)), list(range(102, 251)))
-        self.tell("set_clock", TRUE_TIME)  # the leases are from a later time than this boot has reached
+        # The leases of the first batch end at a later time than this boot has reached.
+        wait_until(lambda: self.tell("status") == BATCH)
+        self.tell("set_clock_while_online", TRUE_TIME)
         wait_until(lambda: self.tell("advance", 1) < BATCH)
         self.assertEqual(values_of(self.receive(BATCH)), list(range(2, 102)))
 
