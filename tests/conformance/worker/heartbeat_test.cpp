@@ -224,6 +224,21 @@ TEST_F(Heartbeat, KeepsAHandlerThroughTwoJumpsBetweenItsUsualExtensions)
     }
 }
 
+TEST_F(Heartbeat, KeepsAJobThatWasClaimedWhileTheClockWasSetBack)
+{
+    enqueue();
+    start_worker(queue_, {.concurrency = 3, .visibility = 30s});
+    db_.clock().set_wall(db_.now() - 90s);
+    const std::int64_t id = enqueue();
+    db_.pass(2s, 1s);
+    db_.clock().set_wall(db_.now() + 90s);
+    enqueue(); // wakes the waiting claim
+    db_.pass(2s, 1s);
+    EXPECT_EQ(started_, 3);
+    EXPECT_EQ(gate_.waiting(), 3);
+    EXPECT_EQ(info_of(id).attempts, 1);
+}
+
 TEST_F(Heartbeat, ExtendsWithinASecondOfAJump)
 {
     const std::int64_t id = enqueue();
