@@ -52,9 +52,8 @@ void print_finding(const output& out, const finding& problem)
               ".\n    To do: " + without_controls(problem.advice + ending));
 }
 
-/// Repairs groups that another program has left without
-/// their row, what is left of deleted jobs, times in the future, and jobs that have expired or lost
-/// their last lease.
+/// Repairs groups that another program has left without their row, what is left of deleted jobs,
+/// times in the future, and jobs that have expired or lost their last lease.
 asio::awaitable<void> repair_all(session ctx, skein::database db)
 {
     const inventory snapshot = co_await db.inspect();
