@@ -73,12 +73,12 @@ struct job_stake {
 ///
 /// A **suspension** is a snooze whose `job_action::wait` is set:
 ///
-///     sleep    The job is due after the delay.
+///     sleep    The job is due after the delay, or at the deadline of its step if that is seconds
+///              earlier, as after the clock has been set.
 ///     signal   The same, but it is due at once when the signal ends its step, also if that has
 ///              happened before the suspension.
 ///     jobs     The job is due when none of its awaited dependencies is live, which may be at
-///              once. If its step has a deadline, it is due after the delay at the latest;
-///              otherwise it is held until then.
+///              once. If its step has a deadline, it is due by then; otherwise it is held.
 ///
 /// A new or redriven job with awaited dependencies is held in the same way, except for those of a
 /// wait that has a deadline. A job that is woken needlessly suspends itself again, but an engine

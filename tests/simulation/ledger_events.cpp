@@ -191,6 +191,13 @@ void ledger::on_job_released(item_record& job, duration delay)
         world_.fail(name_of_job(job.id) + " is snoozed for another time", {name_of_job(job.id)});
     }
     job.delay = delay_from_now(world_, delay);
+    if (const item_record::claim& ended = job.claims.back(); ended.wait) {
+        // A wait ends at its deadline, and the handler has read the time left after its claim.
+        const countdown& since = ended.since_claim;
+        const bool is_from_1970 = !since.was_clock_set && world_.set_at() >= since.began_at;
+        job.delay.earliest_end =
+            since.earliest_end + (is_from_1970 ? instant() : std::chrono::floor<instant>(delay));
+    }
     flows.on_released(job);
 }
 
@@ -248,7 +255,7 @@ void ledger::on_event(process& host, const std::string& name, const std::string&
     }
     if (what == "claimed") {
         subject.lost_claims += subject.is_held ? 1 : 0;
-        subject.claims.push_back({&host, world_.now()});
+        subject.claims.push_back({&host, world_.now(), countdown::from_now(world_, {})});
         subject.is_held = true;
     } else if (what == "lease_lapsed") {
         subject.has_lapsed = true;

@@ -168,6 +168,7 @@ struct item_record {
     struct claim {
         process* holder = nullptr;
         instant at{};
+        countdown since_claim = {};
         bool has_outcome = false;
         std::int64_t attempt = 0;             ///< of a job
         bool is_of_suspect = false;           ///< see `is_suspect`

@@ -5,6 +5,7 @@
 
 #include SKEIN_ASIO_HEADER(experimental/awaitable_operators.hpp)
 
+#include <array>
 #include <stdexcept>
 
 namespace {
@@ -101,6 +102,36 @@ TEST_F(Sleeps, KeepTheirEndThroughABootIn1970)
     db_.clock().set_wall(true_time + 59min);
     EXPECT_EQ(work(), nothing);
     EXPECT_EQ(work_after(1min), one_finished);
+}
+
+TEST_F(Sleeps, AndOtherWaitsKeepTheirEndIfTheClockIsSetWhileTheHandlerUnwinds)
+{
+    const std::array awaited{enqueue_other()};
+    const std::array<handler_type, 3> waits{
+        [](job& held) { return held.sleep("cool off", 1h); },
+        [](job& held) -> asio::awaitable<void> { co_await held.wait_for("approval", 1h); },
+        [&awaited](job& held) -> asio::awaitable<void> { co_await held.wait_all(awaited, 1h); }};
+    for (const handler_type& wait : waits) {
+        const clock::wall_time true_time = db_.now() + std::chrono::years{60};
+        db_.clock().set_wall(true_time);
+        workflow_ = wait;
+        const std::int64_t id = enqueue();
+        EXPECT_EQ(work(), one_suspended);
+
+        db_.clock().set_wall(true_time - 10s);
+        wake_early(id);
+        workflow_ = [&](job& held) -> asio::awaitable<void> {
+            try {
+                co_await wait(held);
+            } catch (const suspension&) {
+                db_.clock().set_wall(true_time);
+                throw;
+            }
+        };
+        EXPECT_EQ(work().finished, 0U);
+        EXPECT_EQ(info_of(id).run_at, true_time + 1h);
+        EXPECT_EQ(work_after(1h), one_finished);
+    }
 }
 
 TEST_F(Sleeps, ThatBeganInTheFutureBeginAgainAfterARepair)

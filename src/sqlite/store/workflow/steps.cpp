@@ -191,6 +191,12 @@ bool suspend_job(session& db, const core::job_fence& fence, const core::suspende
     // The signal may have come, or the last job may have ended, since the handler has looked.
     const bool is_waiting = step && !step->ended_at &&
                             (!awaits_jobs || dependencies_sql::has_open(db, {.job_id = fence.id}));
+    if (is_waiting && step->deadline) {
+        // The clock may have been set since then, too.
+        const std::int64_t time_left =
+            std::max<std::int64_t>(*step->deadline - now.microseconds(), 0);
+        delay = std::min(delay, core::exact_length::from_microseconds(time_left));
+    }
     return snooze_job(db, fence, is_waiting ? delay : core::exact_length(), now);
 }
 

@@ -231,17 +231,19 @@ DECLARE
 BEGIN
     UPDATE skein_steps s SET suspended_attempt = attempt
     WHERE s.job_id = leased_id AND s.number = step_number RETURNING * INTO step;
-    IF step.kind = 'jobs' THEN
-        IF step.deadline <= now OR NOT _skein_hold_for_jobs(leased_id) THEN
+    IF step.kind = 'signal'
+        AND (step.ended_at IS NOT NULL OR _skein_signal_for(step, now) IS NOT NULL) THEN
+        PERFORM _skein_end_signal_waits(ARRAY[step], clock);
+    -- The delay of a snooze is out of date if the clock has been set since the handler looked. A
+    -- second or two are not worth another version of the row.
+    ELSIF step.kind = 'jobs' OR _skein_to_seconds(step.deadline) + 2
+        < (SELECT j.run_at FROM skein_jobs j WHERE j.id = leased_id) THEN
+        IF step.deadline <= now OR (step.kind = 'jobs' AND NOT _skein_hold_for_jobs(leased_id)) THEN
             PERFORM _skein_resume_jobs(ARRAY[leased_id], _skein_instant(clock), true);
         ELSIF step.deadline IS NOT NULL THEN
             UPDATE skein_jobs j SET state = _skein_scheduled(), hold_reason = NULL,
                 run_at = _skein_to_seconds(step.deadline + 999999), due_at = step.deadline
             WHERE j.id = leased_id;
-        END IF;
-    ELSIF step.kind = 'signal' THEN
-        IF step.ended_at IS NOT NULL OR _skein_signal_for(step, now) IS NOT NULL THEN
-            PERFORM _skein_end_signal_waits(ARRAY[step], clock);
         END IF;
     END IF;
     RETURN true;
