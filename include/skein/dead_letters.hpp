@@ -140,8 +140,8 @@ public:
     [[nodiscard]] bool redrive(transaction& tx, std::int64_t id) const;
 
     /// Redrives a dead letter with a corrected payload, in one commit. As with `queue::change`, a
-    /// job that has stored a step keeps its steps and its checkpoint, and any other job loses its
-    /// checkpoint if the payload differs. A message gets the JSON text as its payload.
+    /// job that has stored a step keeps its steps, and any other job loses its checkpoint if the
+    /// payload differs. A message gets the JSON text as its payload.
     ///
     /// `payload`: as for `queue::enqueue`.
     /// Returns: false when the queue has no such dead letter.

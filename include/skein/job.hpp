@@ -215,9 +215,11 @@ public:
     /// there: see `checkpoint`. It survives retries, releases and lapsed leases, and stays with a
     /// dead letter; it is removed when the job is done or starts over. A checkpoint suits a
     /// position in a long loop, since it overwrites the previous one, while each `step` takes
-    /// additional space. After reading the checkpoint, a handler must not call the name of a step
-    /// or a wait that it has called before saving it; that throws `permanent_failure`. So give each
-    /// step in the loop a name of its own, and read the checkpoint after the steps before the loop.
+    /// additional space.
+    ///
+    /// **A job has steps or a checkpoint, not both.** After a step or a wait, this call throws
+    /// `permanent_failure`, and the job becomes a dead letter. Steps and waits do the same if the
+    /// job has a checkpoint, or if its handler has read or saved one.
     ///
     /// `state`: a value or JSON text, as for `queue::enqueue`.
     /// Returns: true when it is saved; false when the job no longer belongs to this claim; see

@@ -356,7 +356,7 @@ public:
     /// Changes a job that waits to be claimed, whether due or not, held or not. A job whose lease
     /// has lapsed counts as waiting: its late worker can then no longer finish it.
     ///
-    /// A job that has stored a step keeps its steps, its checkpoint and its wait, unless
+    /// A job that has stored a step keeps its steps and its wait, unless
     /// `job_change::starts_over` is set. Another payload makes a suspended job due, since its
     /// handler may now wait for another signal. A wait that is not over suspends the job again. A
     /// job without steps starts over when it gets another payload.

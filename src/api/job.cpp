@@ -1,8 +1,8 @@
 #include "api/arguments/common.hpp"
 #include "api/arguments/jobs.hpp"
 #include "api/leases.hpp"
+#include "api/workflow/step_call.hpp"
 #include "backend/queue.hpp"
-#include "backend/step_log.hpp"
 #include "core/envelope.hpp"
 #include "core/error.hpp"
 #include "core/json.hpp"
@@ -47,15 +47,16 @@ retry_outcome finish_in(runtime::open_transaction& tx, const job_lease_handle& l
         .front();
 }
 
-/// Throws `errc::invalid_payload` and `errc::payload_too_large`.
-runtime::request<bool> save_request(const job_lease_handle& lease, std::string_view state,
-                                    bool is_in_transaction)
+/// Throws `errc::invalid_payload`, `errc::payload_too_large` and `permanent_failure`.
+runtime::request<bool> save_request(const job_lease_handle& lease, std::string_view state)
 {
+    if (lease->steps) {
+        api::refuse_mix_with_checkpoint(*lease);
+    }
     arguments::require_room(*lease->queue->engine(), state);
     arguments::checked([&] { core::require_json(state); });
-    return lease->queue->save_checkpoint(
-        lease, std::string(state),
-        lease->steps ? lease->steps->note_checkpoint(is_in_transaction) : 0);
+    lease->uses_checkpoint = true;
+    return lease->queue->save_checkpoint(lease, std::string(state));
 }
 
 /// Moves a lease to another handle. That handle may outlive the worker, so the lease no longer
@@ -141,7 +142,7 @@ const headers& job::headers() const noexcept
 std::optional<std::string_view> job::checkpoint_text() const noexcept
 {
     lease_->is_attempt_started = true;
-    lease_->has_read_checkpoint = true;
+    lease_->uses_checkpoint = true;
     return lease_->checkpoint;
 }
 
@@ -219,7 +220,7 @@ asio::awaitable<bool> job::save_checkpoint(const awaited_payload& state)
 {
     return runtime::await_verb(lease_->queue->engine(), [&] {
         std::string encoded;
-        return save_request(lease_, state.text(encoded), false);
+        return save_request(lease_, state.text(encoded));
     });
 }
 
@@ -257,7 +258,7 @@ bool job::save_checkpoint(transaction& tx, const new_payload& state)
 {
     std::string encoded;
     return runtime::run_in(tx.open_, *lease_->queue->engine(),
-                           save_request(lease_, state.text(encoded), true));
+                           save_request(lease_, state.text(encoded)));
 }
 
 job_fence job::fence() const

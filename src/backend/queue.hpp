@@ -164,11 +164,9 @@ public:
     /// is in another queue.
     [[nodiscard]] virtual runtime::request<std::shared_ptr<job_lease>>
     attach(core::job_fence fence) const = 0;
-    /// Saves `state`, which is JSON text. The result is false if the fence is stale. `last_step` is
-    /// the number of the last step before the checkpoint, or 0. The stored number never falls.
+    /// Saves `state`, which is JSON text. The result is false if the fence is stale.
     [[nodiscard]] virtual runtime::request<bool> save_checkpoint(std::shared_ptr<job_lease> lease,
-                                                                 std::string state,
-                                                                 std::int64_t last_step) const = 0;
+                                                                 std::string state) const = 0;
 
     // Waiting lists; see core/waiting_list.hpp. `finish` adds jobs to them, and claims serve them.
 
@@ -351,8 +349,8 @@ struct job_lease final : lease {
     std::atomic<std::int64_t> leased_until; ///< epoch seconds
     pending_progress progress;
     std::shared_ptr<step_log> steps; ///< null until the holder calls a step or a wait
-    /// Whether the holder has asked for the checkpoint, on which its position may now depend.
-    bool has_read_checkpoint = false;
+    /// Whether the holder has read or saved a checkpoint, which rules out steps.
+    bool uses_checkpoint = false;
     /// Whether this attempt may have stored progress or a checkpoint. Only the strand uses it.
     bool has_stored_metadata = false;
     /// Whether a heartbeat found a request to stop.

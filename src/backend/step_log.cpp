@@ -9,19 +9,14 @@
 
 namespace skein::backend {
 
-void step_log::load(stored_workflow workflow, bool has_checkpoint)
+void step_log::load(stored_workflow workflow)
 {
-    series* last = nullptr;
     for (step_info& step : workflow.steps) {
-        last = &series_[{step.kind, std::move(step.name)}];
         failure_count_ += step.error ? 1U : 0U;
-        last->records.push_back(
+        series_[{step.kind, std::move(step.name)}].records.push_back(
             {step.number, step.ended_at.has_value(), std::move(step.value), std::move(step.error)});
         last_number_ = step.number;
     }
-    // In an upgraded database, a checkpoint may lack its step. A repeated name indicates a loop.
-    const bool is_in_loop = has_checkpoint && last != nullptr && last->records.size() > 1;
-    checkpoint_step_ = workflow.checkpoint_step.value_or(is_in_loop ? last_number_ : 0);
     priority_ = workflow.priority;
     is_loaded_ = true;
 }
@@ -32,6 +27,12 @@ void step_log::end_claim(job_action action, std::exception_ptr reason)
     ending_ = std::move(action);
     ending_reason_ = std::move(reason);
     std::rethrow_exception(ending_reason_);
+}
+
+void step_log::refuse(const std::string& reason)
+{
+    end_claim({.what = job_action::kind::fail, .error = reason},
+              std::make_exception_ptr(permanent_failure(reason)));
 }
 
 void step_log::require_running() const
@@ -56,7 +57,6 @@ void step_log::add_failure(const core::finished_step& step)
     passed_.push_back(&named);
     ++named.passed_count;
     ++failure_count_;
-    highest_passed_ = step.key.number;
 }
 
 const std::string* step_log::find_failure(const std::string& message) const noexcept
@@ -68,12 +68,6 @@ const std::string* step_log::find_failure(const std::string& message) const noex
         }
     }
     return nullptr;
-}
-
-std::int64_t step_log::note_checkpoint(bool is_in_transaction) noexcept
-{
-    ++checkpoint_count_;
-    return running_ != nullptr && is_in_transaction ? running_->key().number : highest_passed_;
 }
 
 void step_log::leave_handler() noexcept
@@ -103,33 +97,16 @@ step_log::call::call(step_log& log, step_kind kind, std::string name)
 {
     log_.require_running();
     if (log_.running_ != nullptr) {
-        const std::string reason =
+        log_.refuse(
             "the handler awaits '" + key_.name + "' while '" + log_.running_->key_.name +
             "' has not ended; a job has one step or wait at a time, so await them one after the "
-            "other, and none inside a step";
-        log_.end_claim({.what = job_action::kind::fail, .error = reason},
-                       std::make_exception_ptr(permanent_failure(reason)));
+            "other, and none inside a step");
     }
     log_.running_ = this;
 }
 
-/// A loop that resumes from a checkpoint skips calls, so the n-th call of a name would find the
-/// step of an earlier round.
-void step_log::call::begin(bool has_read_checkpoint)
+void step_log::call::begin() noexcept
 {
-    const bool repeats_across_checkpoint =
-        (stored() != nullptr && stored()->number <= log_.checkpoint_step_) ||
-        (series_.passed_count != 0 && series_.checkpoint_count &&
-         series_.checkpoint_count != log_.checkpoint_count_);
-    if (has_read_checkpoint && repeats_across_checkpoint) {
-        throw permanent_failure(
-            "the handler calls '" + key_.name +
-            "' both before and after a checkpoint, so a resumed loop would skip work; put the item "
-            "in the name, and call the steps that precede the loop before reading the checkpoint");
-    }
-    if (has_read_checkpoint) {
-        series_.checkpoint_count = log_.checkpoint_count_;
-    }
     key_.number = stored() != nullptr ? stored()->number : ++log_.last_number_;
 }
 
@@ -154,7 +131,6 @@ void step_log::call::pass()
 {
     log_.passed_.push_back(&series_);
     ++series_.passed_count;
-    log_.highest_passed_ = std::max(log_.highest_passed_, key_.number);
 }
 
 const job_action* job_lease::ending() const noexcept

@@ -42,12 +42,14 @@ public:
     class call;
 
     [[nodiscard]] bool is_loaded() const noexcept { return is_loaded_; }
-    void load(stored_workflow workflow, bool has_checkpoint);
+    void load(stored_workflow workflow);
     [[nodiscard]] std::int64_t priority() const noexcept { return priority_; }
 
     /// Decides that the claim ends with `action`, and throws `reason`, as all further steps do. If
     /// the end has been decided before, it throws the earlier reason.
     [[noreturn]] void end_claim(job_action action, std::exception_ptr reason);
+    /// Ends the claim with a dead letter, because the handler has broken a rule.
+    [[noreturn]] void refuse(const std::string& reason);
     /// Throws if the end of the claim has been decided.
     void require_running() const;
     /// Returns the action that replaces the handler's own outcome, or null.
@@ -65,10 +67,6 @@ public:
     /// Returns the name of a stored failure that has this message, or null.
     [[nodiscard]] const std::string* find_failure(const std::string& message) const noexcept;
 
-    /// Notes that the handler saves a checkpoint. Returns the highest number of the steps that
-    /// precede it, or 0. A running step counts if the checkpoint is part of its transaction.
-    std::int64_t note_checkpoint(bool is_in_transaction) noexcept;
-
     /// How many calls have ended with a stored step.
     [[nodiscard]] std::size_t position() const noexcept { return passed_.size(); }
     /// Notes that the handler has returned to its middleware, or has thrown.
@@ -84,8 +82,6 @@ private:
     struct series {
         std::vector<record> records;
         std::size_t passed_count = 0;
-        /// `checkpoint_count_` at the latest call of this name after the checkpoint was read.
-        std::optional<std::size_t> checkpoint_count;
     };
 
     std::map<std::pair<step_kind, std::string>, series> series_;
@@ -94,9 +90,6 @@ private:
     std::int64_t priority_ = 0;
     std::int64_t last_number_ = 0;
     std::size_t failure_count_ = 0;
-    std::size_t checkpoint_count_ = 0; ///< those that this claim has saved
-    std::int64_t checkpoint_step_ = 0; ///< see `stored_workflow`
-    std::int64_t highest_passed_ = 0;
     std::size_t handler_end_ = 0; ///< the position at `leave_handler`
     const call* running_ = nullptr;
     std::optional<job_action> ending_;
@@ -114,9 +107,8 @@ public:
     /// The number is set by `begin`.
     [[nodiscard]] const core::step_key& key() const noexcept { return key_; }
 
-    /// Finds the step's place in the loaded log, which the following functions need. Throws
-    /// `permanent_failure` if a checkpoint makes that place ambiguous.
-    void begin(bool has_read_checkpoint);
+    /// Finds the step's place in the loaded log, which the following functions need.
+    void begin() noexcept;
 
     /// Return this step, and the one of the same name before it; null if that is not stored.
     [[nodiscard]] const record* stored() const noexcept;

@@ -34,9 +34,6 @@ struct awaited_jobs {
 struct stored_workflow {
     std::vector<step_info> steps; ///< by number
     std::int64_t priority = 0;
-    /// What `queue::save_checkpoint` has stored as `last_step`. Absent if the job has no
-    /// checkpoint, and possibly in an upgraded database.
-    std::optional<std::int64_t> checkpoint_step = {};
 };
 
 /// A live job or a dead letter that another job has created.

@@ -127,6 +127,13 @@ backend::step_log& log_of(backend::job_lease& lease)
     return *lease.steps;
 }
 
+/// A loop that resumes from a checkpoint skips calls, so it would find the steps of earlier rounds.
+void refuse_mix_with_checkpoint(backend::job_lease& lease)
+{
+    lease.steps->refuse("a job has steps or a checkpoint, not both; store the position of a loop "
+                        "as the value of a step, or move the loop to a child");
+}
+
 step_call::step_call(const leased_job& holder, step_kind kind, std::string name)
     : call(log_of(*holder), kind, std::move(name)), lease(holder),
       workflows(holder->queue->make_workflows())
@@ -136,6 +143,9 @@ step_call::step_call(const leased_job& holder, step_kind kind, std::string name)
 asio::awaitable<void> step_call::run(leased_job lease, step_kind kind, std::string name, body work)
 {
     step_call current(lease, kind, std::move(name));
+    if (lease->uses_checkpoint || lease->checkpoint) {
+        refuse_mix_with_checkpoint(*lease);
+    }
     try {
         if (!lease->steps->is_loaded()) {
             co_await current.load();
@@ -144,7 +154,7 @@ asio::awaitable<void> step_call::run(leased_job lease, step_kind kind, std::stri
             co_await current.go_on_from_failure();
         }
         lease->steps->require_running();
-        current.begin(lease->has_read_checkpoint);
+        current.begin();
         co_await work(&current);
         current.pass();
     } catch (...) {
@@ -162,7 +172,7 @@ asio::awaitable<void> step_call::load()
     const auto read = workflows->load(lease);
     std::optional<backend::stored_workflow> workflow = co_await perform(read);
     require_fence(workflow.has_value());
-    lease->steps->load(std::move(workflow).value(), lease->checkpoint.has_value());
+    lease->steps->load(std::move(workflow).value());
 }
 
 void step_call::require_fence(bool is_valid) const
@@ -349,7 +359,6 @@ void rewind_steps(const job& held, std::optional<std::size_t>& position)
     backend::step_log* const log = lease ? lease->steps.get() : nullptr;
     if (position && log != nullptr) {
         log->rewind(*position);
-        lease->has_read_checkpoint = false; // the handler starts again from its first line
     }
     position = log != nullptr ? log->position() : 0;
 }

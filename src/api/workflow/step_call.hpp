@@ -26,6 +26,9 @@ using leased_job = std::shared_ptr<backend::job_lease>;
 /// Creates the log with the first step, so that other jobs do not pay for it.
 [[nodiscard]] backend::step_log& log_of(backend::job_lease& lease);
 
+/// Ends the claim of a job that uses both a checkpoint and the steps in `lease.steps`.
+[[noreturn]] void refuse_mix_with_checkpoint(backend::job_lease& lease);
+
 /// One call of a step or a wait. It outlives the coroutines that use it.
 class step_call : public backend::step_log::call {
 public:

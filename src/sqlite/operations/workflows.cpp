@@ -91,8 +91,9 @@ std::optional<backend::stored_workflow> load_workflow(session& db, const core::j
     if (!store::job_leased_until(db, fence)) {
         return std::nullopt;
     }
-    const auto job = workflow_sql::steps::find_job(db, {.job_id = fence.id}).value();
-    return backend::stored_workflow{read_steps(db, fence.id), job.priority, job.checkpoint_step};
+    const std::int64_t priority =
+        workflow_sql::steps::find_priority(db, {.job_id = fence.id}).value();
+    return backend::stored_workflow{read_steps(db, fence.id), priority};
 }
 
 std::vector<backend::descendant> read_descendants(session& db, const std::vector<std::int64_t>& ids)

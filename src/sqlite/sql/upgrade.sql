@@ -42,4 +42,14 @@ SELECT printf('a wrong clock has restarted delays in the queue %s; set the clock
     || ' worker claim from that queue with skein 1.0.0-rc.1', quote(queue))
 FROM _skein_due_times
 WHERE true_start IS NOT NULL AND due_at IS NOT NULL AND delayed_at < :EARLIEST_TRUE_TIME * 1000000
+UNION ALL
+SELECT printf('a job can no longer have both steps and a checkpoint; with skein 1.0.0-rc.1, first'
+    || ' let these jobs end, or cancel them: %s%s', ids, iif(count > 100, ' and others', ''))
+FROM (
+    SELECT group_concat(id, ', ') FILTER (WHERE position <= 100) AS ids, count(*) AS count
+    FROM (
+        SELECT id, row_number() OVER (ORDER BY id) AS position
+        FROM _skein_job_notes JOIN _honker_live USING (id)
+        WHERE checkpoint IS NOT NULL AND id IN (SELECT job_id FROM _skein_steps)))
+WHERE count > 0
 LIMIT 1;

@@ -129,6 +129,14 @@ TEST(DatabaseOfRc1, IsRefusedWithoutAChangeIfAClockFrom1970HasRestartedADelay)
                          "restarted delays in the queue 'rebooted'; set the clock");
 }
 
+TEST(DatabaseOfRc1, IsRefusedWithoutAChangeIfALiveJobHasStepsAndACheckpoint)
+{
+    const std::string table =
+        support::tested_engine() == engine_kind::sqlite ? "skein_job_notes" : "skein_jobs";
+    expect_refused_after(table + " SET checkpoint = '3' WHERE id = 47",
+                         "let these jobs end, or cancel them: 47");
+}
+
 TEST(DatabaseOfRc1, IsUpgradedWithoutTouchingTheDefinitionsOfTheApplication)
 {
     const std::unique_ptr<stored_database> stored = make_empty_database();
@@ -193,7 +201,7 @@ constexpr const char* drop_unused_columns = R"sql(
     ALTER TABLE _skein_job_limits DROP review_at; ALTER TABLE _skein_job_limits DROP reviewed_at;
     ALTER TABLE _skein_key_settings DROP permits; ALTER TABLE _skein_key_settings DROP per;
     ALTER TABLE _skein_key_settings DROP burst; ALTER TABLE _skein_key_settings DROP arrival;
-    ALTER TABLE _skein_limited_jobs DROP has_begun;
+    ALTER TABLE _skein_limited_jobs DROP has_begun; ALTER TABLE _skein_job_notes DROP checkpoint_step;
     ALTER TABLE harel_transport_groups DROP true_start;
     ALTER TABLE second_transport_groups DROP true_start)sql";
 

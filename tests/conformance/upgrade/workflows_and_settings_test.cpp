@@ -84,16 +84,12 @@ INSTANTIATE_TEST_SUITE_P(Release, StoredWorkflowsAndSettings, ::testing::ValuesI
 
 class StoredProgress : public StoredDatabase {};
 
-TEST_P(StoredProgress, StepsKeepTheirFailuresAndTheirPlaceBeforeACheckpoint)
+TEST_P(StoredProgress, StepsKeepTheirFailures)
 {
     const auto charge = [] { return -1; };
     db_.advance(1h);
     job declined = claim("declined");
     EXPECT_THROW(db_.run(declined.step("charge", charge)), std::out_of_range);
-
-    job paging = claim("paging");
-    EXPECT_EQ(paging.checkpoint(), "3");
-    EXPECT_THROW(db_.run(paging.step("charge", charge)), permanent_failure);
 }
 
 TEST_P(StoredProgress, WaitsGetTheResultOfAChildAndAReplacedSignal)

@@ -189,20 +189,16 @@ TEST_F(BegunJob, AbsorbsNoOccurrenceOfASchedule)
     EXPECT_EQ(db_.run(schedules.run_now("s")).value().outcome, enqueue_outcome::created);
 }
 
-TEST_F(BegunJob, KeepsItsStepsItsCheckpointAndItsWaitWithAnotherPayload)
+TEST_F(BegunJob, KeepsItsStepsAndItsWaitWithAnotherPayload)
 {
-    job held = begin();
-    EXPECT_TRUE(db_.run(held.save_checkpoint("7")));
-    const std::int64_t id = put_to_sleep(std::move(held));
+    const std::int64_t id = put_to_sleep(begin());
     EXPECT_TRUE(db_.run(queue_.change(id, {.payload = "2"})));
     EXPECT_THAT(steps_of(id), ElementsAre("function charge", "sleep nap"));
     db_.advance(4s);
     put_to_sleep(claim());
     EXPECT_THAT(take(), IsEmpty());
     db_.advance(6s);
-    held = claim();
-    EXPECT_EQ(held.payload(), "2");
-    EXPECT_EQ(held.checkpoint(), "7");
+    EXPECT_EQ(claim().payload(), "2");
 }
 
 TEST_F(BegunJob, IsLikeANewOneAfterStartingOver)

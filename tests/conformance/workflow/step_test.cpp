@@ -324,64 +324,47 @@ TEST_F(Steps, ValueThatCannotBeEncodedMakesADeadLetterThatNamesItsStep)
     EXPECT_THAT(state_of(id), HasSubstr("'charge' has run, but its value cannot be stored"));
 }
 
-TEST_F(Steps, NameThatRepeatsAcrossACheckpointIsRefusedBeforeWorkIsSkipped)
-{
-    for (const bool is_resumed : {false, true}) {
-        const std::int64_t id = enqueue();
-        job held = claim();
-        EXPECT_FALSE(held.checkpoint());
-        count_in(held, "send");
-        count_in(held, "receipt 1");
-        EXPECT_TRUE(db_.run(held.save_checkpoint("1")));
-        if (is_resumed) {
-            held = retry_and_claim(std::move(held));
-            EXPECT_TRUE(db_.run(held.save_checkpoint("1"))) << "a round without a step";
-            held = retry_and_claim(std::move(held));
-            EXPECT_EQ(held.checkpoint(), "1");
-        }
-        EXPECT_THROW(count_in(held, "send"), permanent_failure);
-        held = job();
-        db_.settle();
-        EXPECT_THAT(state_of(id), HasSubstr("'send' both before and after a checkpoint"));
-    }
-}
-
-TEST_F(Steps, LoopFromACheckpointWorksIfEachItemHasItsOwnName)
+TEST_F(Steps, AndACheckpointAreRefusedTogetherInTheFirstCall)
 {
     workflow_ = [&](job& held) -> asio::awaitable<void> {
-        co_await held.step("log in", [&] { runs_ += 100; });
-        const int first = held.checkpoint<int>().value_or(0);
-        for (int item = first; item != 4; ++item) {
-            const std::string name = "send " + std::to_string(item);
-            co_await held.step(name, [&] { ++runs_; });
-            co_await held.sleep(name, 1s);
-            co_await held.save_checkpoint(item + 1);
+        const auto save = [&](transaction& tx) { return held.save_checkpoint(tx, "1"); };
+        if (held.payload() == R"("read")") {
+            EXPECT_FALSE(held.checkpoint());
+        } else if (held.payload() == R"("save")") {
+            co_await held.save_checkpoint("1");
+        } else if (held.payload() == R"("save in a step")") {
+            co_await held.step("page", save);
+        } else {
+            co_await held.step("log in", [] {});
+            try {
+                co_await held.save_checkpoint("1");
+            } catch (...) { // NOLINT(bugprone-empty-catch): even this must not get around the rule
+            }
         }
+        co_await held.step("send", [&] { ++runs_; });
     };
-    enqueue();
-    while (work_after(1s) == one_suspended) {
+    for (const char* mix : {R"("read")", R"("save")", R"("save in a step")", R"("save later")"}) {
+        SCOPED_TRACE(mix);
+        const std::int64_t id = enqueue(mix);
+        EXPECT_EQ(work().dead, 1U);
+        EXPECT_THAT(state_of(id), HasSubstr("a job has steps or a checkpoint, not both"));
     }
-    EXPECT_EQ(runs_, 104);
+    EXPECT_EQ(runs_, 0);
 }
 
-TEST_F(Steps, StepsBeforeACheckpointAreReplayedWhenMiddlewareRepeatsTheHandler)
+TEST_F(Steps, AreRefusedForAJobWithAnEarlierCheckpointUntilItStartsOver)
 {
-    enqueue();
-    job first = claim();
-    count_in(first, "log in");
-    EXPECT_TRUE(db_.run(first.save_checkpoint("1")));
-    EXPECT_TRUE(db_.run(first.release()));
-
-    const auto twice = [](job& /*held*/, const auto& next) -> asio::awaitable<void> {
-        co_await next();
-        co_await next();
-    };
-    const handler_type resume = [&](job& held) -> asio::awaitable<void> {
-        co_await held.step("log in", [&] { return ++runs_; });
-        EXPECT_EQ(held.checkpoint(), "1");
-    };
-    EXPECT_EQ(db_.run(skein::testing::drain(queue_, around(twice, resume))), one_finished);
-    EXPECT_EQ(runs_, 1);
+    const std::int64_t id = enqueue();
+    job held = claim();
+    EXPECT_TRUE(db_.run(held.save_checkpoint("1")));
+    held = retry_and_claim(std::move(held));
+    EXPECT_THROW(db_.run(held.sleep("nap", 1s)), permanent_failure);
+    held = job();
+    db_.settle();
+    EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(id)));
+    EXPECT_TRUE(db_.run(queue_.change(id, {.starts_over = true})));
+    held = claim();
+    EXPECT_EQ(count_in(held, "send"), 1);
 }
 
 TEST_F(Steps, NeedANameOfAcceptedLength)

@@ -77,8 +77,7 @@ plain_queue::attach(core::job_fence fence) const
 }
 
 runtime::request<bool> plain_queue::save_checkpoint(std::shared_ptr<backend::job_lease> lease,
-                                                    std::string state,
-                                                    std::int64_t /*last_step*/) const
+                                                    std::string state) const
 {
     return make_step([of = self(), held = std::move(lease), text = std::move(state)] {
         kept_job* const job = of->jobs().find_held(held->fence);

@@ -62,8 +62,7 @@ public:
     runtime::request<std::vector<backend::lease_status>>
     check(std::vector<std::shared_ptr<backend::job_lease>> leases) const override;
     runtime::request<bool> save_checkpoint(std::shared_ptr<backend::job_lease> lease,
-                                           std::string state,
-                                           std::int64_t last_step) const override;
+                                           std::string state) const override;
     runtime::request<std::optional<job_info>> find(std::int64_t id) const override;
     runtime::request<list_page<job_info>> list(core::job_filter filter,
                                                const std::optional<backend::job_cursor>& after,

@@ -258,8 +258,7 @@ server_queue::check(std::vector<std::shared_ptr<backend::job_lease>> leases) con
 }
 
 runtime::request<bool> server_queue::save_checkpoint(std::shared_ptr<backend::job_lease> lease,
-                                                     std::string state,
-                                                     std::int64_t last_step) const
+                                                     std::string state) const
 {
     const core::job_fence& fence = lease->fence;
     const backend::pending_progress::value progress = lease->progress.get();
@@ -270,7 +269,6 @@ runtime::request<bool> server_queue::save_checkpoint(std::shared_ptr<backend::jo
                         .worker = fence.worker_id,
                         .attempt = fence.attempts,
                         .checkpoint = state,
-                        .last_step = last_step,
                         .progress = progress ? std::optional(progress->fraction) : std::nullopt,
                         .progress_text = progress ? std::optional<std::string_view>(progress->text)
                                                   : std::nullopt}));

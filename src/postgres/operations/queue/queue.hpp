@@ -77,8 +77,7 @@ public:
     runtime::request<std::vector<backend::lease_status>>
     check(std::vector<std::shared_ptr<backend::job_lease>> leases) const override;
     runtime::request<bool> save_checkpoint(std::shared_ptr<backend::job_lease> lease,
-                                           std::string state,
-                                           std::int64_t last_step) const override;
+                                           std::string state) const override;
 
     // control.cpp
     runtime::request<bool> cancel(std::int64_t id) const override;

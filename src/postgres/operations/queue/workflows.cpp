@@ -58,7 +58,7 @@ to_stored_workflow(std::vector<workflow_sql::load_row> steps)
     if (steps.empty()) {
         return std::nullopt;
     }
-    backend::stored_workflow workflow{{}, steps.front().priority, steps.front().checkpoint_step};
+    backend::stored_workflow workflow{{}, steps.front().priority};
     for (workflow_sql::load_row& row : steps) {
         if (row.has_step) {
             workflow.steps.push_back(take_step(row));

@@ -39,11 +39,11 @@ JOIN skein_jobs j ON j.id = fence.id
     AND (j.worker = fence.worker AND j.attempts = fence.attempt
         AND j.state IN (_skein_pending(), _skein_processing())) IS TRUE;
 
--- name: save_checkpoint(id: int, worker: text, attempt: int?, checkpoint: text, last_step: int,
+-- name: save_checkpoint(id: int, worker: text, attempt: int?, checkpoint: text,
 --     progress: real?, progress_text: text?) -> exists
 -- Returns a row if the fence holds. New progress wakes those who wait for it.
 UPDATE skein_jobs SET
-    checkpoint = :checkpoint, checkpoint_step = greatest(checkpoint_step, :last_step),
+    checkpoint = :checkpoint,
     progress = coalesce(:progress, progress),
     progress_text = coalesce(:progress_text, progress_text)
 WHERE id = :id AND worker = :worker AND attempts = :attempt

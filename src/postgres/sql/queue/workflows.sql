@@ -78,15 +78,14 @@ SELECT 'step' AS part, s.number, s.kind, s.name, s.began_at, s.ended_at, s.deadl
 FROM skein_steps s WHERE s.job_id = :id ORDER BY s.number
 
 -- name: load(ids: int[], workers: text[], attempts: int[])
---     -> many (fence_number: index, priority: int, checkpoint_step: int?, has_step: bool,
---     number: int, kind: text, name: text, began_at: int, ended_at: int?, deadline: int?,
---     value: text?, error: text?)
+--     -> many (fence_number: index, priority: int, has_step: bool, number: int, kind: text,
+--     name: text, began_at: int, ended_at: int?, deadline: int?, value: text?, error: text?)
 -- Returns at least one row for each fence that holds.
-SELECT f.fence_number, j.priority, j.checkpoint_step, s.number IS NOT NULL AS has_step, s.number,
-    s.kind, s.name, s.began_at, s.ended_at, s.deadline, s.value, s.error
+SELECT f.fence_number, j.priority, s.number IS NOT NULL AS has_step, s.number, s.kind, s.name,
+    s.began_at, s.ended_at, s.deadline, s.value, s.error
 FROM unnest(:ids::bigint[], :workers::text[], :attempts::bigint[]) WITH ORDINALITY
     AS f (id, worker, attempt, fence_number)
-CROSS JOIN LATERAL (SELECT priority, checkpoint_step FROM skein_jobs
+CROSS JOIN LATERAL (SELECT priority FROM skein_jobs
     WHERE id = f.id AND (worker = f.worker AND attempts = f.attempt
         AND state IN (_skein_pending(), _skein_processing())) IS TRUE OFFSET 0) AS j
 LEFT JOIN LATERAL (SELECT * FROM skein_steps WHERE job_id = f.id OFFSET 0) AS s ON true

@@ -91,7 +91,6 @@ CREATE TABLE IF NOT EXISTS skein_jobs (
     is_in_workflow BOOLEAN NOT NULL DEFAULT false,
 
     has_begun BOOLEAN NOT NULL DEFAULT false, -- whether it has a stored step
-    checkpoint_step BIGINT, -- the number of the step that precedes its checkpoint, or 0
 
     -- The last grace period of its lease; see runtime/lease_grace.hpp.
     grace_end BIGINT,

@@ -27,6 +27,13 @@ BEGIN
         ' a worker claim from that queue with skein 1.0.0-rc.1', queue)
     FROM skein_jobs WHERE state = _skein_scheduled() AND true_start IS NOT NULL
         AND delayed_at < _skein_earliest_true_time() * 1000000
+    UNION ALL
+    SELECT format('a job can no longer have both steps and a checkpoint; with skein 1.0.0-rc.1,'
+        ' first let these jobs end, or cancel them: %s%s',
+        array_to_string((array_agg(id ORDER BY id))[:100], ', '),
+        CASE WHEN count(*) > 100 THEN ' and others' END)
+    FROM skein_jobs WHERE state < _skein_finished() AND has_begun AND checkpoint IS NOT NULL
+    HAVING count(*) > 0
     LIMIT 1 INTO advice;
     IF FOUND THEN
         RAISE 'cannot upgrade: %', advice;
@@ -72,7 +79,7 @@ BEGIN
         DROP FUNCTION _skein_restart_future_leases, _skein_restart_lifetimes, _skein_correct_delays,
             _skein_restart_delays, _skein_sweep_for_search, _skein_is_kept, _skein_due_time,
             _skein_limit_wait, _skein_first_request, _skein_change, _skein_enqueue_keyed;
-        ALTER TABLE skein_jobs DROP delayed_at, DROP true_start;
+        ALTER TABLE skein_jobs DROP delayed_at, DROP true_start, DROP checkpoint_step;
 
         -- The jobs that have begun get other positions, which the watermarks may not cover.
         DROP INDEX skein_jobs_ready, skein_jobs_limited, skein_jobs_begun, skein_jobs_begun_by_key;

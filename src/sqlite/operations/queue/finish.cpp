@@ -440,12 +440,12 @@ file_queue::check(std::vector<std::shared_ptr<backend::job_lease>> leases) const
 }
 
 runtime::request<bool> file_queue::save_checkpoint(std::shared_ptr<backend::job_lease> lease,
-                                                   std::string state, std::int64_t last_step) const
+                                                   std::string state) const
 {
     return make_write_op(
-        [lease = std::move(lease), state = std::move(state), last_step](engine::batch& batch) {
-            const bool is_saved = store::save_job_checkpoint(
-                batch.tables(), lease->fence, state, last_step, runtime::to_seconds(batch.now()));
+        [lease = std::move(lease), state = std::move(state)](engine::batch& batch) {
+            const bool is_saved = store::save_job_checkpoint(batch.tables(), lease->fence, state,
+                                                             runtime::to_seconds(batch.now()));
             if (is_saved) {
                 lease->has_stored_metadata = true;
                 write_progress(batch, lease);

@@ -83,13 +83,10 @@ WHERE id = :id;
 SELECT claim_expires_at AS lease_end FROM _honker_live
 WHERE id = :id AND worker_id = :worker AND attempts = :attempt AND state = 'processing';
 
--- name: save_checkpoint(id: int, worker: text, attempt: int?, now: int, checkpoint: text,
---     last_step: int)
-INSERT INTO _skein_job_notes (id, checkpoint, checkpoint_step)
-SELECT id, :checkpoint, :last_step FROM _honker_live WHERE {{fence_holds}}
-ON CONFLICT (id) DO UPDATE
-SET checkpoint = excluded.checkpoint,
-    checkpoint_step = max(coalesce(checkpoint_step, 0), excluded.checkpoint_step);
+-- name: save_checkpoint(id: int, worker: text, attempt: int?, now: int, checkpoint: text)
+INSERT INTO _skein_job_notes (id, checkpoint)
+SELECT id, :checkpoint FROM _honker_live WHERE {{fence_holds}}
+ON CONFLICT (id) DO UPDATE SET checkpoint = excluded.checkpoint;
 
 -- ---- Several jobs of one worker ----------------------------------------------------------------
 

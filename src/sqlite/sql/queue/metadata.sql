@@ -42,7 +42,7 @@ SET progress = excluded.progress, progress_text = excluded.progress_text;
 
 -- name: clear_progress(id: int)
 UPDATE _skein_job_notes
-SET progress = NULL, progress_text = NULL, checkpoint = NULL, checkpoint_step = NULL WHERE id = :id;
+SET progress = NULL, progress_text = NULL, checkpoint = NULL WHERE id = :id;
 
 -- name: clear_shown_progress(id: int)
 -- Keeps the checkpoint.

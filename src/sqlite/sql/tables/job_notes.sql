@@ -5,16 +5,14 @@
 -- removing them. The two share a row until the dead one is renumbered.
 
 -- headers is a JSON object of strings. errors is a JSON array, oldest first, of objects with the
--- members attempt, at (epoch seconds) and text. checkpoint_step is the number of the step that
--- precedes the checkpoint, or 0.
+-- members attempt, at (epoch seconds) and text.
 CREATE TABLE IF NOT EXISTS _skein_job_notes (
     id INTEGER PRIMARY KEY,
     headers TEXT,
     errors TEXT,
     progress REAL,
     progress_text TEXT,
-    checkpoint TEXT,
-    checkpoint_step INTEGER
+    checkpoint TEXT
 );
 
 CREATE TRIGGER IF NOT EXISTS _skein_forget_job_notes
@@ -35,9 +33,8 @@ CREATE TRIGGER IF NOT EXISTS _skein_renumber_letter_notes
 AFTER UPDATE OF id ON _honker_dead
 WHEN NEW.id <> OLD.id
 BEGIN
-    INSERT INTO _skein_job_notes (
-        id, headers, errors, progress, progress_text, checkpoint, checkpoint_step)
-    SELECT NEW.id, headers, errors, progress, progress_text, checkpoint, checkpoint_step
+    INSERT INTO _skein_job_notes (id, headers, errors, progress, progress_text, checkpoint)
+    SELECT NEW.id, headers, errors, progress, progress_text, checkpoint
     FROM _skein_job_notes WHERE id = OLD.id;
 
     DELETE FROM _skein_job_notes

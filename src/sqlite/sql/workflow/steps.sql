@@ -24,9 +24,8 @@ SELECT 1 FROM _skein_steps WHERE job_id = :job_id AND number = :number;
 -- name: has_any(job_id: int) -> exists
 SELECT 1 FROM _skein_steps WHERE job_id = :job_id LIMIT 1;
 
--- name: find_job(job_id: int) -> one (priority: int, checkpoint_step: int?)
-SELECT priority, checkpoint_step FROM _honker_live LEFT JOIN _skein_job_notes USING (id)
-WHERE id = :job_id;
+-- name: find_priority(job_id: int) -> one int
+SELECT priority FROM _honker_live WHERE id = :job_id;
 
 -- name: save(job_id: int, number: int, kind: text, name: text, began_at: int, ended_at: int?,
 --     value: text?, error: text?)

@@ -201,15 +201,14 @@ bool snooze_job(session& db, const core::job_fence& fence, core::exact_length de
 }
 
 bool save_job_checkpoint(session& db, const core::job_fence& fence, std::string_view checkpoint,
-                         std::int64_t last_step, std::int64_t now)
+                         std::int64_t now)
 {
     install_triggers(db, optional_triggers::job_notes);
     return finish_sql::save_checkpoint(db, {.id = fence.id,
                                             .worker = fence.worker_id,
                                             .attempt = fence.attempts,
                                             .now = now,
-                                            .checkpoint = checkpoint,
-                                            .last_step = last_step}) == 1;
+                                            .checkpoint = checkpoint}) == 1;
 }
 
 std::optional<std::int64_t> job_leased_until(session& db, const core::job_fence& fence)

@@ -56,7 +56,7 @@ bool snooze_job(session& db, const core::job_fence& fence, core::exact_length de
                 core::exact_time now);
 
 bool save_job_checkpoint(session& db, const core::job_fence& fence, std::string_view checkpoint,
-                         std::int64_t last_step, std::int64_t now);
+                         std::int64_t now);
 
 /// The last second of the lease; `nullopt` if the fence does not hold. The fence must have an
 /// attempt.

@@ -89,9 +89,8 @@ ORDER BY id;
 SELECT id, lapses FROM skein_jobs WHERE state <> _skein_finished() AND lapses > 0 ORDER BY id;
 
 -- text: job_metadata
-SELECT id, headers, nullif(errors, '[]'), progress, progress_text, checkpoint,
-    (SELECT j.checkpoint_step FROM skein_jobs j WHERE j.id = shown.id)
-FROM skein_shown_jobs shown
+SELECT id, headers, nullif(errors, '[]'), progress, progress_text, checkpoint
+FROM skein_shown_jobs
 WHERE state <> _skein_finished()
     AND (headers IS NOT NULL OR errors <> '[]' OR progress IS NOT NULL OR checkpoint IS NOT NULL)
 ORDER BY id;

@@ -4,7 +4,7 @@
 COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_attempts, created_at,
     expires_at, worker, leased_until, claimed_at, uncounted, lapses, unique_key, is_unique_running,
     limit_key, due_at, headers, errors, checkpoint, progress, progress_text,
-    hold_reason, hold_subject, hold_place, hold_attempt, is_in_workflow, has_begun, checkpoint_step)
+    hold_reason, hold_subject, hold_place, hold_attempt, is_in_workflow, has_begun)
 FROM STDIN;
 
 -- text: dead_letters
@@ -12,7 +12,7 @@ COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, uncounte
     max_attempts, created_at,
     unique_key, is_unique_running, limit_key, headers, errors, checkpoint, progress, progress_text,
     ended_at, last_error, origin_transport, origin_group, origin_priority, origin_routing_key,
-    origin_payload, origin_headers, is_in_workflow, has_begun, checkpoint_step) FROM STDIN;
+    origin_payload, origin_headers, is_in_workflow, has_begun) FROM STDIN;
 
 -- text: finished_jobs
 COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_attempts, created_at,

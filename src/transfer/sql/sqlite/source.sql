@@ -26,8 +26,7 @@ SELECT id, queue,
     iif(is_doomed, NULL, {{expires_at}}),
     worker_id, {{claim_expires_at}}, {{claimed_at}}, uncounted, lapses, unique_key, while_running,
     limit_key, exact_due_at, headers, {{errors}}, checkpoint, progress, progress_text,
-    hold_reason, hold_subject, hold_place, hold_attempt, {{is_in_workflow}}, {{has_begun}},
-    checkpoint_step
+    hold_reason, hold_subject, hold_place, hold_attempt, {{is_in_workflow}}, {{has_begun}}
 FROM (
     SELECT live.*, limited.slot_state AS slot, limited.key AS limit_key,
         CASE WHEN live.state NOT IN ('pending', 'scheduled', 'processing') THEN :MAX_INTEGER
@@ -45,8 +44,7 @@ FROM (
         coalesce(latest.while_running, 0) AS while_running,
         min(coalesce(uncounted.attempts, 0), max(live.attempts, 0)) AS uncounted,
         coalesce(lapsed.lapses, 0) AS lapses,
-        notes.headers, notes.errors, notes.checkpoint, notes.progress, notes.progress_text,
-        notes.checkpoint_step
+        notes.headers, notes.errors, notes.checkpoint, notes.progress, notes.progress_text
     FROM _honker_live live
     LEFT JOIN _skein_paused_jobs paused ON paused.id = live.id
     LEFT JOIN _skein_holds hold ON hold.id = live.id AND hold.reason = 'rate_limit'
@@ -69,7 +67,7 @@ SELECT job.id, job.queue, {{dead}}, job.payload, job.priority, {{run_at}}, job.a
     job.max_attempts, {{created_at}}, keyed.key, coalesce(keyed.while_running, 0), limited.key,
     notes.headers, {{errors}}, notes.checkpoint, notes.progress, notes.progress_text, {{died_at}},
     job.last_error, message.transport, message.group_id, message.priority, message.routing_key,
-    message.payload, message.headers, {{is_in_workflow}}, {{has_begun}}, notes.checkpoint_step
+    message.payload, message.headers, {{is_in_workflow}}, {{has_begun}}
 FROM _honker_dead job
 LEFT JOIN _skein_uncounted_attempts uncounted ON uncounted.id = job.id
 LEFT JOIN _skein_job_lapses lapsed ON lapsed.job_id = job.id

@@ -52,10 +52,9 @@ INSERT INTO _skein_uncounted_attempts (id, attempts) VALUES (:id, :attempts);
 -- text: lapses(id, lapses)
 INSERT INTO _skein_job_lapses (job_id, lapses) VALUES (:id, :lapses);
 
--- text: job_metadata(id, headers, errors, progress, progress_text, checkpoint, checkpoint_step)
-INSERT INTO _skein_job_notes (id, headers, errors, progress, progress_text, checkpoint,
-    checkpoint_step)
-VALUES (:id, :headers, :errors, :progress, :progress_text, :checkpoint, :checkpoint_step);
+-- text: job_metadata(id, headers, errors, progress, progress_text, checkpoint)
+INSERT INTO _skein_job_notes (id, headers, errors, progress, progress_text, checkpoint)
+VALUES (:id, :headers, :errors, :progress, :progress_text, :checkpoint);
 
 -- text: unique_keys(key, queue, id, requested_at, taken_at, while_running, ends_at)
 INSERT INTO _skein_unique_jobs (key, queue, id, requested_at, taken_at, while_running, ends_at)

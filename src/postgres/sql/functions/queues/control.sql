@@ -38,8 +38,8 @@ BEGIN
     UPDATE skein_jobs j SET
         payload = coalesce(new_payload, j.payload),
         has_begun = j.has_begun AND NOT starts_over,
-        (checkpoint, checkpoint_step, progress, progress_text) = (
-            SELECT j.checkpoint, j.checkpoint_step, j.progress, j.progress_text
+        (checkpoint, progress, progress_text) = (
+            SELECT j.checkpoint, j.progress, j.progress_text
             WHERE NOT _skein_restarts(j, new_payload, starts_over)),
         -- `attempts` is part of the fence and must not fall, so a job that starts over gets its
         -- attempts back through `max_attempts`.

@@ -57,13 +57,13 @@ BEGIN
 
     INSERT INTO skein_jobs (id, queue, state, payload, priority, run_at, attempts, uncounted,
         max_attempts, created_at, headers, errors, checkpoint, unique_key, is_unique_running,
-        limit_key, is_in_workflow, has_begun, checkpoint_step)
+        limit_key, is_in_workflow, has_begun)
     VALUES (job.id, job.queue, CASE WHEN job.limit_key IS NULL THEN _skein_pending()
         ELSE _skein_held() END,
         job.payload, job.priority, now, job.attempts, job.attempts,
         _skein_add(job.attempts, greatest(job.max_attempts - job.uncounted, 1)), job.created_at,
         job.headers, job.errors, job.checkpoint, job.unique_key, job.is_unique_running,
-        job.limit_key, job.is_in_workflow, job.has_begun, job.checkpoint_step);
+        job.limit_key, job.is_in_workflow, job.has_begun);
     IF job.is_in_workflow THEN
         PERFORM _skein_reopen_workflow(job.id);
     END IF;
@@ -94,7 +94,6 @@ BEGIN
     ELSIF new_payload IS NOT NULL THEN
         IF _skein_restarts(letter, new_payload, false) THEN
             letter.checkpoint := NULL;
-            letter.checkpoint_step := NULL;
         END IF;
         letter.payload := new_payload;
         letter.origin_payload := NULL;
