@@ -102,6 +102,12 @@ struct job_change {
     /// Whether the job starts over: it loses its steps, its checkpoint and its progress, and gets
     /// its attempts anew. **Its finished steps run again.** Its children keep running.
     bool starts_over = false;
+
+    /// The name of a stored step or wait from which the job starts over. As with `starts_over`, but
+    /// the job keeps the steps that it has stored before that one. If the name repeats, the latest
+    /// step of that name counts. A job without such a step is not changed.
+    /// Stability: provisional.
+    std::optional<text_ref> starts_over_from = {};
 };
 
 } // namespace skein::inline v1_0

@@ -367,7 +367,8 @@ public:
     ///
     /// Returns: false when no such job of the queue waits, because a worker holds it or it is dead.
     /// Also false if `job_change::due` is given for a job in a handler's wait, unless the job
-    /// starts over. Nothing has changed then.
+    /// starts over, and if the job has not stored the step `job_change::starts_over_from`. Nothing
+    /// has changed then. To start a dead letter over, redrive and change it in one transaction.
     /// Throws: `errc::invalid_payload` and `errc::payload_too_large`. A larger payload needs room
     /// under `queue_settings::max_bytes`: without that room, the call drops other jobs or throws
     /// `errc::queue_full`, and never waits.

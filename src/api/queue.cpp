@@ -80,12 +80,13 @@ asio::awaitable<bool> store_settings(queue_handle queue, queue_settings settings
 /// Refuses an empty change, whose only effect would be to take lapsed jobs away from their workers.
 core::job_change checked_change_of_many(const backend::queue& queue, const job_change& changes)
 {
-    if (!changes.payload && !changes.priority && !changes.due && !changes.starts_over) {
-        throw error(
-            errc::invalid_argument,
-            "change: changes nothing; set at least one of payload, priority, due and starts_over");
+    core::job_change change = arguments::checked_change(queue, changes);
+    if (!change.payload && !change.priority && !changes.due && !change.starts_over) {
+        throw error(errc::invalid_argument,
+                    "change: changes nothing; set at least one of payload, priority, due, "
+                    "starts_over and starts_over_from");
     }
-    return arguments::checked_change(queue, changes);
+    return change;
 }
 
 } // namespace

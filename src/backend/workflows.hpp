@@ -63,7 +63,8 @@ struct job_stake {
 ///
 /// A **dependency** of a job records how another job has ended, with its result, from the commit of
 /// that end until the dependent job is gone. A redrive of the other job opens the record again.
-/// Starting over removes the dependencies that do not come from `after`.
+/// Starting over ends a wait for the dependencies that do not come from `after`. It also removes
+/// them, unless the job starts over from a later step and so keeps earlier ones.
 ///
 /// A **child** knows its parent, and the root of its tree, for as long as the child itself is live
 /// or a dead letter.

@@ -162,6 +162,8 @@ struct job_change {
     std::optional<exact_time> run_at = std::nullopt;
     std::optional<exact_length> delay = std::nullopt;
     bool starts_over = false;
+    /// With `starts_over`: the name of the first step to remove. Absent: all are removed.
+    std::optional<std::string> first_step = std::nullopt;
 };
 
 /// Throws `invalid_payload`.

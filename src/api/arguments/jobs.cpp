@@ -278,6 +278,10 @@ core::job_change checked_change(const backend::queue& queue, const job_change& c
         require_room(*queue.engine(), payload, {{"queue", queue.name()}});
         change.payload = payload;
     }
+    if (changes.starts_over_from) {
+        change.starts_over = true;
+        change.first_step = owned_step_name("starts_over_from", *changes.starts_over_from);
+    }
     const stored_due_time due = checked_due_time(changes.due);
     change.run_at = due.run_at;
     change.delay = due.delay;

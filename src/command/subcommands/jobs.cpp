@@ -165,6 +165,7 @@ struct change_arguments {
     std::optional<std::int64_t> priority;
     due_arguments due;
     bool starts_over = false;
+    std::optional<std::string> first_step; ///< from which the jobs start over
 };
 
 /// The result holds views into `args`.
@@ -174,10 +175,11 @@ job_change change_of(const change_arguments& args)
     change.payload = args.payload;
     change.priority = args.priority;
     change.due = args.due.time();
-    change.starts_over = args.starts_over;
+    change.starts_over = args.starts_over || args.first_step;
+    change.starts_over_from = args.first_step;
     if (!change.payload && !change.priority && !change.due && !change.starts_over) {
         throw failure(exit_code::misuse, "what should change? Give --set-payload, --set-priority, "
-                                         "--delay, --at or --start-over");
+                                         "--delay, --at, --start-over or --start-over-from");
     }
     return change;
 }
@@ -185,7 +187,7 @@ job_change change_of(const change_arguments& args)
 std::string objection_to_change(const job_info& job, const job_change& change)
 {
     const std::string id = std::to_string(job.id);
-    if (job.state == job_state::dead) {
+    if (job.state == job_state::dead && !change.starts_over) {
         return "is dead. To try it again: skein dead redrive " + id +
                (change.payload ? " --set-payload JSON" : "");
     }
@@ -261,6 +263,50 @@ asio::awaitable<std::string> describe_drops(skein::database db,
         : "To make room for the payload, this drops about " + counted(count, "job") + '.';
 }
 
+/// Counts the steps that the jobs lose by starting over from the step of this name. Throws
+/// `failure` if one of the jobs has not stored that step.
+asio::awaitable<std::size_t> count_steps_from(skein::database db, std::vector<std::int64_t> ids,
+                                              std::string name)
+{
+    std::size_t count = 0;
+    for (const std::int64_t id : ids) {
+        const workflow_info workflow = co_await db.find_workflow(id);
+        const auto& steps = workflow.steps;
+        const auto first = std::ranges::find(steps.rbegin(), steps.rend(), name, &step_info::name);
+        if (first == steps.rend()) {
+            throw failure(exit_code::nothing,
+                          "job " + std::to_string(id) + " has not stored a step '" + name +
+                              "'. A step that is not stored runs without starting over. To list "
+                              "the steps: skein show " +
+                              std::to_string(id));
+        }
+        count += static_cast<std::size_t>(first - steps.rbegin()) + 1;
+    }
+    co_return count;
+}
+
+std::string describe_start_over(std::size_t steps, const std::vector<job_info>& named)
+{
+    const auto dead_count =
+        static_cast<std::size_t>(std::ranges::count(named, job_state::dead, &job_info::state));
+    return "Starting over discards " + counted(steps, "step") +
+           " and any checkpoints, so finished work runs again." +
+           (dead_count == 0 ? "" : " It also redrives " + counted(dead_count, "dead letter") + '.');
+}
+
+/// One commit keeps a worker from claiming the redriven job before it has started over. `changes`
+/// outlives the coroutine.
+asio::awaitable<bool> redrive_and_change(skein::database db, job_info letter,
+                                         const job_change* changes)
+{
+    const skein::queue queue = db.queue(letter.queue);
+    const auto work = [&](transaction& tx) {
+        return queue.dead_letters().redrive(tx, letter.id) && queue.change(tx, letter.id, *changes);
+    };
+    const bool is_changed = co_await db.transaction(work);
+    co_return is_changed;
+}
+
 asio::awaitable<std::size_t> change_selected(skein::database db, change_arguments args,
                                              selected_jobs jobs)
 {
@@ -273,7 +319,8 @@ asio::awaitable<std::size_t> change_selected(skein::database db, change_argument
         co_return count;
     }
     const job_action action = [&](const job_info& job) {
-        return db.queue(job.queue).change(job.id, changes);
+        return job.state == job_state::dead ? redrive_and_change(db, job, &changes)
+                                            : db.queue(job.queue).change(job.id, changes);
     };
     const std::size_t count = co_await apply_to_each(jobs.named, action);
     co_return count;
@@ -303,12 +350,14 @@ asio::awaitable<exit_code> change(session ctx, change_arguments args)
 
     std::string losses = co_await describe_drops(db, survey.growth);
     std::optional<std::size_t> steps;
-    if (args.starts_over && !jobs.ids.empty()) {
-        const removal_effects effects = co_await db.preview_removal(jobs.ids);
-        steps = effects.steps;
-        losses +=
-            (losses.empty() ? "" : " ") + ("Starting over discards " + counted(*steps, "step") +
-                                           " and any checkpoints, so finished work runs again.");
+    removal_effects before;
+    if (changes.starts_over && !jobs.ids.empty()) {
+        before = co_await db.preview_removal(jobs.ids);
+        steps = before.steps;
+        if (args.first_step) {
+            steps = co_await count_steps_from(db, jobs.ids, *args.first_step);
+        }
+        losses += (losses.empty() ? "" : " ") + describe_start_over(*steps, jobs.named);
     }
     if (selection.is_dry_run) {
         co_return end_dry_run(jobs.ids.size(), "job", "changed", losses);
@@ -322,7 +371,7 @@ asio::awaitable<exit_code> change(session ctx, change_arguments args)
     const std::size_t count = co_await change_selected(db, args, jobs);
     if (steps && count != jobs.ids.size()) { // a job that was claimed meanwhile keeps its steps
         const removal_effects remainder = co_await db.preview_removal(jobs.ids);
-        *steps -= std::min(*steps, remainder.steps);
+        steps = before.steps - std::min(before.steps, remainder.steps);
     }
     print_changes(ctx.out, count, steps);
     survey.print_obstacles();
@@ -376,6 +425,11 @@ void add_change(const command_group& program)
     add_time(command, "--at", args->due.moment, "When they are due");
     command.add_flag("--start-over", args->starts_over,
                      "Discard their steps and checkpoints, so that finished work runs again");
+    command
+        .add_option("--start-over-from", args->first_step,
+                    "Discard only the latest step of this name, and the steps after it")
+        ->type_name("STEP")
+        ->excludes("--start-over", "--queue");
 }
 
 struct queue_state_options {

@@ -331,7 +331,7 @@ markup change_form(const page_context& ctx, const job_info& job, const workflow_
     const markup remark =
         workflow.steps.empty()
             ? html("With another payload, the job starts over, without its checkpoint.")
-            : html("The job keeps its steps and its wait. To repeat the steps of a live job, use "
+            : html("The job keeps its steps and its wait. To repeat its steps, use "
                    "<code>skein change {} --start-over</code>.",
                    job.id);
     return html(R"(<details><summary>{}</summary>{}<p class="remark">{}</p></details>)",

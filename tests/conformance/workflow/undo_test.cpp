@@ -1,11 +1,14 @@
-// A mistake can be undone: a wrong signal, a wait that is too long, or a whole tree of jobs.
+// A mistake can be undone: a wrong signal or step, a wait that is too long, or a tree of jobs.
 
 #include "conformance/workflow/workflow_fixture.hpp"
+#include "support/refusal.hpp"
 
 namespace {
 
 using namespace std::chrono_literals;
 using namespace skein;
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
 
 class WrongSignal : public conformance::workflow_fixture {
 protected:
@@ -145,6 +148,106 @@ TEST_F(LimitedWait, OperatorEndsEachKindOfWaitEvenInAPausedQueue)
     EXPECT_EQ(work(), one_finished);
     EXPECT_EQ(outcomes_, "live live none unknown");
     EXPECT_FALSE(end_wait());
+}
+
+/// The job charges, has a child, sends two mails, and then waits for the child and sleeps.
+class StartOverFromAStep : public conformance::workflow_fixture {
+protected:
+    StartOverFromAStep()
+    {
+        workflow_ = [this](job& held) -> asio::awaitable<void> {
+            co_await held.step("charge", [&] { effects_ += "charge "; });
+            const std::vector<new_job> parts(1, new_job("1"));
+            const job_ids ids = co_await held.enqueue_children("pack", others_, parts);
+            co_await held.step("mail", [&] { effects_ += "first "; });
+            co_await held.step("mail", [&] { effects_ += "second "; });
+            const std::vector<job_end> ends = co_await held.wait_all(ids);
+            co_await held.step("ship", [&] { effects_ += ends.at(0).result.value_or("nothing"); });
+            co_await held.sleep("survey", 1h);
+        };
+        EXPECT_EQ(work(), one_suspended);
+        effects_.clear();
+    }
+
+    bool start_over_from(std::string_view step)
+    {
+        return db_.run(queue_.change(id_, {.starts_over_from = step}));
+    }
+
+    const std::int64_t id_ = enqueue("1", {.concurrency = {.key = "k"}});
+    std::string effects_;
+};
+
+TEST_F(StartOverFromAStep, RepeatsTheLatestStepOfThatNameAndThoseAfterIt)
+{
+    EXPECT_TRUE(start_over_from("mail"));
+    EXPECT_THAT(steps_of(id_), ElementsAre("function charge", "children pack", "function mail"));
+    EXPECT_EQ(work(), one_suspended);
+    EXPECT_EQ(effects_, "second ");
+    finish_other();
+    EXPECT_EQ(work(), one_suspended);
+    EXPECT_EQ(db_.run(others_.counts()).pending, 0U);
+}
+
+TEST_F(StartOverFromAStep, KeepsTheResultsOfEarlierChildren)
+{
+    job child = claim_other();
+    db_.run(db_.database().results().save(child.id(), "5", 1min));
+    EXPECT_TRUE(db_.run(child.ack()));
+    db_.advance(1h);
+    db_.run(db_.database().results().prune());
+    EXPECT_TRUE(start_over_from("mail"));
+    EXPECT_TRUE(workflow_of(id_).dependencies.at(0).is_child);
+    EXPECT_EQ(work(), one_suspended);
+    EXPECT_TRUE(start_over_from("ship"));
+    EXPECT_EQ(work(), one_suspended);
+    EXPECT_EQ(effects_, "second 55");
+}
+
+TEST_F(StartOverFromAStep, DoesNotWaitForTheChildrenOfADiscardedStep)
+{
+    EXPECT_TRUE(start_over_from("pack"));
+    EXPECT_EQ(work(), one_suspended);
+    job old_child = claim_other();
+    finish_other();
+    EXPECT_EQ(work(), one_suspended);
+    EXPECT_EQ(effects_, "first second nothing");
+}
+
+TEST_F(StartOverFromAStep, ReleasesARedrivenJobThatIsHeldForItsChildren)
+{
+    const std::int64_t id = enqueue("2", {.max_attempts = 1});
+    job held = claim({.visibility = 1s});
+    EXPECT_THROW(db_.run(workflow_(held)), suspension);
+    EXPECT_EQ(work_after(2min), nothing); // its lease lapses before it is suspended
+    const job_change change{.starts_over_from = "mail"};
+    EXPECT_FALSE(db_.run(queue_.change(id, change))) << "a dead letter is not changed";
+    EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(id)));
+    EXPECT_TRUE(db_.run(queue_.change(id, change)));
+    EXPECT_EQ(work(), one_suspended);
+    EXPECT_EQ(effects_, "charge first second second ");
+}
+
+TEST_F(StartOverFromAStep, LeavesAJobBegunUnlessItIsTheFirstStep)
+{
+    db_.run(queue_.replace_settings({.max_jobs = 1, .when_full = overflow_policy::drop_oldest}));
+    EXPECT_TRUE(start_over_from("pack"));
+    EXPECT_EQ(state_of(enqueue()), "gone") << "only the new job can be dropped";
+    EXPECT_TRUE(start_over_from("charge"));
+    EXPECT_THAT(workflow_of(id_).dependencies, IsEmpty());
+    enqueue();
+    EXPECT_EQ(state_of(id_), "gone");
+}
+
+TEST_F(StartOverFromAStep, ChangesOnlyTheJobsThatHaveStoredIt)
+{
+    const std::int64_t other = enqueue("2", {.due = 1h});
+    EXPECT_FALSE(db_.run(queue_.change(id_, {.priority = 5, .starts_over_from = "ship"})));
+    EXPECT_EQ(info_of(id_).priority, 0);
+    support::expect_refused("starts_over_from: empty", [&] { return start_over_from(""); });
+    EXPECT_EQ(db_.run(queue_.change_many({.all = true}, {.due = 0s, .starts_over_from = "mail"})),
+              1U);
+    EXPECT_EQ(state_of(other), "scheduled");
 }
 
 class KeptSignal : public conformance::workflow_fixture {};

@@ -26,6 +26,7 @@ void set_change(Parameters& arguments, const core::job_change& change)
     arguments.payload = optional_view(change.payload);
     arguments.priority = change.priority;
     arguments.starts_over = change.starts_over;
+    arguments.first_step = optional_view(change.first_step);
     if (change.run_at) {
         arguments.run_at = change.run_at->microseconds();
     }

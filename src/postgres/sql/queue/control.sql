@@ -16,10 +16,10 @@ FROM _skein_cancel(:queue, ARRAY[:id::bigint], _skein_instant(:clock)) AS c (id)
 CASE WHEN num_nonnulls(:run_at::bigint, :delay::float8) > 0 AND NOT :starts_over::bool
         AND _skein_is_in_wait(s.id, s.now) THEN false
     ELSE _skein_change(:queue, s.id, floor(s.now)::bigint, :payload, :priority,
-        due.run_at, due.due_at, :starts_over) END
+        due.run_at, due.due_at, :starts_over, :first_step) END
 
 -- name: change(queue: text, id: int, clock: real?, payload: text?, priority: int?, run_at: int?,
---     delay: real?, starts_over: bool) -> one bool
+--     delay: real?, starts_over: bool, first_step: text?) -> one bool
 -- Always returns a row, which says whether the job could be changed. `:run_at` is in microseconds.
 SELECT {{apply_change}}
 FROM (SELECT :id::bigint AS id, now FROM _skein_instant(:clock) AS now) AS s,
@@ -90,8 +90,8 @@ SELECT c.id, {{cancelled_payload}} FROM _skein_cancel(:queue, ARRAY(
 -- name: change_slice(queue: text, state: int?, unique_key: text?, limit_key: text?,
 --     min_priority: int?, created_before: int?, due_before: int?, payload_part: text?, kind: text?,
 --     is_retrying: bool, payloads: text[]?, ids: int[]?, after_id: int, last_id: int, limit: int,
---     clock: real?, payload: text?, priority: int?, run_at: int?, delay: real?, starts_over: bool)
---     -> many (id: int, is_changed: bool)
+--     clock: real?, payload: text?, priority: int?, run_at: int?, delay: real?, starts_over: bool,
+--     first_step: text?) -> many (id: int, is_changed: bool)
 -- A worker that ends a job locks its concurrency key, and then the next job of that key. To avoid
 -- a deadlock, this also locks the keys first; the count forces that order. It leaves out jobs with
 -- a valid lease, which cannot be changed and whose heartbeats a lock would delay.

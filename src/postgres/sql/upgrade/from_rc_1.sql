@@ -78,7 +78,8 @@ BEGIN
     IF 'queues' = ANY (modules) THEN
         DROP FUNCTION _skein_restart_future_leases, _skein_restart_lifetimes, _skein_correct_delays,
             _skein_restart_delays, _skein_sweep_for_search, _skein_is_kept, _skein_due_time,
-            _skein_limit_wait, _skein_first_request, _skein_change, _skein_enqueue_keyed;
+            _skein_limit_wait, _skein_first_request, _skein_change, _skein_enqueue_keyed,
+            _skein_restart_workflow;
         ALTER TABLE skein_jobs DROP delayed_at, DROP true_start, DROP checkpoint_step;
 
         -- The jobs that have begun get other positions, which the watermarks may not cover.

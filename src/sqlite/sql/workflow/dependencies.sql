@@ -40,6 +40,10 @@ ON CONFLICT (id) DO NOTHING;
 UPDATE _skein_dependencies INDEXED BY _skein_dependencies_awaited
 SET is_awaited = 0 WHERE job_id = :job_id AND is_awaited;
 
+-- name: await_only_after(job_id: int)
+UPDATE _skein_dependencies INDEXED BY _skein_dependencies_awaited
+SET is_awaited = 0 WHERE job_id = :job_id AND is_awaited AND NOT is_after;
+
 -- name: remove_unless_after(job_id: int)
 DELETE FROM _skein_dependencies WHERE job_id = :job_id AND NOT is_after;
 

@@ -57,8 +57,12 @@ UPDATE _skein_steps SET suspended_attempt = :attempt WHERE job_id = :job_id AND 
 -- NULL if the job has no steps.
 SELECT max({{is_suspended}}) FROM _skein_steps WHERE job_id = :job_id;
 
--- name: remove(job_id: int)
-DELETE FROM _skein_steps WHERE job_id = :job_id;
+-- name: last_number_of(job_id: int, name: text) -> one int
+SELECT number FROM _skein_steps WHERE job_id = :job_id AND name = :name
+ORDER BY number DESC LIMIT 1;
+
+-- name: remove(job_id: int, first_number: int)
+DELETE FROM _skein_steps WHERE job_id = :job_id AND number >= :first_number;
 
 -- name: forget_beginning(job_id: int)
 DELETE FROM _skein_begun_jobs WHERE id = :job_id;

@@ -34,6 +34,13 @@ bool record_if_cancelled(session& db, std::int64_t id, int deleted_rows)
 bool apply_job_change(session& db, std::string_view queue, std::int64_t id,
                       const core::job_change& change, core::exact_time now)
 {
+    const std::optional<std::int64_t> first_step =
+        change.first_step
+            ? sql::workflow::steps::last_number_of(db, {.job_id = id, .name = *change.first_step})
+            : 0;
+    if (!first_step) {
+        return false;
+    }
     const bool is_new_payload = change.payload && control_sql::has_other_payload(
                                                       db, {.id = id, .payload = *change.payload});
     const bool had_worker = control_sql::is_processing(db, {.id = id});
@@ -49,7 +56,7 @@ bool apply_job_change(session& db, std::string_view queue, std::int64_t id,
         count_job_lapse(db, id);
     }
     const bool starts_over = change.starts_over || (is_new_payload && !has_job_begun(db, id));
-    const bool has_ended_wait = starts_over && remove_steps(db, id);
+    const bool has_ended_wait = starts_over && remove_steps(db, id, *first_step);
     // The handler may wait for another signal with the new payload.
     const bool must_look_again =
         is_new_payload &&

@@ -200,20 +200,24 @@ bool suspend_job(session& db, const core::job_fence& fence, const core::suspende
     return snooze_job(db, fence, is_waiting ? delay : core::exact_length(), now);
 }
 
-bool remove_steps(session& db, std::int64_t job_id)
+bool remove_steps(session& db, std::int64_t job_id, std::int64_t first_number)
 {
     const std::optional<bool> is_suspended = steps_sql::is_job_suspended(db, {.job_id = job_id});
     if (!is_suspended) {
         return false;
     }
-    steps_sql::remove(db, {.job_id = job_id});
-    steps_sql::forget_beginning(db, {.job_id = job_id});
-    dependencies_sql::remove_unless_after(db, {.job_id = job_id});
-    dependencies_sql::disown_children(db, {.job_id = job_id});
+    steps_sql::remove(db, {.job_id = job_id, .first_number = first_number});
+    if (has_job_begun(db, job_id)) {
+        dependencies_sql::await_only_after(db, {.job_id = job_id});
+    } else {
+        steps_sql::forget_beginning(db, {.job_id = job_id});
+        dependencies_sql::remove_unless_after(db, {.job_id = job_id});
+        dependencies_sql::disown_children(db, {.job_id = job_id});
+    }
     if (*is_suspended) {
         dependencies_sql::await_none(db, {.job_id = job_id});
     }
-    // A redriven job may be held for the dependencies that are gone now, without being suspended.
+    // A redriven job may be held for jobs that it no longer awaits, without being suspended.
     const bool was_held = !dependencies_sql::has_open(db, {.job_id = job_id}) &&
                           dependencies_sql::remove_hold(db, {.job_id = job_id}) == 1;
     return *is_suspended || was_held;

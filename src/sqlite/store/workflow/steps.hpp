@@ -47,8 +47,9 @@ bool end_wait(session& db, std::int64_t job_id, core::exact_time now);
 bool suspend_job(session& db, const core::job_fence& fence, const core::suspended_wait& wait,
                  core::exact_length delay, core::exact_time now);
 
-/// Removes the steps of an unclaimed job, and the dependencies that they have added. Returns
-/// whether that has ended a wait; the caller must then give the job a due time.
-[[nodiscard]] bool remove_steps(session& db, std::int64_t job_id);
+/// Removes the steps of an unclaimed job from this number on. If none is left, it also removes the
+/// dependencies that they have added. Returns whether that has ended a wait; the caller must then
+/// give the job a due time.
+[[nodiscard]] bool remove_steps(session& db, std::int64_t job_id, std::int64_t first_number);
 
 } // namespace skein::sqlite::store

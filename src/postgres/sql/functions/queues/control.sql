@@ -8,17 +8,28 @@ $$;
 
 -- Changes a job that no worker holds and that can still run. Arguments that are NULL change
 -- nothing. Returns whether there was such a job. `new_due_at` belongs to `new_run_at`; see
--- due_times.sql.
+-- due_times.sql. `first_step` belongs to `starts_over`, and names the first step to remove.
 CREATE OR REPLACE FUNCTION _skein_change(queue_name TEXT, job_id BIGINT, now BIGINT,
     new_payload TEXT, new_priority BIGINT, new_run_at BIGINT,
-    new_due_at BIGINT = NULL, starts_over BOOLEAN = false, skips_begun BOOLEAN = false)
+    new_due_at BIGINT = NULL, starts_over BOOLEAN = false, first_step TEXT = NULL,
+    skips_begun BOOLEAN = false)
 RETURNS BOOLEAN LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
     due_second BIGINT := new_run_at;
     key_name TEXT;
     restarts_workflow BOOLEAN;
+    first_number BIGINT := 0;
+    keeps_steps BOOLEAN := NOT starts_over;
 BEGIN
+    IF first_step IS NOT NULL THEN
+        SELECT max(s.number) FILTER (WHERE s.name = first_step),
+            max(s.number) FILTER (WHERE s.name = first_step) > min(s.number)
+        INTO first_number, keeps_steps FROM skein_steps s WHERE s.job_id = _skein_change.job_id;
+        IF first_number IS NULL THEN
+            RETURN false;
+        END IF;
+    END IF;
     -- Waits for a transaction that may be extending the lease, so that the next statements see
     -- that.
     PERFORM FROM skein_jobs j WHERE j.id = job_id
@@ -37,7 +48,7 @@ BEGIN
     END IF;
     UPDATE skein_jobs j SET
         payload = coalesce(new_payload, j.payload),
-        has_begun = j.has_begun AND NOT starts_over,
+        has_begun = j.has_begun AND keeps_steps,
         (checkpoint, progress, progress_text) = (
             SELECT j.checkpoint, j.progress, j.progress_text
             WHERE NOT _skein_restarts(j, new_payload, starts_over)),
@@ -70,7 +81,7 @@ BEGIN
     IF NOT FOUND THEN
         RETURN false;
     ELSIF restarts_workflow THEN
-        PERFORM _skein_restart_workflow(job_id, now, due_second IS NOT NULL);
+        PERFORM _skein_restart_workflow(job_id, first_number, now, due_second IS NOT NULL);
     END IF;
     IF key_name IS NOT NULL THEN
         PERFORM _skein_assign_slots(ARRAY[queue_name], ARRAY[key_name], ARRAY[job_id],

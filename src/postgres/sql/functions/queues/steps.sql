@@ -304,30 +304,32 @@ BEGIN
     RETURN true;
 END $$;
 
--- Removes the steps of a locked job that starts over, and the dependencies that it has not been
--- enqueued with. `has_due_time` says whether the same change has given it one.
-CREATE OR REPLACE FUNCTION _skein_restart_workflow(changed_id BIGINT, now BIGINT,
-    has_due_time BOOLEAN)
+-- Removes the steps of a locked job that starts over, from `first_number` on. If none is left, it
+-- also removes the dependencies that the job has not been enqueued with. `has_due_time` says whether
+-- the same change has given it one.
+CREATE OR REPLACE FUNCTION _skein_restart_workflow(changed_id BIGINT, first_number BIGINT,
+    now BIGINT, has_due_time BOOLEAN)
 RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
     job RECORD;
     was_suspended BOOLEAN;
 BEGIN
-    SELECT j.attempts, _skein_is_held_for_jobs(j.state, j.hold_reason) AS is_held INTO job
-    FROM skein_jobs j WHERE j.id = changed_id;
-    WITH removed AS (DELETE FROM skein_steps s WHERE s.job_id = changed_id
-        RETURNING s.suspended_attempt)
-    SELECT bool_or(r.suspended_attempt = job.attempts) IS TRUE INTO was_suspended FROM removed r;
+    SELECT j.attempts, j.has_begun, _skein_is_held_for_jobs(j.state, j.hold_reason) AS is_held
+    INTO job FROM skein_jobs j WHERE j.id = changed_id;
+    was_suspended := EXISTS (SELECT FROM skein_steps s
+        WHERE s.job_id = changed_id AND s.suspended_attempt = job.attempts);
+    DELETE FROM skein_steps s WHERE s.job_id = changed_id AND s.number >= first_number;
 
     WITH removed AS (
-        DELETE FROM skein_dependencies d WHERE d.job_id = changed_id AND NOT d.is_after
+        DELETE FROM skein_dependencies d
+        WHERE d.job_id = changed_id AND NOT d.is_after AND NOT job.has_begun
         RETURNING d.dependency_id
     )
     DELETE FROM skein_dependency_ends e
     WHERE e.job_id = changed_id
         AND e.dependency_id = ANY (ARRAY(SELECT dependency_id FROM removed));
-    UPDATE skein_dependencies d SET is_child = false, is_awaited = d.is_awaited
-        AND NOT was_suspended
+    UPDATE skein_dependencies d SET is_child = d.is_child AND job.has_begun,
+        is_awaited = d.is_awaited AND d.is_after AND NOT was_suspended
     WHERE d.job_id = changed_id;
 
     IF was_suspended THEN
