@@ -39,24 +39,44 @@ struct decision {
 };
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(decision, is_approved)
 
+struct payment {
+    bool is_declined = false;
+    std::string id = {};
+};
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(payment, is_declined, id)
+
+struct card_declined : std::runtime_error {
+    using runtime_error::runtime_error;
+};
+
 /// These stand in for a payment service, which ignores a repeated idempotency key.
 inline asio::awaitable<std::string> charge(std::string idempotency_key)
 {
+    if (idempotency_key == "order-20") {
+        throw card_declined("insufficient funds");
+    }
     co_return "payment for " + idempotency_key;
 }
-inline asio::awaitable<void> refund([[maybe_unused]] std::string payment)
+inline asio::awaitable<void> refund([[maybe_unused]] std::string payment_id)
 {
     co_return;
 }
 
-struct too_heavy : std::runtime_error {
-    using runtime_error::runtime_error;
-};
+inline asio::awaitable<payment> try_to_charge(std::string idempotency_key)
+{
+    payment paid;
+    try {
+        paid.id = co_await charge(idempotency_key);
+    } catch (const card_declined&) { // any other exception is tried again
+        paid.is_declined = true;
+    }
+    co_return paid;
+}
 
 inline asio::awaitable<void> book_courier(order placed)
 {
     if (placed.items.size() > 2) {
-        throw too_heavy("the courier takes at most two parcels");
+        throw skein::permanent_failure("the courier takes at most two parcels");
     }
     co_return;
 }
@@ -66,12 +86,12 @@ inline void create_tables(skein::transaction& tx)
     tx.execute("CREATE TABLE IF NOT EXISTS shipments (order_number INT, payment TEXT, grams INT)");
 }
 
-inline void ship(skein::transaction& tx, int order_number, const std::string& payment,
+inline void ship(skein::transaction& tx, int order_number, const std::string& payment_id,
                  const std::vector<skein::job_end>& parcels)
 {
     for (const skein::job_end& packed : parcels) {
         const int grams = packed.value<parcel>().grams;
-        tx.execute("INSERT INTO shipments VALUES ($1, $2, $3)", order_number, payment, grams);
+        tx.execute("INSERT INTO shipments VALUES ($1, $2, $3)", order_number, payment_id, grams);
     }
 }
 
@@ -92,7 +112,10 @@ inline bool has_finished(const skein::job_end& end)
 inline asio::awaitable<bool> fulfil(skein::job& job, order placed, skein::queue packing)
 {
     const std::string name = "order-" + std::to_string(placed.number);
-    const std::string payment = co_await job.step("charge", [&] { return charge(name); });
+    const payment paid = co_await job.step("charge", [&] { return try_to_charge(name); });
+    if (paid.is_declined) {
+        co_return false;
+    }
 
     const auto children = co_await job.enqueue_children("pack", packing, placed.items);
     const std::vector<skein::job_end> parcels = co_await job.wait_all(children);
@@ -104,19 +127,19 @@ inline asio::awaitable<bool> fulfil(skein::job& job, order placed, skein::queue 
     bool can_ship = answer && answer->is_approved;
     if (can_ship) {
         try {
-            co_await job.step<too_heavy>("book courier", [&] { return book_courier(placed); });
-        } catch (const too_heavy&) {
+            co_await job.step("book courier", [&] { return book_courier(placed); });
+        } catch (const skein::step_failure&) {
             can_ship = false; // C++ allows no co_await in a catch block
         }
     }
     if (!can_ship) {
-        co_await job.step("refund", [&] { return refund(payment); });
+        co_await job.step("refund", [&] { return refund(paid.id); });
         co_return false;
     }
 
     co_await job.sleep("cool off", 1s);
     co_await job.step("ship", [&](skein::transaction& tx) {
-        ship(tx, placed.number, payment, parcels); // your own SQL
+        ship(tx, placed.number, paid.id, parcels); // your own SQL
     });
     co_return true;
 }

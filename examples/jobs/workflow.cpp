@@ -30,11 +30,13 @@ asio::awaitable<int> count_shipped(skein::job& job, job_ids orders)
 asio::awaitable<void> place_orders(skein::database db, std::stop_source stopper)
 {
     co_await db.transaction(shop::create_tables);
-    const std::vector<shop::order> orders{
-        {17, {{"wheel"}, {"wool"}}}, {18, {{"unicorn"}}}, {19, {{"loom"}, {"loom"}, {"loom"}}}};
+    const std::vector<shop::order> orders{{17, {{"wheel"}, {"wool"}}},
+                                          {18, {{"unicorn"}}},
+                                          {19, {{"loom"}, {"loom"}, {"loom"}}},
+                                          {20, {{"wool"}}}};
     const auto placed = co_await db.queue("orders").enqueue_many(orders);
 
-    const job_ids ids{placed[0].id, placed[1].id, placed[2].id};
+    const job_ids ids{placed[0].id, placed[1].id, placed[2].id, placed[3].id};
     const skein::enqueued_job report =
         co_await db.queue("reports").enqueue(ids, {.after = ids, .even_if_failed = true});
 
@@ -44,7 +46,7 @@ asio::awaitable<void> place_orders(skein::database db, std::stop_source stopper)
 
     const skein::job_end end = co_await db.results().wait(report.id);
     stopper.request_stop();
-    std::cout << "orders shipped: " << end.value<int>() << " of 3\n";
+    std::cout << "orders shipped: " << end.value<int>() << " of 4\n";
 }
 
 /// Throws a coroutine's exception out of `io_context::run`. `asio::detached` would swallow it.

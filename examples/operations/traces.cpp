@@ -3,7 +3,7 @@
 //
 //     POST /orders
 //     └─ send orders
-//        ├─ process orders     attempt 1 fails
+//        ├─ process orders     attempt 1 fails, and unwinds
 //        │  ├─ step charge
 //        │  └─ step label      throws
 //        ├─ process orders     attempt 2 skips the stored step, and is suspended
@@ -105,7 +105,8 @@ span_ptr start_messaging_span(trace::SpanKind kind, const std::string& queue,
     return tracer()->StartSpan(operation + ' ' + queue, messaging, links, options);
 }
 
-/// Awaits `work`, and records in the span how it has failed. A job that waits has not failed.
+/// Awaits `work`, and records in the span how it has failed. A job that waits has not failed. If a
+/// step will be tried again, only the span of that step has the error.
 template <class Value>
 asio::awaitable<Value> in_span(span_ptr span, asio::awaitable<Value> work)
 {

@@ -195,10 +195,10 @@ private:
 /// if the middleware calls the handler again. Payloads are decoded before the middleware runs, on
 /// the executor of `run`, also for `blocking`.
 ///
-/// **Steps and waits** work for each job. Catch the `suspension` of a wait to continue with the
-/// other jobs. If the `suspension` escapes from the handler, the handler is called again with
-/// the jobs that are neither suspended, settled nor marked; after a second such call, with each of
-/// them alone. So mark each job as soon as it is done.
+/// **Steps and waits** work for each job. Catch the `suspension` of a wait or a failed step to
+/// continue with the other jobs. If the `suspension` escapes from the handler, the handler is
+/// called again with the jobs that are neither suspended, settled nor marked; after a second such
+/// call, with each of them alone. So mark each job as soon as it is done.
 ///
 /// **Observers and reports** count jobs, and each job has the running time of its batch. In
 /// `worker_info`, each slot stands for a batch, and a slot whose batch is still filling does not

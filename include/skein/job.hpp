@@ -82,10 +82,13 @@ class queue;
 /// - cost one read in each claim, which loads all stored steps, and one commit for each new step. A
 ///   wait that suspends the job takes about three commits, and nothing while it lasts.
 ///
-/// A handler can go on after the failure of a step's own function. Any other exception of a step or
-/// a wait ends the claim even if the handler catches it: further steps throw it again, and `ack` is
-/// refused. In your own claim loop, catch `suspension` and drop the handle, which suspends the job.
-/// After a `suspension`, calling `retry`, `fail`, `release` or `snooze` also suspends the job.
+/// A handler can go on after a `step_failure`. Any other exception of a step or a wait ends the
+/// claim even if the handler catches it: further steps throw it again, and `ack` is refused.
+///
+/// In your own claim loop, catch `suspension` and drop the handle, which suspends the job or fails
+/// its attempt. After a `suspension`, `retry`, `fail`, `release` and `snooze` do the same, except
+/// that `retry` may choose the delay of a failed attempt. Dropping the handle after a
+/// `step_failure`, before any further step or wait, makes the job a dead letter.
 ///
 /// Threads: use one handle from one thread at a time; different handles are independent.
 class SKEIN_EXPORT job {
@@ -144,9 +147,7 @@ public:
 
     /// Returns the number of this attempt, counted from 1. A claim that ends with `release` or
     /// `snooze` uses no attempt, so the next claim has the same number. After a newly stored step,
-    /// a redrive or `job_change::starts_over`, attempts count from 1 again. Between a stored
-    /// failure and the next step, this returns the attempt in which that step has failed, so that a
-    /// `catch` clause decides the same in every call.
+    /// a redrive or `job_change::starts_over`, attempts count from 1 again.
     [[nodiscard]] std::int64_t attempt() const noexcept;
     /// Returns how many attempts are allowed.
     [[nodiscard]] std::int64_t max_attempts() const noexcept;
@@ -239,30 +240,35 @@ public:
     /// **at least once**: again if the job is interrupted before the value is stored. A function
     /// that takes a transaction runs as in `database::transaction`, and its writes are committed
     /// together with its value, so they happen **exactly once**. It must not settle the job.
-    /// `Failures`: your own exception types, if the handler catches them by their type:
-    /// `job.step<card_declined>("charge", …)`. Each derives from `std::exception`. One with data
-    /// needs a `payload_codec`; any other, a constructor from its message or a default constructor.
     /// Returns: the stored value: nothing, a `std::string` of any bytes (in a file whose encoding
     /// is UTF-16, of valid UTF-8), or a type with a `payload_codec`.
-    /// Throws: what `function` throws. If the handler goes on to another step or wait, that failure
-    /// is stored, and later calls throw it again without running `function`. It keeps its message.
-    /// It also keeps its type if that is one of `Failures`, of `<stdexcept>`, `std::system_error`,
-    /// `skein::error` or `permanent_failure`, and otherwise becomes its nearest base among those.
-    /// That is logged, and if the handler then misses its next step, the attempt fails.
-    /// The step also throws `permanent_failure` if its value cannot be encoded or is too large, and
-    /// `errc::invalid_payload` if the stored value cannot be decoded.
-    /// Cancellation: is passed on to `function`, and ends the attempt. What `function` returns then
-    /// is not stored if it is a coroutine, or if the handler takes a `std::stop_token`. A value
-    /// that is being stored is as final as an `ack`.
-    template <class... Failures, class Function>
+    /// Throws:
+    /// - `suspension` if `function` throws and attempts are left. The handler does not see the
+    ///   original exception. The attempt fails with its message, and the next attempt runs
+    ///   `function` again. So return an outcome that you expect, such as a declined card, as a
+    ///   value.
+    /// - `step_failure` if `function` throws `permanent_failure`, or throws in the job's last
+    ///   attempt. If the handler goes on to another step or wait, the failure is stored first, and
+    ///   later calls throw it again without running `function`.
+    /// - `permanent_failure` if the value cannot be encoded or is too large, and
+    ///   `errc::invalid_payload` if the stored value cannot be decoded.
+    ///
+    /// These never become a `step_failure`: a database that is locked, out of reach, full or
+    /// closed, a full queue, `snooze`, `unavailable`, a cancellation of the handler, and a lost
+    /// lease. A full queue fails the attempt if `function` takes no transaction, because its
+    /// effects stay. Cancellation: is passed on to `function`, and ends the attempt. What
+    /// `function` returns then is not stored if it is a coroutine, or if the handler takes a
+    /// `std::stop_token`. A value that is being stored is as final as an `ack`. Stability:
+    /// provisional.
+    template <class Function>
     [[nodiscard]] auto step(std::string_view name, Function&& function)
     {
         detail::require_step<Function>();
         return detail::defer_errors([&] {
             const detail::step_result<detail::step_value_of<std::decay_t<Function>>> result;
-            return result.after(run_step(
-                name, detail::make_step_function<Failures...>(std::forward<Function>(function)),
-                result.decoder()));
+            return result.after(
+                run_step(name, detail::make_step_function(std::forward<Function>(function)),
+                         result.decoder()));
         });
     }
 
@@ -271,6 +277,7 @@ public:
     /// `length`: zero or negative does not wait. Later claims use the length of the first call, and
     /// only `database::end_wait` ends the sleep early.
     /// Cancellation: the same as for `extend`.
+    /// Stability: provisional.
     [[nodiscard]] asio::awaitable<void> sleep(std::string_view name, duration length);
 
     /// Suspends the job until a signal has been sent; see `database::signal`. It ends at once if
@@ -287,6 +294,7 @@ public:
     /// value; see `database::replace_signal`. Throws `permanent_failure` if the job has already
     /// received this signal; give each round of a loop a name of its own.
     /// Cancellation: the same as for `extend`.
+    /// Stability: provisional.
     template <class Value = std::string>
     [[nodiscard]] asio::awaitable<std::optional<Value>> wait_for(std::string_view signal,
                                                                  duration limit)
@@ -313,6 +321,7 @@ public:
     /// Throws: the same errors as `queue::enqueue_many`; `permanent_failure` if this job holds the
     /// unique key of a child.
     /// Cancellation: the same as for `database::transaction`.
+    /// Stability: provisional.
     [[nodiscard]] asio::awaitable<std::vector<std::int64_t>>
     enqueue_children(std::string_view name, const skein::queue& target, range_of<new_job> children);
 
@@ -332,6 +341,7 @@ public:
     /// Cancellation: the same as for `extend`.
     /// Cost: linear in the number of jobs. The handler is called again only after the last job has
     /// ended.
+    /// Stability: provisional.
     [[nodiscard]] asio::awaitable<std::vector<job_end>>
     wait_all(std::span<const std::int64_t> job_ids);
 
@@ -340,6 +350,7 @@ public:
     /// `limit`: as for `wait_for`.
     /// Returns: one element for each id, which is empty if that job was still live when this job
     /// resumed after the limit. Such jobs keep running. Later claims return the same.
+    /// Stability: provisional.
     [[nodiscard]] asio::awaitable<std::vector<std::optional<job_end>>>
     wait_all(std::span<const std::int64_t> job_ids, duration limit);
 

@@ -111,8 +111,9 @@ namespace skein::inline v1_0 {
 /// **Failures**: `next()` throws what the handler throws, and `permanent_failure` when the payload
 /// cannot be decoded. The way in which the middleware ends decides the job's outcome. If it catches
 /// a failure and returns, the job is done, without a result. A `suspension` also passes through it,
-/// and suspends the job even if it is caught. The failure of a step that escapes from the handler
-/// is not stored, so that step runs again even if the middleware has steps of its own.
+/// and takes effect even if it is caught. That is also all that a middleware sees of a step that
+/// will be tried again; an observer gets the error. A middleware may catch a `step_failure` and
+/// compensate in steps of its own, as a handler does.
 ///
 /// **Without `next()`** the handler is not called, and the job is done when the middleware returns.
 /// To postpone or refuse the job, throw `snooze` or `permanent_failure`. Calling `next()` again

@@ -6,8 +6,10 @@
 #include <chrono>
 #include <cstdint>
 #include <exception>
+#include <memory>
 #include <stdexcept>
 #include <string>
+#include <utility>
 
 namespace skein::inline v1_0 {
 
@@ -36,12 +38,39 @@ struct backoff {
 // Exceptions with which a handler decides what happens to its job; see `run`.
 
 /// A handler throws this if another attempt cannot succeed. The job becomes a dead letter, with the
-/// exception's message as its error. If the sink of a relay throws it, the relay skips the event.
+/// exception's message as its error. If the function of a step throws it, that step has failed for
+/// good. If the sink of a relay throws it, the relay skips the event.
 class SKEIN_EXPORT permanent_failure : public std::runtime_error {
 public:
     /// Makes the exception. Without `throw` it has no effect, so the compiler warns.
     [[nodiscard]] explicit permanent_failure(const std::string& text) : runtime_error(text) {}
     [[nodiscard]] explicit permanent_failure(const char* text) : runtime_error(text) {}
+};
+
+/// Thrown by `job::step` if the step has failed for good: its function has thrown
+/// `permanent_failure`, or has failed in the job's last attempt. Catch it to compensate. If it
+/// escapes from the handler, the job becomes a dead letter.
+///
+/// `what` returns a text such as "the step 'ship' has failed: HTTP 503".
+/// Stability: provisional.
+class SKEIN_EXPORT step_failure : public permanent_failure {
+public:
+    /// Makes the exception. Without `throw` it has no effect, so the compiler warns.
+    [[nodiscard]] step_failure(const std::string& step, const std::string& message)
+        : permanent_failure("the step '" + step + "' has failed: " + message),
+          parts_(std::make_shared<std::pair<std::string, std::string>>(step, message))
+    {
+    }
+
+    /// Returns the name of the step.
+    [[nodiscard]] const std::string& step() const noexcept { return parts_->first; }
+    /// Returns the first 1024 bytes of the message that the step's function has thrown, made valid
+    /// UTF-8.
+    [[nodiscard]] const std::string& message() const noexcept { return parts_->second; }
+
+private:
+    /// Shared, so that copying the exception cannot throw.
+    std::shared_ptr<const std::pair<std::string, std::string>> parts_;
 };
 
 /// A handler throws this to postpone its job by `delay`, without counting the attempt.
@@ -77,13 +106,15 @@ public:
     [[nodiscard]] explicit unavailable(const char* text) : runtime_error(text) {}
 };
 
-/// Unwinds a handler whose job must wait; see `job::sleep`, `wait_for` and `wait_all`. A step also
-/// throws it when it gives the job back, for example in a graceful shutdown.
+/// Unwinds a handler whose job goes on in a later call: because it must wait (see `job::sleep`,
+/// `wait_for` and `wait_all`), because a step has failed and will be tried again, or because a step
+/// gives the job back, for example in a graceful shutdown.
 ///
-/// It is not a `std::exception`, so only `catch (...)` sees it by accident. Catching it does not
-/// undo the suspension: every further step and wait throws it again, and the job is suspended when
-/// the handler ends, whether the handler returns or throws. A worker cancels a handler that keeps
-/// running for about a second after its suspension.
+/// It is not a `std::exception`, so only `catch (...)` sees it by accident. Catching it changes
+/// nothing: every further step and wait throws it again, and the job has the same outcome whether
+/// the handler returns or throws. A worker cancels a handler that keeps running for about a second
+/// after its suspension.
+/// Stability: provisional.
 class SKEIN_EXPORT suspension {
 public:
     /// Makes the exception. A handler that throws it itself fails its attempt.

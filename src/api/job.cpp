@@ -148,9 +148,6 @@ std::optional<std::string_view> job::checkpoint_text() const noexcept
 
 std::int64_t job::attempt() const noexcept
 {
-    if (lease_->steps && lease_->steps->last_failure) {
-        return lease_->steps->last_failure->attempt;
-    }
     return lease_->attempt;
 }
 

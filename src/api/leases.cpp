@@ -2,6 +2,7 @@
 
 #include "api/arguments/jobs.hpp"
 #include "api/arguments/messages.hpp"
+#include "backend/step_log.hpp"
 
 #include <skein/retry.hpp>
 
@@ -46,8 +47,9 @@ drop_verdict judge_unread(runtime::engine& database, const std::string& name)
             .warning = name + " keeps being dropped before its payload is read"};
 }
 
+/// `error` is empty unless a step knows why the work has failed.
 template <class Lease>
-drop_verdict judge_drop(const Lease& lease)
+drop_verdict judge_drop(const Lease& lease, std::string error = {})
 {
     runtime::engine& database = lease.engine();
     const bool is_unwinding = std::uncaught_exceptions() != 0;
@@ -60,12 +62,23 @@ drop_verdict judge_drop(const Lease& lease)
     const std::string name = name_of_lease(lease);
     const std::optional<std::int64_t> counted = lease.attempt;
     const std::int64_t attempt = counted ? *counted : database.count_failure_of(name);
-    const std::string error = is_unwinding ? "an exception has dropped it before it was settled"
-                                           : "it was dropped before it was settled";
+    if (error.empty()) {
+        error = is_unwinding ? "an exception has dropped it before it was settled"
+                             : "it was dropped before it was settled";
+    }
     return {.is_failure = true,
             .delay = backoff().delay(attempt, 1),
             .error = error,
             .warning = name + " has failed in attempt " + std::to_string(attempt) + ": " + error};
+}
+
+/// Returns the error with which the job's latest step has failed; empty if there is none.
+std::string error_of_step(const backend::job_lease& lease)
+{
+    if (const backend::job_action* const ending = lease.ending()) {
+        return ending->error;
+    }
+    return lease.steps && lease.steps->last_failure ? lease.steps->last_failure->text : "";
 }
 
 void give_back(const std::shared_ptr<backend::job_lease>& lease)
@@ -73,11 +86,14 @@ void give_back(const std::shared_ptr<backend::job_lease>& lease)
     namespace actions = arguments::job_actions;
     const backend::job_action* const ending = lease->ending();
     const bool is_decided = ending != nullptr && ending->what != backend::job_action::kind::retry;
-    drop_verdict verdict = is_decided ? drop_verdict() : judge_drop(*lease);
+    drop_verdict verdict = is_decided ? drop_verdict() : judge_drop(*lease, error_of_step(*lease));
     backend::job_action action = actions::release();
     if (verdict.is_failure) {
-        action = actions::retry(verdict.delay, ending != nullptr ? ending->error : verdict.error);
-        verdict.warning += lease->attempt >= lease->max_attempts ? "; it is a dead letter" : "";
+        const bool is_dead = lease->attempt >= lease->max_attempts;
+        const bool has_failed_for_good = lease->steps && lease->steps->last_failure;
+        action = has_failed_for_good ? actions::fail(verdict.error)
+                                     : actions::retry(verdict.delay, verdict.error);
+        verdict.warning += is_dead || has_failed_for_good ? "; it is a dead letter" : "";
     } else if (verdict.delay > duration::zero()) {
         action = actions::snooze(verdict.delay);
     }

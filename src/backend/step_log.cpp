@@ -12,7 +12,6 @@ namespace skein::backend {
 void step_log::load(stored_workflow workflow)
 {
     for (step_info& step : workflow.steps) {
-        failure_count_ += step.error ? 1U : 0U;
         series_[{step.kind, std::move(step.name)}].records.push_back(
             {step.number, step.ended_at.has_value(), std::move(step.value), std::move(step.error)});
         last_number_ = step.number;
@@ -42,40 +41,19 @@ void step_log::require_running() const
     }
 }
 
-const job_action* step_log::ending() const noexcept
+bool step_log::has_stored_failure(const std::string& text) const
 {
-    if (ending_) {
-        return &*ending_;
+    if (last_failure && last_failure->unstored && last_failure->text == text) {
+        return false;
     }
-    return last_failure && last_failure->if_diverged ? &*last_failure->if_diverged : nullptr;
-}
-
-void step_log::add_failure(const core::finished_step& step)
-{
-    series& named = series_[{step.key.kind, step.key.name}];
-    named.records.push_back({step.key.number, true, step.value, step.error});
-    passed_.push_back(&named);
-    ++named.passed_count;
-    ++failure_count_;
-}
-
-const std::string* step_log::find_failure(const std::string& message) const noexcept
-{
-    const auto has_message = [&](const record& step) { return step.error == message; };
     for (const auto& [key, named] : series_) {
-        if (std::ranges::any_of(named.records, has_message)) {
-            return &key.second;
+        for (const record& step : named.records) {
+            if (step.error && step_failure(key.second, *step.error).what() == text) {
+                return true;
+            }
         }
     }
-    return nullptr;
-}
-
-void step_log::leave_handler() noexcept
-{
-    handler_end_ = passed_.size();
-    if (last_failure && last_failure->unstored) {
-        last_failure.reset();
-    }
+    return false;
 }
 
 void step_log::rewind(std::size_t position) noexcept
@@ -84,9 +62,6 @@ void step_log::rewind(std::size_t position) noexcept
         const auto last = passed_.begin() + static_cast<std::ptrdiff_t>(handler_end_ - 1);
         --(*last)->passed_count;
         passed_.erase(last);
-    }
-    if (last_failure && !last_failure->unstored) {
-        last_failure.reset();
     }
 }
 
@@ -127,6 +102,11 @@ void step_log::call::note_stored(bool has_ended, std::optional<std::string> valu
     series_.records[series_.passed_count] = {key_.number, has_ended, std::move(value)};
 }
 
+void step_log::call::note_failure(std::string error)
+{
+    series_.records.push_back({key_.number, true, std::nullopt, std::move(error)});
+}
+
 void step_log::call::pass()
 {
     log_.passed_.push_back(&series_);
@@ -152,12 +132,22 @@ job_action job_lease::allowed_action(job_action&& wanted) const
             "a handler that returns a value cannot call ack, which would end the job without that "
             "result; return instead, and commit your own writes with job.step");
     }
-    // After a failure, the holder may choose when the job comes back.
-    if (decided == nullptr || wanted.what == kind::extend ||
-        (decided->what == kind::retry && wanted.what != kind::fail)) {
+    if (decided == nullptr || wanted.what == kind::extend) {
         return std::move(wanted);
     }
-    return *decided;
+    if (decided->what != kind::retry || wanted.what == kind::fail) {
+        return *decided;
+    }
+    // After a failure, the holder may choose when the job comes back.
+    if (!handler.is_suspended) {
+        return std::move(wanted);
+    }
+    // A `suspension` hides the error from the holder, so that the attempt fails in any case.
+    if (wanted.what != kind::retry) {
+        return *decided;
+    }
+    wanted.error = decided->error;
+    return std::move(wanted);
 }
 
 } // namespace skein::backend

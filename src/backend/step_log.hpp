@@ -27,15 +27,11 @@ public:
         std::optional<std::string> error = {};
     };
 
-    /// The failure that the latest step has thrown, and that the handler may be catching.
+    /// A `step_failure` that the handler may be catching.
     struct thrown_failure {
-        std::int64_t attempt = 0; ///< in which the step has failed
+        std::string text; ///< what the exception says
         /// Set if the failure is new. It is stored if the handler goes on.
         std::optional<core::finished_step> unstored = {};
-        /// How the claim ends unless the handler goes on to `next_step`, as it did the first time.
-        /// Absent if the handler may take any path.
-        std::optional<job_action> if_diverged = {};
-        std::string next_step = {};
     };
 
     /// One call of a step or a wait, from its start until it returns or throws.
@@ -53,24 +49,23 @@ public:
     /// Throws if the end of the claim has been decided.
     void require_running() const;
     /// Returns the action that replaces the handler's own outcome, or null.
-    [[nodiscard]] const job_action* ending() const noexcept;
+    [[nodiscard]] const job_action* ending() const noexcept
+    {
+        return ending_ ? &*ending_ : nullptr;
+    }
     /// Returns the exception that was passed to `end_claim`, or null.
     [[nodiscard]] const std::exception_ptr& ending_reason() const noexcept
     {
         return ending_reason_;
     }
 
-    /// Notes a failure that has been stored after its call.
-    void add_failure(const core::finished_step& step);
-    [[nodiscard]] std::size_t failure_count() const noexcept { return failure_count_; }
-
-    /// Returns the name of a stored failure that has this message, or null.
-    [[nodiscard]] const std::string* find_failure(const std::string& message) const noexcept;
+    /// Whether a step has a stored failure whose `step_failure` says this.
+    [[nodiscard]] bool has_stored_failure(const std::string& text) const;
 
     /// How many calls have ended with a stored step.
     [[nodiscard]] std::size_t position() const noexcept { return passed_.size(); }
     /// Notes that the handler has returned to its middleware, or has thrown.
-    void leave_handler() noexcept;
+    void leave_handler() noexcept { handler_end_ = passed_.size(); }
     /// Undoes the calls between `position` and `leave_handler`, so that a handler which is called
     /// again replays its stored steps.
     void rewind(std::size_t position) noexcept;
@@ -89,7 +84,6 @@ private:
     bool is_loaded_ = false;
     std::int64_t priority_ = 0;
     std::int64_t last_number_ = 0;
-    std::size_t failure_count_ = 0;
     std::size_t handler_end_ = 0; ///< the position at `leave_handler`
     const call* running_ = nullptr;
     std::optional<job_action> ending_;
@@ -118,6 +112,8 @@ public:
 
     /// Notes what the database has stored under `key`.
     void note_stored(bool has_ended, std::optional<std::string> value = {});
+    /// Notes that the step has failed for good. The next call stores it in the database.
+    void note_failure(std::string error);
     /// Moves past the stored step, so that the next call of this name is another step.
     void pass();
 

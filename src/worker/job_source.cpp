@@ -64,16 +64,15 @@ std::shared_ptr<const core::suspended_wait> job_task::overrule(handled& outcome)
 {
     const backend::job_action* const ending = held()->ending();
     if (ending == nullptr) {
-        const bool has_failed = held()->steps && outcome.how == handled::way::failed;
-        if (const std::string* const step =
-                has_failed ? held()->steps->find_failure(outcome.reason) : nullptr) {
-            outcome.reason +=
-                " (the step '" + *step + "' has stored this failure, and does not run again)";
+        if (held()->steps && outcome.how == handled::way::failed_for_good &&
+            held()->steps->has_stored_failure(outcome.reason)) {
+            outcome.reason += " (this failure is stored; to run the step again, start the job over "
+                              "from that step)";
         }
         return nullptr;
     }
     const std::exception_ptr& reason = held()->steps->ending_reason();
-    if (reason && runtime::is_caught_as<unavailable>(reason)) {
+    if (runtime::is_caught_as<unavailable>(reason)) {
         outcome = detail::handled_failure(reason);
         return nullptr;
     }

@@ -159,41 +159,70 @@ TEST(Trial, EndsAfterAWeek)
     EXPECT_EQ(skein::sync_wait(skein::testing::drain(trials, end_trial)).finished, 1U);
 }
 
-struct bank {
-    void bill() { throw std::runtime_error("declined " + std::to_string(++bills) + " times"); }
-    void close() { is_closed = true; }
-
-    int bills = 0;
-    bool is_closed = false;
+struct subscription {
+    std::string customer;
+    int month = 1;
+    int version = 1;
 };
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(subscription, customer, month, version)
 
-asio::awaitable<bool> bill_patiently(skein::job& job, bank& account)
+constexpr int newest_version = 2;
+
+std::vector<std::string>& bank_statement()
 {
-    for (int round = 1; round <= 5; ++round) {
-        try {
-            co_await job.step("bill", [&] { account.bill(); });
-            co_return true;
-        } catch (const std::exception& failure) {
-            job.set_progress(0, failure.what());
-        }
-        co_await job.sleep("try tomorrow", 24h);
-    }
-    co_await job.step("close account", [&] { account.close(); });
-    co_return false;
+    static std::vector<std::string> lines;
+    return lines;
 }
 
-TEST(Bill, IsTriedFiveTimesBeforeTheAccountIsClosed)
+/// The first call fails, and the card is declined in month 38.
+bool charge(const std::string& invoice)
+{
+    bank_statement().push_back("charge " + invoice);
+    if (bank_statement().size() == 1) {
+        throw std::runtime_error("HTTP 503");
+    }
+    return !invoice.ends_with("38");
+}
+
+void send_receipt(const std::string& invoice)
+{
+    bank_statement().push_back("receipt " + invoice);
+}
+
+asio::awaitable<void> bill_month(skein::job& job, subscription plan, skein::queue billing)
+{
+    const std::string invoice = plan.customer + " " + std::to_string(plan.month);
+    const bool is_paid = co_await job.step("charge", [&] { return charge(invoice); });
+    if (!is_paid) {
+        co_return;
+    }
+    if (plan.version >= 2) { // a month that began before the deploy has no receipt
+        co_await job.step("receipt", [&] { return send_receipt(invoice); });
+    }
+    co_await job.step("next month", [&](skein::transaction& tx) {
+        const subscription next{plan.customer, plan.month + 1, newest_version};
+        billing.enqueue(tx, next, {.due = 24h * 30});
+    });
+}
+
+TEST(Subscription, GetsANewStepFromItsNextMonthOn)
 {
     const auto clock = std::make_shared<skein::testing::manual_clock>();
     const skein::database db{":memory:", {.clock = clock}};
-    skein::sync_wait(db.queue("bills").enqueue("{}"));
-    bank account;
-    const auto bill = [&](skein::job& job) { return bill_patiently(job, account); };
-    while (skein::sync_wait(skein::testing::drain(db.queue("bills"), bill)).suspended == 1) {
-        clock->advance(24h);
+    const skein::queue billing = db.queue("billing");
+    const subscription before_deploy{"ann", 36, 1};
+    skein::sync_wait(billing.enqueue(before_deploy));
+    const auto bill = [&](skein::job& job, const subscription& plan) {
+        return bill_month(job, plan, billing);
+    };
+    bank_statement().clear();
+    for (int month = 0; month != 6; ++month) {
+        skein::sync_wait(skein::testing::drain(billing, bill));
+        clock->advance(24h * 30);
     }
-    EXPECT_EQ(account.bills, 5);
-    EXPECT_TRUE(account.is_closed);
+    const std::vector<std::string> expected{"charge ann 36", "charge ann 36", "charge ann 37",
+                                            "receipt ann 37", "charge ann 38"};
+    EXPECT_EQ(bank_statement(), expected);
 }
 
 TEST(SlowWorker, LosesItsJob)

@@ -274,14 +274,44 @@ TEST_F(CommandWorkflows, ChangeDiscardsStepsOnlyIfAskedTo)
               "{\"changed\":2,\"discarded_steps\":2}\n");
 }
 
+TEST_F(CommandWorkflows, ChangeStartsOverFromANamedStep)
+{
+    add_order();
+    drain_orders(await_approval);
+    EXPECT_THAT(run("skein change 1 --start-over-from ship --yes").text,
+                HasSubstr("job 1 has not stored a step 'ship'"));
+    EXPECT_EQ(run("skein change --queue orders --all --start-over-from charge --yes").code, 2);
+    EXPECT_THAT(run("skein change 1 --start-over-from 'cool off'").text,
+                ContainsRegex("discards 1 step .*--yes"));
+    EXPECT_EQ(output_of("skein change 1 --start-over-from 'cool off' --yes"),
+              "1 changed, 1 step discarded\n");
+    EXPECT_THAT(output_of("skein show 1"), AllOf(HasSubstr("charge"), Not(HasSubstr("cool off"))));
+}
+
+TEST_F(CommandWorkflows, ChangeRedrivesADeadLetterThatStartsOver)
+{
+    add_order();
+    drain_orders([](skein::job& job) -> asio::awaitable<void> {
+        co_await job.step("charge", [] {});
+        co_await job.step("ship", [] {});
+        throw skein::permanent_failure("lost on the way");
+    });
+    EXPECT_THAT(run("skein change 1 --start-over-from ship").text,
+                ContainsRegex("redrives 1 dead letter.*--yes"));
+    EXPECT_EQ(output_of("skein change 1 --start-over-from ship --yes"),
+              "1 changed, 1 step discarded\n");
+    EXPECT_THAT(output_of("skein show 1"),
+                AllOf(HasSubstr("pending"), HasSubstr("charge"), Not(HasSubstr("ship"))));
+}
+
 TEST_F(CommandWorkflows, ShowPrintsTheErrorOfAStoredFailure)
 {
     add_order();
     drain_orders([](skein::job& job) -> asio::awaitable<void> {
         std::string next_step = "deliver";
         try {
-            co_await job.step("ship", [] { throw std::runtime_error("no truck"); });
-        } catch (const std::runtime_error&) {
+            co_await job.step("ship", [] { throw skein::permanent_failure("no truck"); });
+        } catch (const skein::step_failure&) {
             next_step = "apologize";
         }
         co_await job.sleep(next_step, 24h);

@@ -30,7 +30,7 @@ class Trace(unittest.TestCase):
         self.assertEqual(list(self.outline()), [
             "POST /orders",
             "  send orders",
-            "    process orders: the service is down",
+            "    process orders",
             "      step charge",
             "      step label: the service is down",
             "    process orders",
@@ -43,7 +43,7 @@ class Trace(unittest.TestCase):
         [send] = [span for span in self.spans if span["span kind"] == "Producer"]
         calls = [span for span in self.spans if span["span kind"] == "Consumer"]
         self.assertEqual([span["messaging.skein.attempt"] for span in calls], ["1", "2", "1"])
-        self.assertEqual(["error.type" in span for span in calls], [True, False, False])
+        self.assertEqual([span["name"] for span in self.spans if "error.type" in span], ["step label"])
         self.assertEqual({span["link"] for span in calls}, {send["span_id"]})
         for span in [send, *calls]:
             operation = "send" if span is send else "process"

@@ -87,12 +87,9 @@ asio::awaitable<void> use(skein::database database, std::string owned)
 #elif defined(STEP_OF_VIEW)
     skein::job held;
     co_await held.step("charge", [&] { return std::string_view(owned); });
-#elif defined(FAILURE_WITH_DATA)
-    struct declined : std::exception {
-        int reason = 0;
-    };
+#elif defined(STEP_WITH_EXCEPTION_TYPE)
     skein::job held;
-    co_await held.step<declined>("charge", [] {});
+    co_await held.step<std::exception>("charge", [] {});
 #elif defined(AWAITABLE_TRANSACTION_STEP)
     skein::job held;
     co_await held.step("book", [&](skein::transaction&) { return database.close(); });

@@ -45,6 +45,8 @@ public:
     {
         if (host_.state() == condition::killed) {
             end(ending::is_killed);
+        } else if (steps && steps->has_failed_attempt()) {
+            end(ending::fails);
         } else if (steps && steps->is_suspended()) {
             steps->report_suspension();
             end(ending::waits);

@@ -1,5 +1,7 @@
 #include "simulation/plain_run.hpp"
 
+#include <skein/retry.hpp>
+
 #include <algorithm>
 #include <exception>
 #include <vector>
@@ -16,12 +18,13 @@ std::string describe_effect(const scripted_step& step, const std::string& input)
 /// The coroutine of a process that never dies.
 class plain_run final : public interpreter {
 public:
-    explicit plain_run(script& steps)
+    explicit plain_run(durable_run& durable) : runs_(durable.effects)
     {
         asio::io_context context;
-        asio::co_spawn(context, run(&steps), [this](const std::exception_ptr& failure, bool) {
-            result = failure ? std::nullopt : std::optional(state());
-        });
+        asio::co_spawn(context, run(&durable.steps),
+                       [this](const std::exception_ptr& failure, bool) {
+                           result = failure ? std::nullopt : std::optional(state());
+                       });
         context.run();
     }
 
@@ -31,16 +34,33 @@ public:
 private:
     struct no_answer_yet {};
 
+    /// A step is a loop of attempts, which get the answers that the durable run has got. A run that
+    /// has ended the step but was not stored is left out; see `is_allowed_repetition`.
     asio::awaitable<std::string> perform(scripted_step* step) override
     {
         effects.push_back(describe_effect(*step, state()));
-        if (!step->answer) {
-            throw no_answer_yet();
+        for (const step_effect& attempt : runs_) {
+            if (attempt.step != step || attempt.is_superseded) {
+                continue;
+            }
+            const bool is_stored = attempt.answer == step->answer;
+            try {
+                const std::string value = attempt.answer.value_or_throw();
+                if (is_stored) {
+                    co_return value;
+                }
+            } catch (const std::exception& failure) {
+                const bool is_final = attempt.is_in_last_attempt ||
+                                      dynamic_cast<const permanent_failure*>(&failure) != nullptr;
+                if (is_final && is_stored) {
+                    throw step_failure(step->name, failure.what());
+                }
+            }
         }
-        co_return step->answer->value_or_throw();
+        throw no_answer_yet();
     }
 
-    [[nodiscard]] bool is_last_attempt() const override { return true; }
+    const std::deque<step_effect>& runs_;
 };
 
 /// Whether a step may have had this effect beside the one that counts. A failure that has ended
@@ -60,7 +80,7 @@ bool is_allowed_repetition(const step_effect& effect, const item_record& job)
 
 std::optional<std::string> compare_with_plain_run(durable_run& durable)
 {
-    const plain_run plain(durable.steps);
+    const plain_run plain(durable);
     auto next = plain.effects.begin();
     for (const step_effect& effect : durable.effects) {
         if (effect.is_superseded) {

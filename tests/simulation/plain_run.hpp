@@ -16,8 +16,9 @@ struct step_effect {
     step_answer answer;
     std::size_t claim_index = 0;
     std::size_t call_began_at = 0; ///< a position in the history
-    bool is_cut_off = false;       ///< by the cancellation of its handler
-    bool is_superseded = false;    ///< it rests on the failure of a child that was then redriven
+    bool is_in_last_attempt = false;
+    bool is_cut_off = false;    ///< by the cancellation of its handler
+    bool is_superseded = false; ///< it rests on the failure of a child that was then redriven
 };
 
 /// A script, and what all calls of its handler have done together.

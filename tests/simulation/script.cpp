@@ -1,12 +1,15 @@
 #include "simulation/script.hpp"
 
+#include <skein/retry.hpp>
+
 #include <functional>
+#include <stdexcept>
 
 namespace skein::simulation {
 
 namespace {
 
-struct undeclared_failure : std::runtime_error {
+struct service_down : std::runtime_error {
     using std::runtime_error::runtime_error;
 };
 
@@ -15,12 +18,10 @@ struct undeclared_failure : std::runtime_error {
 std::string step_answer::value_or_throw() const
 {
     switch (failure) {
-    case failure_type::standard:
-        throw std::out_of_range(text);
-    case failure_type::declared:
-        throw declared_failure(text);
-    case failure_type::undeclared:
-        throw undeclared_failure(text);
+    case failure_type::passing:
+        throw service_down(text);
+    case failure_type::permanent:
+        throw permanent_failure(text);
     case failure_type::none:
         break;
     }
@@ -46,20 +47,18 @@ asio::awaitable<bool> interpreter::run(script* steps)
 
 asio::awaitable<std::string> interpreter::try_step(scripted_step* step)
 {
-    const auto give_up = [&](const char* clause, const std::exception& failure) {
-        if (step->compensation.empty() || (step->uses_all_attempts && !is_last_attempt())) {
-            throw;
-        }
-        return in_vain + clause + failure.what();
-    };
     try {
         co_return co_await perform(step);
-    } catch (const declared_failure& failure) {
-        co_return give_up(", declared: ", failure);
-    } catch (const std::out_of_range& failure) {
-        co_return give_up(", out of range: ", failure);
+    } catch (const step_failure& failure) {
+        if (step->compensation.empty()) {
+            throw;
+        }
+        co_return in_vain + ", " + failure.step() + ": " + failure.message();
     } catch (const std::exception& failure) {
-        co_return give_up(", other: ", failure);
+        if (step->compensation.empty() || !step->catches_any_exception) {
+            throw;
+        }
+        co_return in_vain + ", other: " + failure.what();
     }
 }
 

@@ -5,7 +5,6 @@
 
 #include <cstddef>
 #include <optional>
-#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -13,12 +12,7 @@
 
 namespace skein::simulation {
 
-/// The type that the steps of a script name in `job::step<…>`.
-struct declared_failure : std::runtime_error {
-    using std::runtime_error::runtime_error;
-};
-
-enum class failure_type { none, standard, declared, undeclared };
+enum class failure_type { none, passing, permanent };
 
 /// What the outside world has answered to a step or a wait.
 struct step_answer {
@@ -55,7 +49,7 @@ struct scripted_step {
 
     /// Runs after a failure, or after a wait in vain. If it is empty, a failure is not caught.
     std::vector<scripted_step> compensation;
-    bool uses_all_attempts = false; ///< before it compensates
+    bool catches_any_exception = false; ///< otherwise only `step_failure`
     bool returns_after_compensation = false;
 
     std::string label = {};                 ///< unique in the run; it marks values and effects
@@ -92,7 +86,6 @@ public:
 
 private:
     [[nodiscard]] virtual asio::awaitable<std::string> perform(scripted_step* step) = 0;
-    [[nodiscard]] virtual bool is_last_attempt() const = 0;
     /// The code of a handler between its steps. The script does not catch what it throws.
     [[nodiscard]] virtual asio::awaitable<void> before_step() { co_return; }
 

@@ -6,7 +6,6 @@
 #include "support/test_storage.hpp"
 
 #include <algorithm>
-#include <array>
 #include <memory>
 #include <stdexcept>
 #include <utility>
@@ -57,18 +56,10 @@ void workflow_call::report_suspension()
 
 asio::awaitable<void> workflow_call::before_step()
 {
-    // A handler that ends just after the stand-in for a failure counts as having left its path.
-    const bool is_path_checked =
-        !current_.is_new && current_.answer.failure >= failure_type::declared;
-    if (own_work_ && !is_path_checked && parts_.surroundings.one_in(4)) {
+    if (own_work_ && parts_.surroundings.one_in(4)) {
         const auto work = std::exchange(own_work_, nullptr);
         co_await work();
     }
-}
-
-bool workflow_call::is_last_attempt() const
-{
-    return held_.attempt() == held_.max_attempts();
 }
 
 asio::awaitable<std::string> workflow_call::perform(scripted_step* step)
@@ -87,8 +78,11 @@ asio::awaitable<std::string> workflow_call::perform(scripted_step* step)
     } catch (const suspension&) {
         on_suspension(*step);
         throw;
-    } catch (const std::exception& failure) {
+    } catch (const step_failure& failure) {
         on_thrown(*step, failure);
+        throw;
+    } catch (const std::exception& failure) {
+        check_error(*step, failure);
         throw;
     }
 }
@@ -119,15 +113,15 @@ step_answer workflow_call::choose_answer(const scripted_step& step)
             ? parts_.plan.has_failures && !parts_.plan.is_winding_down && chance.one_in(8)
             : !chance.one_in(3);
     return {step.label + (fails ? " fails" : " succeeds") + " in call " + std::to_string(began_at_),
-            fails ? chance.one_of({standard, declared, undeclared}) : none};
+            fails ? chance.one_of({passing, passing, permanent}) : none};
 }
 
 /// The slow function swallows its cancellation, and answers all the same.
 asio::awaitable<std::string> workflow_call::run_function(scripted_step* step)
 {
     const auto begin = [&]() -> step_effect& {
-        current_.is_new = true;
-        return add_effect(*step, choose_answer(*step));
+        on_function_called(choose_answer(*step));
+        return add_effect(*step, current_.answer);
     };
     const auto finish = [&](const step_effect& effect) {
         std::string value = effect.answer.value_or_throw();
@@ -148,8 +142,7 @@ asio::awaitable<std::string> workflow_call::run_function(scripted_step* step)
         }
         co_return finish(effect);
     };
-    auto work = step->length ? held_.step<declared_failure>(step->name, slowly)
-                             : held_.step<declared_failure>(step->name, at_once);
+    auto work = step->length ? held_.step(step->name, slowly) : held_.step(step->name, at_once);
     co_return co_await std::move(work);
 }
 
@@ -166,8 +159,7 @@ asio::awaitable<std::string> workflow_call::run_transaction(scripted_step* step)
     const auto write = [&](transaction& tx) {
         effect_id = db.queue(plain_queue).enqueue(tx, plain_job{{}, step->label}).id;
         has_sent = step->signal != nullptr && db.signal(tx, step->signal->name, signal_value, ttl);
-        current_.is_new = true;
-        current_.answer = answer;
+        on_function_called(answer);
         return answer.value_or_throw();
     };
     if (!step->is_stored && answer.failure == failure_type::none) {
@@ -176,7 +168,7 @@ asio::awaitable<std::string> workflow_call::run_transaction(scripted_step* step)
             step->signal->may_be_sent = true;
         }
     }
-    const std::string value = co_await held_.step<declared_failure>(step->name, write);
+    const std::string value = co_await held_.step(step->name, write);
     if (effect_id != 0) {
         parts_.book.flows.expect(record_, "has lost the effect of " + step->label,
                                  [&effect = parts_.book.job(effect_id)] { return effect.id != 0; });
@@ -268,6 +260,14 @@ asio::awaitable<std::string> workflow_call::wait_for_children(scripted_step* ste
 
 // What the ledger is told.
 
+/// May run on another thread, so it does not use the ledger.
+void workflow_call::on_function_called(const step_answer& answer)
+{
+    current_.is_new = true;
+    current_.answer = answer;
+    current_.is_in_last_attempt = held_.attempt() == held_.max_attempts();
+}
+
 step_effect& workflow_call::add_effect(const scripted_step& step, const step_answer& answer)
 {
     on_gone_on();
@@ -275,7 +275,8 @@ step_effect& workflow_call::add_effect(const scripted_step& step, const step_ans
         parts_.surroundings.note(call_.item, "in '" + step.name + "', " + answer.text);
     }
     parts_.book.flows.compare_soon(run_);
-    return run_.effects.emplace_back(step_effect{&step, state(), answer, claim_index_, began_at_});
+    return run_.effects.emplace_back(
+        step_effect{&step, state(), answer, claim_index_, began_at_, current_.is_in_last_attempt});
 }
 
 void workflow_call::on_returned(scripted_step& step, const std::string& value)
@@ -292,17 +293,17 @@ void workflow_call::on_returned(scripted_step& step, const std::string& value)
     on_stored(step, current_.is_new);
 }
 
-/// A failure is known by its message, since a later call may get another type.
-void workflow_call::on_thrown(scripted_step& step, const std::exception& failure)
+/// A failure is known by its message.
+void workflow_call::on_thrown(scripted_step& step, const step_failure& failure)
 {
-    if (current_.answer.text == failure.what()) {
-        add_effect(step, current_.answer); // of a transaction
+    if (step.takes_transaction && current_.answer.text == failure.message()) {
+        add_effect(step, current_.answer);
     }
     const auto origin = std::ranges::find_if(run_.effects, [&](const step_effect& effect) {
-        return effect.step == &step && effect.answer.text == failure.what();
+        return effect.step == &step && effect.answer.text == failure.message();
     });
     if (origin == run_.effects.end()) {
-        check_error(step, failure);
+        parts_.surroundings.fail(call_.item + " gets a foreign " + failure.what(), {call_.item});
         return;
     }
     on_gone_on();
@@ -311,9 +312,9 @@ void workflow_call::on_thrown(scripted_step& step, const std::exception& failure
         failed_ = current_;
     }
     if (!current_.is_new) {
-        static constexpr std::array types{"", "a standard", "a declared", "an undeclared"};
-        const std::string type = types.at(static_cast<std::size_t>(origin->answer.failure));
-        parts_.surroundings.reach(type + " failure is caught again");
+        parts_.surroundings.reach(origin->answer.failure == failure_type::permanent
+                                      ? "a permanent failure is caught again"
+                                      : "the failure of a last attempt is caught again");
     }
 }
 
@@ -323,6 +324,14 @@ void workflow_call::on_suspension(scripted_step& step)
     is_suspended_ = record_.claims[claim_index_].is_suspended = true;
     record_.claims[claim_index_].may_have_dropped_step =
         (host_.state() == condition::closing && parts_.plan.is_locked) || history.is_disk_full();
+    if (current_.answer.failure == failure_type::passing && !current_.is_in_last_attempt) {
+        has_failed_attempt_ = true;
+        if (step.takes_transaction) {
+            add_effect(step, current_.answer);
+        }
+        history.reach("a step is tried again");
+        return;
+    }
     const bool is_certain = !may_be_given_back(step);
     history.note(call_.item, (is_certain ? "waits in " : "may be given back in ") + step.label +
                                  ", " + to_string(step.kind) + " '" + step.name +
@@ -388,14 +397,12 @@ bool workflow_call::holds_job() const
     return record_.is_held && claim_index_ + 1 == record_.claims.size();
 }
 
-/// After a failure of the user's own type, the job is called again to check its path. A connection
-/// that was cut may fail long afterwards, when it is next used.
+/// A connection that was cut may fail long afterwards, when it is next used.
 bool workflow_call::may_be_given_back(const scripted_step& step) const
 {
     const bool is_server = support::tested_engine() == engine_kind::postgres;
     return call_.runner->stopper.stop_requested() ||
            (step.kind == step_kind::children && step.children.empty()) ||
-           (failed_ && failed_->answer.failure != failure_type::standard) ||
            parts_.surroundings.is_disk_full() || parts_.plan.is_locked ||
            parts_.surroundings.now() != current_.began_at ||
            host_.was_impaired_since(is_server ? instant::zero() : current_.began_at);

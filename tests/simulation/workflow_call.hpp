@@ -23,6 +23,8 @@ public:
     [[nodiscard]] asio::awaitable<void> run_script(std::function<asio::awaitable<void>()> own_work);
 
     [[nodiscard]] bool is_suspended() const { return is_suspended_; }
+    /// Whether the suspension is that of a step which will be tried again.
+    [[nodiscard]] bool has_failed_attempt() const { return has_failed_attempt_; }
     /// Whether a step has thrown an error that must not cost the job an attempt.
     [[nodiscard]] bool is_obstructed() const { return is_obstructed_; }
     /// Checks that a handler which has caught its suspension can run no further step.
@@ -32,7 +34,6 @@ public:
 
 private:
     [[nodiscard]] asio::awaitable<std::string> perform(scripted_step* step) override;
-    [[nodiscard]] bool is_last_attempt() const override;
     [[nodiscard]] asio::awaitable<void> before_step() override;
 
     // These return the value of the step as a text.
@@ -45,9 +46,10 @@ private:
     [[nodiscard]] asio::awaitable<std::string> wait_for_children(scripted_step* step);
 
     [[nodiscard]] step_answer choose_answer(const scripted_step& step);
+    void on_function_called(const step_answer& answer);
     step_effect& add_effect(const scripted_step& step, const step_answer& answer);
     void on_returned(scripted_step& step, const std::string& value);
-    void on_thrown(scripted_step& step, const std::exception& failure);
+    void on_thrown(scripted_step& step, const step_failure& failure);
     void on_suspension(scripted_step& step);
     void on_gone_on();
     void on_stored(scripted_step& step, bool is_new);
@@ -62,7 +64,8 @@ private:
         instant began_at{};
         std::size_t position = 0; ///< in the history
         bool is_new = false;      ///< no earlier call can have stored it
-        step_answer answer = {};  ///< once it has failed
+        step_answer answer = {};  ///< of its function, once that has run or has failed for good
+        bool is_in_last_attempt = false; ///< when its function ran
     };
 
     const stage parts_;
@@ -79,6 +82,7 @@ private:
     job_list children_;
     std::optional<wait_record> wait_;
     bool is_suspended_ = false;
+    bool has_failed_attempt_ = false;
     bool has_error_ = false;
     bool is_obstructed_ = false;
 };

@@ -122,7 +122,7 @@ private:
             steps.push_back(choose_step(kind, chance_.one_of({"a", "undo"}), depth));
         }
         step.compensation = std::move(steps);
-        step.uses_all_attempts = chance_.one_in(3);
+        step.catches_any_exception = chance_.one_in(3);
         step.returns_after_compensation = chance_.one_in(3);
     }
 

@@ -331,6 +331,27 @@ TEST_F(BlockingThreads, RunStepsOnTheirThreadAndCanBeSuspended)
     EXPECT_EQ(charges, 1);
 }
 
+TEST_F(BlockingThreads, TryAStepAgainAndCompensateAfterTheLastAttempt)
+{
+    sync_wait(queue_.enqueue("1", {.max_attempts = 2}));
+    std::string effects;
+    const auto function = [&](job& held) {
+        try {
+            sync_wait(held.step("ship", [&] {
+                effects += "ship ";
+                throw std::runtime_error("HTTP 503");
+            }));
+        } catch (const step_failure& failure) {
+            sync_wait(held.step("refund", [&] { effects += "refund after " + failure.message(); }));
+        }
+    };
+    const auto report = sync_wait(
+        skein::testing::drain(queue_, blocking(pool_, function), {.backoff = {.initial = 0s}}));
+    EXPECT_EQ(report, (skein::testing::drain_counts{.finished = 1, .retried = 1}));
+    EXPECT_EQ(report.failures.at(0).error, "HTTP 503");
+    EXPECT_EQ(effects, "ship ship refund after HTTP 503");
+}
+
 TEST_F(BlockingThreads, TakeTheirPermitsOnlyOnceTheyHaveAThread)
 {
     constexpr int jobs = 4;

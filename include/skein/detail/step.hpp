@@ -8,38 +8,23 @@
 #include <skein/transaction.hpp>
 
 #include <concepts>
-#include <cstddef>
 #include <exception>
 #include <functional>
 #include <memory>
 #include <optional>
-#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <type_traits>
 #include <utility>
-#include <vector>
 
 // Converts between the typed functions of `job::step` and the texts that the library stores.
 namespace skein::detail {
-
-/// Converts between one of the user's exception types and the text that is stored.
-struct failure_codec {
-    /// Returns nothing for an exception of another type.
-    std::optional<std::string> (*encode)(const std::exception_ptr& failure);
-    /// `details` is what `encode` has returned, or empty if the type was not declared then.
-    std::exception_ptr (*decode)(const std::string& message, const std::string& details);
-    /// Makes a result of `decode` report this message, unless its type is final.
-    std::exception_ptr (*restore_message)(const std::exception_ptr& failure,
-                                          const std::string& message);
-};
 
 /// The function of a step, which returns the text to store. Exactly one function is set.
 struct step_function {
     std::function<std::string()> plain = {};
     std::function<asio::awaitable<std::string>()> coroutine = {};
     std::function<std::string(transaction&)> in_transaction = {};
-    std::vector<failure_codec> failure_codecs = {};
 };
 
 /// Takes the stored text of a step or a signal. Throws if the text does not fit its type.
@@ -130,98 +115,12 @@ asio::awaitable<std::string> encode_awaited(asio::awaitable<Value> work)
     co_return text;
 }
 
-template <class Failure>
-[[nodiscard]] std::optional<std::string> encode_failure(const std::exception_ptr& failure)
-{
-    try {
-        std::rethrow_exception(failure);
-    } catch ([[maybe_unused]] const Failure& thrown) {
-        if constexpr (replayable<Failure>) {
-            return encode_payload(thrown);
-        } else {
-            return std::string();
-        }
-    } catch (...) {
-        return std::nullopt;
-    }
-}
-
-/// The size of an exception of this kind that holds nothing but its message.
-template <class Failure>
-consteval std::size_t size_without_data()
-{
-    if (std::derived_from<Failure, std::runtime_error> ||
-        std::derived_from<Failure, std::logic_error>) {
-        return sizeof(std::runtime_error);
-    }
-    return sizeof(std::exception) +
-           (std::constructible_from<Failure, const std::string&> ? sizeof(std::string) : 0);
-}
-
-template <class Failure>
-[[nodiscard]] std::exception_ptr decode_failure([[maybe_unused]] const std::string& message,
-                                                [[maybe_unused]] const std::string& details)
-{
-    static_assert(std::derived_from<Failure, std::exception>,
-                  "the template arguments of job.step are exception types, which derive from "
-                  "std::exception; the type of the step's value is that of its function");
-    static_assert(replayable<Failure> || sizeof(Failure) <= size_without_data<Failure>(),
-                  "this exception type has data, which a stored failure would lose: give it a JSON "
-                  "form (see <skein/json.hpp>) or a payload_codec");
-    if constexpr (replayable<Failure> && std::default_initializable<Failure>) {
-        return std::make_exception_ptr(details.empty() ? Failure()
-                                                       : decode_payload<Failure>(details));
-    } else if constexpr (replayable<Failure>) {
-        return std::make_exception_ptr(decode_payload<Failure>(details));
-    } else if constexpr (std::constructible_from<Failure, const std::string&>) {
-        return std::make_exception_ptr(Failure(message));
-    } else {
-        static_assert(std::default_initializable<Failure>,
-                      "skein throws a stored failure again, so its type needs a constructor from "
-                      "its message, a default constructor, or a payload_codec");
-        return std::make_exception_ptr(Failure());
-    }
-}
-
-/// Overrides `what` for an exception whose constructor takes no message, or changes the message.
-template <class Base>
-class with_message final : public Base {
-public:
-    with_message(const Base& base, const std::string& message)
-        : Base(base), message_(std::make_shared<std::string>(message))
-    {
-    }
-
-    [[nodiscard]] const char* what() const noexcept override { return message_->c_str(); }
-
-private:
-    std::shared_ptr<const std::string> message_; // shared, so that copies do not throw
-};
-
-template <class Failure>
-[[nodiscard]] std::exception_ptr restore_message(const std::exception_ptr& failure,
-                                                 [[maybe_unused]] const std::string& message)
-{
-    if constexpr (std::is_final_v<Failure>) {
-        return failure;
-    } else {
-        try {
-            std::rethrow_exception(failure);
-        } catch (const Failure& thrown) {
-            return std::make_exception_ptr(with_message<Failure>(thrown, message));
-        }
-    }
-}
-
 /// Wraps the user's function. The result keeps `function` alive, because a coroutine lambda refers
 /// to its own captures.
-template <class... Failures, class Function>
+template <class Function>
 [[nodiscard]] step_function make_step_function(Function function)
 {
     step_function made;
-    (made.failure_codecs.push_back(
-         {&encode_failure<Failures>, &decode_failure<Failures>, &restore_message<Failures>}),
-     ...);
     if constexpr (!std::invocable<Function&>) {
         made.in_transaction = [function](transaction& tx) mutable {
             return call_step(function, tx);

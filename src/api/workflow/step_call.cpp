@@ -3,7 +3,6 @@
 #include "api/arguments/deadlines.hpp"
 #include "api/arguments/jobs.hpp"
 #include "backend/events.hpp"
-#include "core/error.hpp"
 #include "core/hash.hpp"
 #include "runtime/decision.hpp"
 #include "runtime/errors.hpp"
@@ -18,10 +17,6 @@
 namespace skein::api {
 
 namespace {
-
-/// Limits how often a job is called again to test a stand-in exception; see `go_on_from_failure`.
-/// Each rehearsal replays all steps, so a loop over many failing items would take quadratic time.
-constexpr std::size_t max_rehearsals = 10;
 
 /// The write of a step whose work is done. Its time does not count toward the time limit.
 class step_write final : public runtime::decision {
@@ -95,25 +90,26 @@ backend::job_action failed_attempt(const backend::job_lease& lease, const std::s
     return arguments::job_actions::retry(backoff().delay(lease.attempt, 1), reason);
 }
 
-void warn_occasionally(runtime::engine& database, const std::string& text)
+/// Ends the claim with `action`, and throws `suspension`.
+[[noreturn]] void unwind(backend::job_lease& lease, backend::job_action action)
 {
-    database.post(
-        [&database, line = runtime::in_one_line(text)] { database.warn_occasionally(line); });
+    lease.steps->require_running();
+    lease.handler.is_suspended = true;
+    lease.steps->end_claim(std::move(action), std::make_exception_ptr(suspension()));
 }
 
-/// Ends the claim without using an attempt. A worker's handler gets `suspension`, so that it does
-/// not mistake `reason` for a failure of its step. A user's own claim loop gets `reason`, since a
-/// loop without waits does not expect `suspension`.
+/// Ends the claim without using an attempt. A worker's handler gets `suspension`. A user's own
+/// claim loop gets `reason`, as from its other calls of the database.
 [[noreturn]] void give_job_back(backend::job_lease& lease, duration pause,
                                 std::exception_ptr reason)
 {
     namespace actions = arguments::job_actions;
+    backend::job_action action =
+        pause > duration::zero() ? actions::snooze(pause) : actions::release();
     if (lease.handler.has_worker) {
-        lease.handler.is_suspended = true;
-        reason = std::make_exception_ptr(suspension());
+        unwind(lease, std::move(action));
     }
-    lease.steps->end_claim(pause > duration::zero() ? actions::snooze(pause) : actions::release(),
-                           std::move(reason));
+    lease.steps->end_claim(std::move(action), std::move(reason));
 }
 
 } // namespace
@@ -151,7 +147,7 @@ asio::awaitable<void> step_call::run(leased_job lease, step_kind kind, std::stri
             co_await current.load();
         }
         if (lease->steps->last_failure) {
-            co_await current.go_on_from_failure();
+            co_await current.store_caught_failure();
         }
         lease->steps->require_running();
         current.begin();
@@ -202,79 +198,26 @@ bool step_call::is_stopping() const
     return lease->handler.has_worker && *lease->handler.is_worker_stopping;
 }
 
-// ---- Failures from which the handler goes on ----------------------------------------------------
+// ---- Steps that have failed for good ------------------------------------------------------------
 
-void step_call::throw_new_failure(core::finished_step step, const std::exception_ptr& failure,
-                                  failure_codecs codecs)
+void step_call::throw_step_failure(std::optional<core::finished_step> unstored)
 {
-    stored_failure description = describe_failure(failure, codecs);
-    description.attempt = lease->attempt;
-    step.value = description.text();
-    step.error = core::storable_error_text(description.message, core::max_attempt_error_bytes);
-    lease->steps->last_failure = {.attempt = description.attempt, .unstored = std::move(step)};
-    has_failed_ = true;
-    std::rethrow_exception(failure);
-}
-
-/// If the exception is only a stand-in, the handler must go on to the same step as it did with the
-/// original. After a successful rehearsal, that check ends, so that a new version of the handler
-/// may take another path.
-void step_call::throw_stored_failure(failure_codecs codecs)
-{
-    const stored_failure description = stored_failure::parse(stored()->value.value_or(""));
-    const rebuilt_failure failure = rebuild_failure(description, codecs);
-    const bool is_trusted =
-        failure.type == description.type || (description.is_rehearsed && !is_latest());
-    backend::step_log::thrown_failure thrown{.attempt = description.attempt};
-    if (!is_trusted) {
-        thrown.next_step = description.next_step;
-        thrown.if_diverged = failed_attempt(
-            *lease, "the handler has caught " + description.type + " from the step '" + key().name +
-                        "' and gone on to '" + description.next_step +
-                        "', but it takes another path when it is resumed, because the step does "
-                        "not declare that type; declare it, as in job.step<my_error>(...)");
-    }
+    const step_failure failure(key().name, stored()->error.value_or(""));
     pass();
-    lease->steps->last_failure = std::move(thrown);
+    lease->steps->last_failure = {failure.what(), std::move(unstored)};
     has_failed_ = true;
-    std::rethrow_exception(failure.exception);
+    throw step_failure(failure);
 }
 
-/// If later claims get only a stand-in for the failure, a worker *rehearses* that: it calls the
-/// handler again before the next step. A handler that needs the original then fails in its author's
-/// first test, and not after a crash in the middle of its compensation. Two clauses that lead to
-/// the same step look alike even then, so a lost type is also logged.
-asio::awaitable<void> step_call::go_on_from_failure()
+/// A failure is stored only now that the handler goes on from it. If it had escaped, a redrive
+/// would run its step again.
+asio::awaitable<void> step_call::store_caught_failure()
 {
-    backend::step_log& log = *lease->steps;
-    auto thrown = std::exchange(log.last_failure, std::nullopt).value();
-    const std::string own_name =
-        core::storable_error_text(key().name, core::max_attempt_error_bytes);
-    if (thrown.if_diverged && thrown.next_step != own_name) {
-        throw error(errc::invalid_argument, thrown.if_diverged->error);
-    }
-    if (!thrown.unstored) {
-        co_return;
-    }
-    stored_failure description = stored_failure::parse(thrown.unstored->value);
-    description.next_step = own_name;
-    description.is_rehearsed =
-        !description.is_exact && lease->handler.has_worker && log.failure_count() < max_rehearsals;
-    thrown.unstored->value = description.text();
-    auto commit = write(*thrown.unstored);
-    const bool is_saved = co_await std::move(commit);
-    require_fence(is_saved);
-    log.add_failure(*thrown.unstored);
-    if (!description.is_exact && description.declared_type.empty()) {
-        warn_occasionally(lease->engine(),
-                          "a handler of '" + lease->queue->name() + "' has caught " +
-                              description.type +
-                              " from a step that does not declare it, so later calls get a "
-                              "standard exception instead; name the type that the handler catches, "
-                              "as in job.step<std::exception>(...)");
-    }
-    if (description.is_rehearsed) {
-        give_job_back(*lease, duration::zero(), std::make_exception_ptr(suspension()));
+    auto caught = std::exchange(lease->steps->last_failure, std::nullopt).value();
+    if (caught.unstored) {
+        auto commit = write(std::move(*caught.unstored));
+        const bool is_saved = co_await std::move(commit);
+        require_fence(is_saved);
     }
 }
 
@@ -290,9 +233,12 @@ void step_call::suspend(std::optional<std::int64_t> time_left) const
     } else if (key().kind != step_kind::jobs) {
         action.delay = arguments::longest_run;
     }
-    lease->steps->require_running();
-    lease->handler.is_suspended = true;
-    lease->steps->end_claim(std::move(action), std::make_exception_ptr(suspension()));
+    unwind(*lease, std::move(action));
+}
+
+void step_call::fail_attempt(const std::exception_ptr& failure) const
+{
+    unwind(*lease, failed_attempt(*lease, runtime::text_of(failure)));
 }
 
 /// Giving the job back already waits for the database, so the first tries need no pause.
@@ -307,9 +253,10 @@ duration step_call::pause_after(const std::exception_ptr& obstacle) const
     const std::int64_t count =
         database.count_failure_of(step) - (runtime::is_queue_full(obstacle) ? 0 : 3);
     if (count > silent_pauses) {
-        warn_occasionally(database,
-                          "jobs of '" + lease->queue->name() +
-                              "' keep being given back by a step: " + runtime::text_of(obstacle));
+        const std::string warning = runtime::in_one_line(
+            "jobs of '" + lease->queue->name() +
+            "' keep being given back by a step: " + runtime::text_of(obstacle));
+        database.post([&database, warning] { database.warn_occasionally(warning); });
     }
     const auto jitter = static_cast<double>(core::stable_hash(step + std::to_string(count)) % 500);
     return count > 0 ? pauses.delay(count, 1 - jitter / 500) : duration::zero();

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "api/workflow/failures.hpp"
 #include "backend/queue.hpp"
 #include "backend/step_log.hpp"
 #include "backend/uncounted_wait.hpp"
@@ -15,9 +14,9 @@
 
 // What all steps and waits of `job` have in common.
 //
-// A call ends in one of three ways. It returns what is stored. Or it throws the failure of a step's
-// own function, which is stored when the handler makes its next call. Or it ends the claim. So a
-// handler never goes on from an outcome that a later claim would not see again.
+// A call ends in one of three ways. It returns what is stored. Or it throws `step_failure`, which
+// is stored when the handler makes its next call. Or it ends the claim. So a handler never goes on
+// from an outcome that a later claim would not see again.
 
 namespace skein::api {
 
@@ -62,10 +61,11 @@ public:
     /// Ends the claim in this wait. `time_left` is in microseconds.
     [[noreturn]] void suspend(std::optional<std::int64_t> time_left) const;
 
-    /// These throw a failure of the step's function, after which the handler may go on.
-    [[noreturn]] void throw_new_failure(core::finished_step step, const std::exception_ptr& failure,
-                                        failure_codecs codecs);
-    [[noreturn]] void throw_stored_failure(failure_codecs codecs);
+    /// Ends the claim with a failed attempt, and throws `suspension`.
+    [[noreturn]] void fail_attempt(const std::exception_ptr& failure) const;
+    /// Throws the `step_failure` of the noted step, after which the handler may go on. `unstored`
+    /// is that step, unless the database has it.
+    [[noreturn]] void throw_step_failure(std::optional<core::finished_step> unstored = {});
 
     const leased_job lease;
     const std::shared_ptr<const backend::workflows> workflows;
@@ -74,11 +74,11 @@ private:
     step_call(const leased_job& holder, step_kind kind, std::string name);
 
     asio::awaitable<void> load();
-    asio::awaitable<void> go_on_from_failure();
+    asio::awaitable<void> store_caught_failure();
     [[noreturn]] void end_claim_after(const std::exception_ptr& failure) const;
     [[nodiscard]] duration pause_after(const std::exception_ptr& obstacle) const;
 
-    bool has_failed_ = false; ///< whether it throws a failure of the step's function
+    bool has_failed_ = false; ///< whether it throws `step_failure`
 };
 
 } // namespace skein::api

@@ -3,6 +3,7 @@
 #include "api/arguments/common.hpp"
 #include "api/arguments/jobs.hpp"
 #include "api/workflow/step_call.hpp"
+#include "core/error.hpp"
 #include "runtime/errors.hpp"
 #include "runtime/time.hpp"
 #include "text/capacity.hpp"
@@ -15,7 +16,6 @@
 
 #include <chrono>
 #include <functional>
-#include <new>
 #include <optional>
 #include <stdexcept>
 #include <string>
@@ -89,23 +89,36 @@ asio::awaitable<void> commit_step(step_call* call, new_step* running,
 
 // ---- Functions ----------------------------------------------------------------------------------
 
-/// Whether an exception is an outcome of the step that may be stored, rather than a problem of the
-/// process or the database. Unless the handler is being stopped, a cancellation is such an outcome:
+/// Whether an exception is a failure of the step itself, rather than a problem of the database or a
+/// request of the handler. Unless the handler is being stopped, a cancellation is such a failure:
 /// it comes from a time limit inside the step.
-bool is_answer(const step_call& call, const detail::step_function& function,
-               const std::exception_ptr& failure)
+bool is_own_failure(const step_call& call, const std::exception_ptr& failure)
 {
-    if (runtime::is_queue_full(failure)) {
-        return !function.in_transaction; // only a transaction can be repeated without effects
-    }
     if (is_cancellation(failure)) {
         return !call.is_stopping();
     }
     return !runtime::is_obstacle(failure) && !runtime::is_final_or_corrupt(failure) &&
-           !runtime::is_disk_failure(failure) && !runtime::is_caught_as<std::bad_alloc>(failure) &&
+           !runtime::is_disk_failure(failure) && !runtime::is_queue_full(failure) &&
            !runtime::is_caught_as<snooze>(failure) && !runtime::is_caught_as<suspension>(failure) &&
            !runtime::is_caught_as<unavailable>(failure) &&
            !runtime::is_caught_as<unstorable_value>(failure);
+}
+
+/// The step is tried again in the next attempt, or it has failed for good.
+[[noreturn]] void fail_step(step_call& call, new_step& running)
+{
+    const backend::job_lease& lease = *call.lease;
+    lease.steps->require_running(); // the function may have broken a rule, such as by a nested step
+    if (lease.attempt < lease.max_attempts &&
+        !runtime::is_caught_as<permanent_failure>(running.failure)) {
+        call.fail_attempt(running.failure);
+    }
+    running.step.value.clear();
+    running.step.error =
+        core::storable_error_text(runtime::text_of(running.failure), core::max_attempt_error_bytes);
+    running.finish();
+    call.note_failure(*running.step.error);
+    call.throw_step_failure(std::move(running.step));
 }
 
 asio::awaitable<void> run_in_transaction(step_call* call, new_step* running,
@@ -167,7 +180,11 @@ asio::awaitable<void> run_new_function(step_call* call, const detail::step_funct
         auto work = function->in_transaction ? run_in_transaction(call, &running, function)
                                              : run_plainly(call, &running, function);
         co_await std::move(work);
-        if (running.failure && !is_answer(*call, *function, running.failure)) {
+        if (running.failure && runtime::is_queue_full(running.failure) &&
+            !function->in_transaction) {
+            call->fail_attempt(running.failure); // giving it back would repeat its effects forever
+        }
+        if (running.failure && !is_own_failure(*call, running.failure)) {
             std::rethrow_exception(running.failure);
         }
     } catch (const unstorable_value& reason) {
@@ -175,8 +192,7 @@ asio::awaitable<void> run_new_function(step_call* call, const detail::step_funct
                                 "' has run, but its value cannot be stored: " + reason.what());
     }
     if (running.failure) {
-        running.finish();
-        call->throw_new_failure(running.step, running.failure, function->failure_codecs);
+        fail_step(*call, running);
     }
 }
 
@@ -186,7 +202,7 @@ asio::awaitable<void> run_function(step_call* call, const detail::step_function*
     if (call->stored() == nullptr) {
         co_await run_new_function(call, function);
     } else if (call->stored()->error) {
-        call->throw_stored_failure(function->failure_codecs);
+        call->throw_step_failure();
     }
     try {
         (*decode)(call->stored()->value.value_or(""));

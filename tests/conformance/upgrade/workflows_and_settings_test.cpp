@@ -84,12 +84,36 @@ INSTANTIATE_TEST_SUITE_P(Release, StoredWorkflowsAndSettings, ::testing::ValuesI
 
 class StoredProgress : public StoredDatabase {};
 
-TEST_P(StoredProgress, StepsKeepTheirFailures)
+TEST_P(StoredProgress, StoredFailureBecomesAStepFailure)
 {
-    const auto charge = [] { return -1; };
     db_.advance(1h);
     job declined = claim("declined");
-    EXPECT_THROW(db_.run(declined.step("charge", charge)), std::out_of_range);
+    try {
+        db_.run(declined.step("charge", [] { ADD_FAILURE() << "the step has run again"; }));
+        ADD_FAILURE() << "the step has returned";
+    } catch (const step_failure& failure) {
+        EXPECT_EQ(failure.step(), "charge");
+        EXPECT_EQ(failure.message(), "card declined");
+    }
+    db_.run(declined.sleep("rest", 1h));
+    EXPECT_TRUE(db_.run(declined.ack()));
+}
+
+TEST_P(StoredProgress, HandlerThatStillCatchesTheOldTypeMakesADeadLetterAndRepeatsNothing)
+{
+    const auto outdated = [](job& held) -> asio::awaitable<void> {
+        try {
+            co_await held.step("charge", [] { ADD_FAILURE() << "the step has run again"; });
+        } catch (const std::out_of_range&) {
+            ADD_FAILURE() << "the handler has seen the original type";
+        }
+    };
+    const queue declined = database_.queue("declined");
+    db_.advance(1h);
+    EXPECT_EQ(db_.run(testing::drain(declined, outdated)).dead, 1U);
+    EXPECT_EQ(db_.run(declined.dead_letters().redrive_many({.all = true})), 1U);
+    EXPECT_THAT(db_.run(testing::drain(declined, outdated)).failures.at(0).error,
+                ::testing::HasSubstr("the step 'charge' has failed: card declined"));
 }
 
 TEST_P(StoredProgress, WaitsGetTheResultOfAChildAndAReplacedSignal)

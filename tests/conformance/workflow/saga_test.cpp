@@ -1,223 +1,320 @@
-// A handler takes the same path in every call, also if it catches the failure of a step.
+// A step succeeds, is tried again, or has failed for good. Unless a test says otherwise, a handler
+// catches one type by its name, and has no other clause.
 
 #include "conformance/workflow/workflow_fixture.hpp"
+#include "support/refusal.hpp"
 
 #include <sqlite3.h>
 
+#include <deque>
 #include <exception>
 #include <stdexcept>
-#include <system_error>
 #include <utility>
 
 namespace {
 
 using namespace std::chrono_literals;
 using namespace skein;
+using support::expect_refused;
+using ::testing::Contains;
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 
-struct sold_out : std::runtime_error {
-    explicit sold_out(const std::string& item) : runtime_error("no " + item) {}
+struct service_down : std::runtime_error {
+    service_down() : runtime_error("HTTP 503") {}
 };
 
-struct card_declined : std::exception {
-    int reason = 0;
-};
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(card_declined, reason)
-
-/// Returns which clause catches a failure, and what that clause sees.
-std::string clause_for(const std::exception_ptr& failure)
-{
-    try {
-        std::rethrow_exception(failure);
-    } catch (const card_declined& declined) {
-        return "declined " + std::to_string(declined.reason);
-    } catch (const sold_out& thrown) {
-        return std::string("sold out ") + thrown.what();
-    } catch (const error& thrown) {
-        return thrown.code().message() + std::string(thrown.sqlstate()) + thrown.what();
-    } catch (const std::system_error& thrown) {
-        return thrown.code().category().name() + thrown.code().message() + thrown.what();
-    } catch (const permanent_failure& thrown) {
-        return std::string("permanent ") + thrown.what();
-    } catch (const std::out_of_range& thrown) {
-        return std::string("range ") + thrown.what();
-    } catch (const std::exception& thrown) {
-        return std::string("other ") + thrown.what();
-    } catch (...) {
-        return "foreign";
-    }
-}
-
-/// Shipping fails once with `failure_`. The handler then compensates, and sleeps.
+/// An order is charged and shipped. If shipping fails for good, it is refunded. A sleep follows, so
+/// that each handler is called once more. Jobs have three attempts.
 class Sagas : public conformance::workflow_fixture {
 protected:
     Sagas()
     {
         workflow_ = [this](job& held) -> asio::awaitable<void> {
-            std::string clause;
+            co_await note(held, "charge");
+            bool is_shipped = true;
             try {
                 co_await ship_(held);
-            } catch (...) {
-                clause = clause_for(std::current_exception());
+            } catch (const step_failure& failure) {
+                caught_.push_back(failure.step() + ": " + failure.message());
+                is_shipped = false;
             }
-            if (!clause.empty()) {
-                co_await held.step(clause, [&] { effects_.push_back(clause); });
+            if (!is_shipped) {
+                co_await note(held, "refund");
             }
             co_await held.sleep("survey", 1h);
         };
     }
 
+    asio::awaitable<void> note(job& held, const char* effect)
+    {
+        return held.step(effect, [this, effect] { effects_.emplace_back(effect); });
+    }
+
+    /// Lets the next calls of `ship` throw.
+    template <class Exception>
+    void fail_with(const Exception& failure, std::size_t count = 1)
+    {
+        failures_.insert(failures_.end(), count, std::make_exception_ptr(failure));
+    }
+
     void ship()
     {
-        if (failure_) {
-            std::rethrow_exception(std::exchange(failure_, nullptr));
+        if (!failures_.empty()) {
+            const std::exception_ptr failure = failures_.front();
+            failures_.pop_front();
+            std::rethrow_exception(failure);
         }
         effects_.emplace_back("ship");
     }
 
-    std::exception_ptr failure_ = std::make_exception_ptr(sold_out("wool"));
-    handler_type ship_ = [this](job& held) {
-        return held.step<sold_out, card_declined>("ship", [this] { ship(); });
-    };
+    void redrive(std::int64_t id) { EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(id))); }
+
+    std::deque<std::exception_ptr> failures_;
+    handler_type ship_ = [this](job& held) { return held.step("ship", [this] { ship(); }); };
     std::vector<std::string> effects_;
+    std::vector<std::string> caught_;
 };
 
-TEST_F(Sagas, TheSameClauseCatchesAStoredFailure)
+// ---- A step is tried again ----------------------------------------------------------------------
+
+TEST_F(Sagas, PassingFailureIsTriedAgainWithoutCompensation)
 {
-    card_declined declined;
-    declined.reason = 51;
-    for (const std::exception_ptr& failure :
-         {failure_, std::make_exception_ptr(declined),
-          std::make_exception_ptr(std::runtime_error("a")),
-          std::make_exception_ptr(std::out_of_range("b")),
-          std::make_exception_ptr(permanent_failure("c")),
-          std::make_exception_ptr(error(errc::storage_failure, "d", "23505")),
-          std::make_exception_ptr(
-              std::system_error(std::make_error_code(std::errc::timed_out), "e")),
-          std::make_exception_ptr(asio_system_error(asio::error::eof)),
-          std::make_exception_ptr(asio_system_error(asio::error::operation_aborted)),
-          std::make_exception_ptr(error(errc::queue_full, "f")),
-          std::make_exception_ptr(std::bad_cast()), std::make_exception_ptr(7)}) {
-        SCOPED_TRACE(clause_for(failure));
-        failure_ = failure;
+    fail_with(service_down(), 2);
+    const std::int64_t id = enqueue();
+    EXPECT_EQ(work().failures.at(0).error, "HTTP 503");
+    EXPECT_EQ(work(), nothing) << "it backs off";
+    EXPECT_EQ(work_after(1s).failures.at(0).attempt, 2);
+    EXPECT_THAT(steps_of(id), ElementsAre("function charge"));
+    EXPECT_EQ(work_after(1s), one_suspended);
+    EXPECT_THAT(effects_, ElementsAre("charge", "ship"));
+    EXPECT_THAT(caught_, IsEmpty());
+}
+
+TEST_F(Sagas, HandlerNeverSeesTheExceptionOfItsStep)
+{
+    workflow_ = [this](job& held) -> asio::awaitable<void> {
+        try {
+            co_await ship_(held);
+        } catch (const service_down&) {
+            caught_.emplace_back("its own type");
+        }
+        co_await note(held, "mark as delayed");
+    };
+    fail_with(service_down(), 3);
+    const std::int64_t id = enqueue();
+    auto run = start(workflow_);
+    db_.pass(1min, 1s);
+    EXPECT_EQ(state_of(id), "dead: the step 'ship' has failed: HTTP 503");
+    EXPECT_THAT(effects_, IsEmpty());
+    redrive(id);
+    db_.settle();
+    stop(run);
+    EXPECT_THAT(effects_, ElementsAre("ship", "mark as delayed"));
+    EXPECT_THAT(caught_, IsEmpty());
+}
+
+TEST_F(Sagas, CatchingEverythingDoesNotGetAroundAPassingFailure)
+{
+    workflow_ = [this](job& held) -> asio::awaitable<void> {
+        try {
+            co_await ship_(held);
+        } catch (...) { // NOLINT(bugprone-empty-catch): the payload says how it goes on
+        }
+        if (held.payload() == "2") {
+            co_await note(held, "refund");
+        } else if (held.payload() == "3") {
+            throw permanent_failure("something went wrong");
+        } else if (held.payload() == "4") {
+            co_await held.ack();
+        } else if (held.payload() == "5") {
+            co_await held.fail("something went wrong");
+        } else if (held.payload() == "6") {
+            co_await held.release();
+        } else if (held.payload() == "7") {
+            co_await held.retry(1h, "something went wrong");
+        }
+    };
+    for (const char* reaction : {"1", "2", "3", "4", "5", "6", "7"}) {
+        SCOPED_TRACE(reaction);
+        fail_with(service_down());
+        const std::int64_t id = enqueue(reaction);
+        work();
+        EXPECT_EQ(state_of(id), "scheduled");
+        EXPECT_EQ(info_of(id).attempts, 1);
+        EXPECT_EQ(info_of(id).errors.at(0).text, "HTTP 503");
+    }
+    EXPECT_THAT(effects_, IsEmpty());
+}
+
+TEST_F(Sagas, FailureOfOneJobOfABatchCostsTheOthersNothing)
+{
+    const auto ship_all = [this](batch<>& jobs) -> asio::awaitable<void> {
+        for (batch_item<>& item : jobs) {
+            co_await ship_(item.job());
+        }
+    };
+    fail_with(service_down());
+    const std::int64_t first = enqueue();
+    enqueue();
+    const auto report = db_.run(skein::testing::drain(queue_, batched(ship_all)));
+    EXPECT_EQ(report, (skein::testing::drain_counts{.finished = 1, .retried = 1}));
+    EXPECT_EQ(info_of(first).errors.at(0).text, "HTTP 503");
+}
+
+// ---- A step has failed for good -----------------------------------------------------------------
+
+TEST_F(Sagas, FailureInTheLastAttemptIsCompensatedAndIsTheSameInEveryCall)
+{
+    fail_with(service_down(), 3);
+    enqueue();
+    EXPECT_EQ(work().retried, 1U);
+    EXPECT_EQ(work_after(1s).retried, 1U);
+    EXPECT_EQ(work_after(1s), one_suspended);
+    EXPECT_EQ(work_after(1h), one_finished);
+    EXPECT_THAT(effects_, ElementsAre("charge", "refund"));
+    EXPECT_THAT(caught_, ElementsAre("ship: HTTP 503", "ship: HTTP 503"));
+}
+
+TEST_F(Sagas, PermanentFailureIsCompensatedAtOnce)
+{
+    fail_with(permanent_failure(std::string(2000, 'x') + "\xff"));
+    enqueue();
+    EXPECT_EQ(work(), one_suspended);
+    EXPECT_EQ(work_after(1h), one_finished);
+    EXPECT_THAT(effects_, ElementsAre("charge", "refund"));
+    ASSERT_EQ(caught_.size(), 2U);
+    EXPECT_EQ(caught_[0], caught_[1]) << "even the first call gets the message as it is stored";
+}
+
+TEST_F(Sagas, AnyTypeOfExceptionBecomesAStepFailure)
+{
+    fail_with(7);
+    fail_with(std::bad_alloc());
+    fail_with(error(errc::storage_failure, "duplicate key", "23505"));
+    fail_with(asio_system_error(asio::error::operation_aborted)); // a time limit inside the step
+    while (!failures_.empty()) {
         effects_.clear();
         enqueue("1", {.max_attempts = 1});
         EXPECT_EQ(work(), one_suspended);
-        EXPECT_EQ(work_after(1h), one_finished);
-        EXPECT_THAT(effects_, ElementsAre(clause_for(failure)));
+        EXPECT_THAT(effects_, ElementsAre("charge", "refund"));
     }
-    EXPECT_THAT(db_.warnings(),
-                ElementsAre(HasSubstr("bad_cast from a step that does not declare it"),
-                            HasSubstr("does not derive")));
 }
 
-TEST_F(Sagas, DerivedTypeComesBackAsItsFirstDeclaredBaseWithoutAWarning)
+TEST_F(Sagas, CompensationHasAttemptsOfItsOwn)
 {
-    struct discontinued : sold_out {
-        using sold_out::sold_out;
+    workflow_ = [this](job& held) -> asio::awaitable<void> {
+        try {
+            co_await ship_(held);
+        } catch (const step_failure&) { // NOLINT(bugprone-empty-catch): it tries another courier
+        }
+        co_await held.step("ship by air", [this] { ship(); });
     };
-    ship_ = [this](job& held) {
-        return held.step<sold_out, std::exception>("ship", [this] { ship(); });
-    };
-    for (const std::exception_ptr& failure : {std::make_exception_ptr(discontinued("silk")),
-                                              std::make_exception_ptr(std::bad_cast())}) {
-        failure_ = failure;
-        effects_.clear();
-        enqueue();
-        EXPECT_EQ(work(), one_suspended);
-        EXPECT_THAT(effects_, ElementsAre(clause_for(failure)));
+    fail_with(service_down(), 5);
+    const std::int64_t id = enqueue();
+    for (const std::int64_t attempt : {1, 2, 1, 2}) {
+        EXPECT_EQ(work_after(1s).failures.at(0).attempt, attempt);
     }
-    EXPECT_THAT(db_.warnings(), IsEmpty());
+    EXPECT_EQ(workflow_of(id).steps.at(0).error, "HTTP 503");
+    EXPECT_EQ(work_after(1s), one_finished);
 }
 
-TEST_F(Sagas, FailureOfATransactionIsStoredWithoutItsWrites)
+TEST_F(Sagas, FailureThatEscapesMakesADeadLetterWhoseRedriveRunsTheStepAgain)
+{
+    workflow_ = ship_;
+    fail_with(permanent_failure("no such street"));
+    const std::int64_t id = enqueue();
+    EXPECT_EQ(work().dead, 1U);
+    EXPECT_EQ(state_of(id), "dead: the step 'ship' has failed: no such street");
+    redrive(id);
+    EXPECT_EQ(work(), one_finished);
+    EXPECT_THAT(effects_, ElementsAre("ship"));
+}
+
+TEST_F(Sagas, StoredFailureRunsAgainOnlyAfterAStartOverFromItsStep)
+{
+    workflow_ = [this](job& held) -> asio::awaitable<void> {
+        co_await note(held, "charge");
+        std::exception_ptr failure;
+        try {
+            co_await ship_(held);
+            co_return;
+        } catch (const step_failure&) {
+            failure = std::current_exception();
+        }
+        co_await note(held, "mark as delayed");
+        std::rethrow_exception(failure);
+    };
+    fail_with(service_down());
+    const std::int64_t id = enqueue("1", {.max_attempts = 1});
+    EXPECT_EQ(work().dead, 1U);
+    redrive(id);
+    EXPECT_THAT(work().failures.at(0).error, HasSubstr("start the job over from that step"));
+    db_.run(db_.database().transaction([&](transaction& tx) {
+        EXPECT_TRUE(queue_.dead_letters().redrive(tx, id));
+        EXPECT_TRUE(queue_.change(tx, id, {.starts_over_from = "ship"}));
+    }));
+    EXPECT_EQ(work(), one_finished);
+    EXPECT_THAT(effects_, ElementsAre("charge", "mark as delayed", "ship"));
+}
+
+TEST_F(Sagas, TransactionIsRolledBackWithEachFailure)
 {
     ship_ = [this](job& held) {
-        return held.step<sold_out>("ship", [this](transaction& tx) {
+        return held.step("ship", [this](transaction& tx) {
             others_.enqueue(tx, "1");
             ship();
         });
     };
-    const std::int64_t id = enqueue();
-    EXPECT_EQ(work(), one_suspended);
-    EXPECT_EQ(workflow_of(id).steps.at(0).error, "no wool");
-    EXPECT_EQ(work_after(1h), one_finished);
-    EXPECT_THAT(effects_, ElementsAre("sold out no wool"));
+    fail_with(service_down(), 2);
+    enqueue("1", {.max_attempts = 2});
+    EXPECT_EQ(work().failures.at(0).error, "HTTP 503");
+    EXPECT_EQ(work_after(1s), one_suspended);
+    EXPECT_THAT(effects_, ElementsAre("charge", "refund"));
     EXPECT_EQ(db_.run(others_.counts()).pending, 0U);
 }
 
-TEST_F(Sagas, CatchingAnUndeclaredTypeFailsBeforeAnyEffectUntilTheTypeIsDeclared)
+TEST_F(Sagas, CompensateForAConstraintThatFailsAtTheCommit)
 {
-    const handler_type corrected =
-        std::exchange(ship_, [this](job& held) { return held.step("ship", [this] { ship(); }); });
-    enqueue();
-    EXPECT_THAT(work().failures.at(0).error, HasSubstr("sold_out from the step 'ship'"));
-    EXPECT_THAT(effects_, IsEmpty());
-    ship_ = corrected;
-    EXPECT_EQ(work_after(1s), one_suspended);
-    EXPECT_THAT(effects_, ElementsAre("sold out no wool"));
-}
-
-TEST_F(Sagas, HandlerThatCatchesOnlyAnUndeclaredTypeFailsWithAdvice)
-{
-    workflow_ = [this](job& held) -> asio::awaitable<void> {
-        try {
-            co_await held.step("ship", [this] { ship(); });
-        } catch (const sold_out&) { // NOLINT(bugprone-empty-catch): it goes on to the refund
-        }
-        co_await held.step("refund", [this] { effects_.emplace_back("refund"); });
-    };
-    enqueue();
-    EXPECT_THAT(work().failures.at(0).error, HasSubstr("sold_out from the step 'ship'"));
-    EXPECT_THAT(effects_, IsEmpty());
-}
-
-TEST_F(Sagas, DoNotCompensateForInfrastructureErrors)
-{
-    for (const std::exception_ptr& trouble :
-         {std::make_exception_ptr(error(errc::unavailable, "down")),
-          std::make_exception_ptr(error(errc::disk_full, "full")),
-          std::make_exception_ptr(unavailable("offline")), std::make_exception_ptr(snooze(1s))}) {
-        failure_ = trouble;
-        effects_.clear();
-        enqueue();
-        work();
-        work_after(1s);
-        EXPECT_EQ(work_after(1h), one_finished);
-        EXPECT_THAT(effects_, ElementsAre("ship"));
+    if (!db_.storage().is_on_server()) {
+        ASSERT_EQ(sqlite3_exec(db_.handle(), "PRAGMA foreign_keys = ON", nullptr, nullptr, nullptr),
+                  SQLITE_OK);
     }
+    ship_ = [](job& held) {
+        return held.step("ship", [](transaction& tx) {
+            tx.execute("CREATE TEMP TABLE parcels (id INT PRIMARY KEY,"
+                       " box INT REFERENCES parcels DEFERRABLE INITIALLY DEFERRED)");
+            tx.execute("INSERT INTO parcels VALUES (1, 2)");
+        });
+    };
+    enqueue("1", {.max_attempts = 1});
+    EXPECT_EQ(work(), one_suspended);
+    EXPECT_THAT(caught_,
+                ElementsAre(HasSubstr(db_.storage().is_on_server() ? "23503" : "FOREIGN KEY")));
 }
 
-TEST_F(Sagas, DoNotCompensateForTheCancellationOfADeploy)
+TEST_F(Sagas, MiddlewareThatCompensatesStoresTheFailureOfItsHandler)
 {
-    ship_ = [this](job& held) { return held.step("ship", [this] { return gate_.pass(); }); };
-    const std::int64_t id = enqueue("1", {.max_attempts = 1});
-    auto run = start(workflow_);
-    run.cancel();
-    db_.pass(22s, 1s);
-    EXPECT_TRUE(run.is_done());
-    EXPECT_EQ(state_of(id), "pending");
-    EXPECT_THAT(steps_of(id), IsEmpty());
-}
-
-TEST_F(Sagas, MiddlewareWithAStepOfItsOwnCanRepeatAFailedStep)
-{
-    const auto patient = [&](job& held, const auto& next) -> asio::awaitable<void> {
-        for (int round = 1; round <= 3; ++round) {
+    const auto careful = [&](job& held, const auto& next) -> asio::awaitable<void> {
+        for (int round = 1; round <= 2; ++round) {
             try {
                 co_await next();
                 co_return;
-            } catch (const sold_out&) {
-                failure_ = round == 1 ? std::current_exception() : nullptr;
+            } catch (const step_failure& failure) {
+                caught_.push_back(failure.message());
             }
-            co_await held.step("alert", [&] { effects_.emplace_back("alert"); });
         }
+        co_await note(held, "refund");
+        co_await held.sleep("survey", 1h);
     };
+    fail_with(permanent_failure("too heavy"));
     enqueue();
-    EXPECT_EQ(db_.run(skein::testing::drain(queue_, around(patient, ship_))), one_finished);
-    EXPECT_THAT(effects_, ElementsAre("alert", "alert", "ship"));
+    EXPECT_EQ(db_.run(skein::testing::drain(queue_, around(careful, ship_))), one_suspended);
+    db_.advance(1h);
+    EXPECT_EQ(db_.run(skein::testing::drain(queue_, around(careful, ship_))), one_finished);
+    EXPECT_THAT(effects_, ElementsAre("refund"));
+    EXPECT_EQ(caught_, std::vector<std::string>(4, "too heavy"));
 }
 
 TEST_F(Sagas, ChildThatIsRedrivenDuringTheCompensationStaysFailed)
@@ -237,66 +334,118 @@ TEST_F(Sagas, ChildThatIsRedrivenDuringTheCompensationStaysFailed)
     EXPECT_THAT(effects_, ElementsAre("dead", "dead"));
 }
 
-TEST_F(Sagas, CompensateForAConstraintThatFailsAtTheCommit)
+// ---- What is not the failure of a step ----------------------------------------------------------
+
+TEST_F(Sagas, DoNotCompensateForInfrastructureErrorsInTheLastAttempt)
 {
-    if (!db_.storage().is_on_server()) {
-        ASSERT_EQ(sqlite3_exec(db_.handle(), "PRAGMA foreign_keys = ON", nullptr, nullptr, nullptr),
-                  SQLITE_OK);
+    fail_with(error(errc::unavailable, "down"));
+    fail_with(error(errc::busy, "locked"));
+    fail_with(error(errc::disk_full, "full"));
+    fail_with(unavailable("offline"));
+    fail_with(snooze(1s));
+    const std::int64_t id = enqueue("1", {.max_attempts = 1});
+    for (int round = 0; round != 6; ++round) {
+        work_after(1min);
     }
-    ship_ = [](job& held) {
-        return held.step("ship", [](transaction& tx) {
-            tx.execute("CREATE TEMP TABLE parcels (id INT PRIMARY KEY,"
-                       " box INT REFERENCES parcels DEFERRABLE INITIALLY DEFERRED)");
-            tx.execute("INSERT INTO parcels VALUES (1, 2)");
+    EXPECT_EQ(state_of(id), "suspended");
+    EXPECT_THAT(effects_, ElementsAre("charge", "ship"));
+}
+
+TEST_F(Sagas, FullQueueUsesTheAttemptsOfAPlainFunctionButIsNotCompensated)
+{
+    fail_with(error(errc::queue_full, "no room"), 2);
+    const std::int64_t id = enqueue("1", {.max_attempts = 2});
+    EXPECT_EQ(work().retried, 1U);
+    EXPECT_EQ(work_after(1s).dead, 1U);
+    EXPECT_THAT(state_of(id), HasSubstr("no room"));
+    EXPECT_THAT(caught_, IsEmpty());
+}
+
+TEST_F(Sagas, DoNotCompensateForTheCancellationOfADeploy)
+{
+    ship_ = [this](job& held) { return held.step("ship", [this] { return gate_.pass(); }); };
+    const std::int64_t id = enqueue("1", {.max_attempts = 1});
+    auto run = start(workflow_);
+    run.cancel();
+    db_.pass(22s, 1s);
+    EXPECT_TRUE(run.is_done());
+    EXPECT_EQ(state_of(id), "pending");
+    EXPECT_THAT(caught_, IsEmpty());
+}
+
+TEST_F(Sagas, TimeLimitInTheLastAttemptMakesADeadLetterWithoutCompensation)
+{
+    ship_ = [this](job& held) { return held.step("ship", [this] { return gate_.pass(); }); };
+    const std::int64_t id = enqueue("1", {.max_attempts = 1});
+    auto run = start(workflow_, {.time_limit = 2s});
+    db_.pass(4s, 1s);
+    stop(run);
+    EXPECT_EQ(state_of(id), "dead: the time limit has passed");
+    EXPECT_THAT(caught_, IsEmpty());
+}
+
+TEST_F(Sagas, HolderThatHasLostItsLeaseDoesNotCompensate)
+{
+    const std::int64_t id = enqueue("1", {.max_attempts = 1});
+    job held = claim();
+    ship_ = [&](job& own) {
+        return own.step("ship", [&]() -> asio::awaitable<void> {
+            co_await queue_.cancel(id);
+            throw service_down();
         });
     };
-    enqueue();
-    EXPECT_EQ(work(), one_suspended);
-    EXPECT_THAT(effects_,
-                ElementsAre(HasSubstr(db_.storage().is_on_server() ? "23503" : "FOREIGN KEY")));
+    expect_refused(errc::lease_lost, "no longer holds", [&] { db_.run(workflow_(held)); });
+    EXPECT_THAT(effects_, ElementsAre("charge"));
 }
 
-TEST_F(Sagas, LoopTriesFiveTimesAndThenCompensates)
+// ---- A plain claim loop -------------------------------------------------------------------------
+
+TEST_F(Sagas, ClaimLoopGetsASuspensionAndThenAStepFailure)
 {
-    workflow_ = [this](job& held) -> asio::awaitable<void> {
-        for (int round = 1; round <= 5; ++round) {
-            try {
-                co_await held.step("ship", [&] {
-                    effects_.push_back(std::to_string(round));
-                    throw std::runtime_error("no truck");
-                });
-                co_return;
-            } catch (const std::runtime_error&) { // NOLINT(bugprone-empty-catch): tries again
-            }
-            co_await held.sleep("pause", 1min);
-        }
-        co_await held.step("refund", [&] { effects_.emplace_back("refund"); });
-    };
-    enqueue();
-    while (work_after(1min) == one_suspended) {
-    }
-    EXPECT_THAT(effects_, ElementsAre("1", "2", "3", "4", "5", "refund"));
+    fail_with(service_down(), 2);
+    const std::int64_t id = enqueue("1", {.max_attempts = 2});
+    job held = claim();
+    EXPECT_THROW(db_.run(workflow_(held)), suspension);
+    EXPECT_THROW(db_.run(note(held, "refund")), suspension);
+    expect_refused("cannot be acknowledged", [&] { return held.ack(); });
+    held = job();
+    db_.settle();
+    EXPECT_EQ(info_of(id).errors.at(0).text, "HTTP 503");
+    EXPECT_THAT(db_.warnings(), Contains(HasSubstr("has failed in attempt 1: HTTP 503")));
+
+    db_.advance(backoff().initial);
+    held = claim();
+    EXPECT_THROW(db_.run(workflow_(held)), suspension);
+    EXPECT_THAT(effects_, ElementsAre("charge", "refund"));
+    EXPECT_THAT(caught_, ElementsAre("ship: HTTP 503"));
 }
 
-TEST_F(Sagas, CompensationInTheLastAttemptResumesAfterASuspension)
+TEST_F(Sagas, ClaimLoopMayChooseTheDelayOfTheNextAttempt)
 {
-    workflow_ = [this](job& held) -> asio::awaitable<void> {
-        try {
-            co_await held.step("ship", [] { throw std::runtime_error("no truck"); });
-        } catch (const std::exception&) {
-            if (held.attempt() < held.max_attempts()) {
-                throw;
-            }
-        }
-        co_await held.step("refund", [&] { effects_.push_back(std::to_string(held.attempt())); });
-        co_await held.sleep("survey", 1h);
+    fail_with(service_down());
+    const std::int64_t id = enqueue();
+    job held = claim();
+    EXPECT_THROW(db_.run(ship_(held)), suspension);
+    EXPECT_EQ(db_.run(held.retry(1h)), retry_outcome::waiting);
+    EXPECT_EQ(info_of(id).run_at, db_.now() + 1h);
+    EXPECT_EQ(info_of(id).errors.at(0).text, "HTTP 503");
+}
+
+TEST_F(Sagas, FailureThatEscapesFromAClaimLoopMakesADeadLetter)
+{
+    const auto loop = [this]() -> asio::awaitable<void> {
+        job held = co_await queue_.claim();
+        co_await ship_(held);
+        co_await held.ack();
     };
-    enqueue();
-    EXPECT_EQ(work().retried, 1U);
-    EXPECT_EQ(work_after(1s).retried, 1U);
-    EXPECT_EQ(work_after(1s), one_suspended);
-    EXPECT_EQ(work_after(1h), one_finished);
-    EXPECT_THAT(effects_, ElementsAre("1")) << "the refund has attempts of its own";
+    fail_with(permanent_failure("no such street"));
+    const std::int64_t id = enqueue();
+    EXPECT_THROW(db_.run(loop()), step_failure);
+    db_.settle();
+    EXPECT_EQ(state_of(id), "dead: the step 'ship' has failed: no such street");
+    redrive(id);
+    db_.run(loop());
+    EXPECT_THAT(effects_, ElementsAre("ship"));
 }
 
 } // namespace

@@ -65,7 +65,7 @@ TEST_F(Steps, AreNotStoredIfTheirFailureEndsTheAttempt)
     enqueue();
     job held = claim();
     const auto fail = []() -> int { throw std::runtime_error("declined"); };
-    EXPECT_THROW(db_.run(held.step("charge", fail)), std::runtime_error);
+    EXPECT_THROW(db_.run(held.step("charge", fail)), suspension);
     EXPECT_THAT(steps_of(held.id()), IsEmpty());
     held = retry_and_claim(std::move(held));
     EXPECT_EQ(count_in(held, "charge"), 1);
@@ -121,6 +121,15 @@ TEST_F(Steps, ChangedTypeFailsWithTheStepsNameAndDoesNotRerunIt)
     EXPECT_EQ(runs_, 1);
 }
 
+TEST_F(Steps, StepWithoutAValueMayReturnAStringInANewVersion)
+{
+    enqueue();
+    job held = claim();
+    db_.run(held.step("charge", [] {}));
+    held = retry_and_claim(std::move(held));
+    EXPECT_EQ(db_.run(held.step("charge", [] { return std::string("declined"); })), "");
+}
+
 TEST_F(Steps, TransactionalStepCommitsWithItsWritesOrNotAtAll)
 {
     enqueue();
@@ -130,7 +139,7 @@ TEST_F(Steps, TransactionalStepCommitsWithItsWritesOrNotAtAll)
         book(tx);
         throw std::runtime_error("no");
     };
-    EXPECT_THROW(db_.run(held.step("book", book_and_fail)), std::runtime_error);
+    EXPECT_THROW(db_.run(held.step("book", book_and_fail)), suspension);
     EXPECT_EQ(db_.run(others_.counts()).pending, 0U);
     held = retry_and_claim(std::move(held));
     const std::int64_t booked = db_.run(held.step("book", book));
