@@ -198,7 +198,8 @@ private:
 /// **Steps and waits** work for each job. Catch the `suspension` of a wait or a failed step to
 /// continue with the other jobs. If the `suspension` escapes from the handler, the handler is
 /// called again with the jobs that are neither suspended, settled nor marked; after a second such
-/// call, with each of them alone. So mark each job as soon as it is done.
+/// call, with each of them alone. So mark each job as soon as it is done. A `step_failure` that
+/// escapes makes its own job a dead letter, and the unmarked jobs are given back.
 ///
 /// **Observers and reports** count jobs, and each job has the running time of its batch. In
 /// `worker_info`, each slot stands for a batch, and a slot whose batch is still filling does not

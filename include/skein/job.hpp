@@ -242,24 +242,25 @@ public:
     /// together with its value, so they happen **exactly once**. It must not settle the job.
     /// Returns: the stored value: nothing, a `std::string` of any bytes (in a file whose encoding
     /// is UTF-16, of valid UTF-8), or a type with a `payload_codec`.
-    /// Throws:
-    /// - `suspension` if `function` throws and attempts are left. The handler does not see the
-    ///   original exception. The attempt fails with its message, and the next attempt runs
-    ///   `function` again. So return an outcome that you expect, such as a declined card, as a
-    ///   value.
-    /// - `step_failure` if `function` throws `permanent_failure`, or throws in the job's last
-    ///   attempt. If the handler goes on to another step or wait, the failure is stored first, and
-    ///   later calls throw it again without running `function`.
-    /// - `permanent_failure` if the value cannot be encoded or is too large, and
-    ///   `errc::invalid_payload` if the stored value cannot be decoded.
+    /// Throws: `suspension` if `function` throws and attempts are left. The handler does not see
+    /// the original exception. The attempt fails with its message, and the next attempt runs
+    /// `function` again. So return an outcome that you expect, such as a declined card, as a value.
+    ///
+    /// The step throws `step_failure` if `function` throws `permanent_failure`, or throws in the
+    /// job's last attempt. If the handler goes on to another step or wait, the failure is stored
+    /// first, and later calls throw it again without running `function`.
     ///
     /// These never become a `step_failure`: a database that is locked, out of reach, full or
     /// closed, a full queue, `snooze`, `unavailable`, a cancellation of the handler, and a lost
     /// lease. A full queue fails the attempt if `function` takes no transaction, because its
-    /// effects stay. Cancellation: is passed on to `function`, and ends the attempt. What
-    /// `function` returns then is not stored if it is a coroutine, or if the handler takes a
-    /// `std::stop_token`. A value that is being stored is as final as an `ack`. Stability:
-    /// provisional.
+    /// effects stay.
+    ///
+    /// The step also throws `permanent_failure` if its value cannot be encoded or is too large, and
+    /// `errc::invalid_payload` if the stored value cannot be decoded.
+    /// Cancellation: is passed on to `function`, and ends the attempt. What `function` returns then
+    /// is not stored if it is a coroutine, or if the handler takes a `std::stop_token`. A value
+    /// that is being stored is as final as an `ack`.
+    /// Stability: provisional.
     template <class Function>
     [[nodiscard]] auto step(std::string_view name, Function&& function)
     {

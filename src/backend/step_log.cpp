@@ -41,23 +41,15 @@ void step_log::require_running() const
     }
 }
 
-bool step_log::has_stored_failure(const std::string& text) const
-{
-    if (last_failure && last_failure->unstored && last_failure->text == text) {
-        return false;
-    }
-    for (const auto& [key, named] : series_) {
-        for (const record& step : named.records) {
-            if (step.error && step_failure(key.second, *step.error).what() == text) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
 void step_log::rewind(std::size_t position) noexcept
 {
+    // The handler has not gone on from this failure, so its next call runs the step again.
+    if (last_failure && handler_end_ == passed_.size() && handler_end_ > position) {
+        if (last_failure->unstored) {
+            passed_.back()->records.pop_back();
+        }
+        last_failure.reset();
+    }
     for (; handler_end_ > position; --handler_end_) {
         const auto last = passed_.begin() + static_cast<std::ptrdiff_t>(handler_end_ - 1);
         --(*last)->passed_count;

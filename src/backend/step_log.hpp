@@ -59,9 +59,6 @@ public:
         return ending_reason_;
     }
 
-    /// Whether a step has a stored failure whose `step_failure` says this.
-    [[nodiscard]] bool has_stored_failure(const std::string& text) const;
-
     /// How many calls have ended with a stored step.
     [[nodiscard]] std::size_t position() const noexcept { return passed_.size(); }
     /// Notes that the handler has returned to its middleware, or has thrown.

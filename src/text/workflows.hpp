@@ -75,6 +75,15 @@ namespace skein::text {
     return last.kind == step_kind::signal && !last.ended_at ? &last : nullptr;
 }
 
+/// Returns the latest step whose failure is stored, or null.
+[[nodiscard]] inline const step_info* find_stored_failure(const workflow_info& workflow)
+{
+    const auto step =
+        std::find_if(workflow.steps.rbegin(), workflow.steps.rend(),
+                     [](const step_info& stored) { return stored.error.has_value(); });
+    return step == workflow.steps.rend() ? nullptr : &*step;
+}
+
 /// Children that are not listed count as live.
 [[nodiscard]] inline bool may_have_live_children(const workflow_info& workflow)
 {

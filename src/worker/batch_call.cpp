@@ -1,5 +1,6 @@
 #include "worker/batch_call.hpp"
 
+#include "backend/step_log.hpp"
 #include "worker/job_source.hpp"
 
 #include <skein/middleware.hpp>
@@ -16,6 +17,14 @@ namespace {
 bool is_suspended(const std::shared_ptr<task>& member)
 {
     return member->lease().handler.is_suspended;
+}
+
+/// Whether `outcome` is the `step_failure` that the latest step of this job has thrown.
+bool has_caused(const task& member, const handled& outcome)
+{
+    const auto& steps = static_cast<const job_task&>(member).held()->steps;
+    return outcome.how == handled::way::failed_for_good && steps && steps->last_failure &&
+           steps->last_failure->text == outcome.reason;
 }
 
 } // namespace
@@ -103,11 +112,19 @@ bool batch_call::blame(const backend::lease& lease, cancel_reason reason)
 std::vector<batch_call::ending> batch_call::take_endings(handled outcome, cancel_reason reason)
 {
     using way = handled::way;
-    if (outcome.how == way::failed_for_good && tasks.size() > 1) {
-        outcome.how = way::failed; // the bad job shows itself when it runs alone
-    } else if (outcome.how == way::suspended && std::ranges::any_of(tasks, is_suspended)) {
+    bool is_cause_known = outcome.how == way::suspended && std::ranges::any_of(tasks, is_suspended);
+    for (std::size_t index = 0; index != tasks.size(); ++index) {
+        if (!entries_[index].mark && !tasks[index]->is_moved_away() &&
+            has_caused(*tasks[index], outcome)) {
+            entries_[index].mark = outcome;
+            is_cause_known = true;
+        }
+    }
+    if (is_cause_known) {
         outcome.how = way::released;
         outcome.reason.clear();
+    } else if (outcome.how == way::failed_for_good && tasks.size() > 1) {
+        outcome.how = way::failed; // the bad job shows itself when it runs alone
     }
     const bool concerns_one_job =
         reason == cancel_reason::lost || reason == cancel_reason::stop_requested;

@@ -64,11 +64,6 @@ std::shared_ptr<const core::suspended_wait> job_task::overrule(handled& outcome)
 {
     const backend::job_action* const ending = held()->ending();
     if (ending == nullptr) {
-        if (held()->steps && outcome.how == handled::way::failed_for_good &&
-            held()->steps->has_stored_failure(outcome.reason)) {
-            outcome.reason += " (this failure is stored; to run the step again, start the job over "
-                              "from that step)";
-        }
         return nullptr;
     }
     const std::exception_ptr& reason = held()->steps->ending_reason();

@@ -59,7 +59,7 @@ WITHOUT_DATABASE = {"schema", "cron", "completion", "man"}
 INTEGERS = ["010", "0x10", "1e3", "+5", " 5", "5 ", "1.0", "true", "9223372036854775808"]
 # For each type, a valid value and then malformed ones.
 VALUES = {
-    **dict.fromkeys(["TEXT", "QUEUE", "NAME", "DATABASE", "ZONE"], ["UTC"]),
+    **dict.fromkeys(["TEXT", "QUEUE", "NAME", "DATABASE", "ZONE", "STEP"], ["UTC"]),
     **dict.fromkeys(["COUNT", "ID"], ["1", "0", "-1", *INTEGERS]),
     "NUMBER": ["0", "-1", *INTEGERS],
     "PRIORITY": ["1", "-0", *INTEGERS],
@@ -76,6 +76,7 @@ VALUES = {
 
 # Lines that are wrong as a whole, with what their errors name.
 CONTRADICTIONS = {
+    "change --queue q --all --start-over-from a": "--start-over-from",
     "enqueue q 1 --delay 1s --at 2100-01-01": "--at",
     "enqueue q 1 --unique-for 1h": "--unique-key",
     "enqueue q 1 --unique-key k --unique-payload": "--unique-key",

@@ -304,6 +304,15 @@ TEST_F(CommandWorkflows, ChangeRedrivesADeadLetterThatStartsOver)
                 AllOf(HasSubstr("pending"), HasSubstr("charge"), Not(HasSubstr("ship"))));
 }
 
+TEST_F(CommandWorkflows, ChangeLeavesADeadLetterThatCannotStartOver)
+{
+    output_of("skein enqueue orders 1; skein enqueue last --after 1 2");
+    drain_orders([](skein::job& job) -> asio::awaitable<void> { co_await job.fail("broken"); });
+    EXPECT_FALSE(skein::sync_wait(db_.queue("last").try_claim()));
+    EXPECT_THAT(run("skein change 2 --start-over --yes").text, HasSubstr("0 changed"));
+    EXPECT_EQ(skein::sync_wait(db_.queue("last").counts()).dead, 1U);
+}
+
 TEST_F(CommandWorkflows, ShowPrintsTheErrorOfAStoredFailure)
 {
     add_order();

@@ -9,6 +9,7 @@
 #include <atomic>
 #include <memory>
 #include <optional>
+#include <semaphore>
 #include <stdexcept>
 #include <stop_token>
 #include <string>
@@ -350,6 +351,27 @@ TEST_F(BlockingThreads, TryAStepAgainAndCompensateAfterTheLastAttempt)
     EXPECT_EQ(report, (skein::testing::drain_counts{.finished = 1, .retried = 1}));
     EXPECT_EQ(report.failures.at(0).error, "HTTP 503");
     EXPECT_EQ(effects, "ship ship refund after HTTP 503");
+}
+
+TEST_F(BlockingThreads, DoNotCompensateForATransactionThatTheirTimeLimitHasInterrupted)
+{
+    sync_wait(queue_.enqueue("1", {.max_attempts = 1}));
+    const auto function = [&](job& held, const std::stop_token& stop) {
+        const auto until_stopped = [&](transaction&) {
+            std::binary_semaphore stopped(0);
+            const std::stop_callback on_stop(stop, [&] { stopped.release(); });
+            stopped.acquire();
+            throw std::runtime_error("interrupted");
+        };
+        try {
+            sync_wait(held.step("book", until_stopped));
+        } catch (const step_failure&) {
+            ADD_FAILURE() << "the handler would compensate";
+        }
+    };
+    const auto report =
+        sync_wait(skein::testing::drain(queue_, blocking(pool_, function), {.time_limit = 50ms}));
+    EXPECT_EQ(report.failures.at(0).error, "the time limit has passed");
 }
 
 TEST_F(BlockingThreads, TakeTheirPermitsOnlyOnceTheyHaveAThread)

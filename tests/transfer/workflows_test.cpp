@@ -285,8 +285,8 @@ TEST_P(TransferOfWorkflows, KeepsFailuresResultsLineageAndTheLimitOfAWaitForJobs
     const std::array<std::int64_t, 2> awaited{2, 3};
     int runs = 0;
     const auto go_to_wait = [&](const database& db, job& held) {
-        const auto refuse = [&] { throw std::out_of_range("run " + std::to_string(++runs)); };
-        EXPECT_THROW(sync_wait(held.step("ship", refuse)), std::out_of_range);
+        const auto refuse = [&] { throw permanent_failure("run " + std::to_string(++runs)); };
+        EXPECT_THROW(sync_wait(held.step("ship", refuse)), step_failure);
         sync_wait(held.enqueue_children("split", db.queue("children"), three));
         return sync_wait(held.wait_all(awaited, 24h));
     };

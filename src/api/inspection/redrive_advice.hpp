@@ -76,6 +76,9 @@ inline asio::awaitable<void> advise_on_redrive(std::shared_ptr<const backend::dr
     } else if (!plan.letters.empty()) {
         reason->advice = "it depends on " + counted(plan.letters.size(), "job") +
                          " that have died; redrive those first, and then this one";
+    } else if (const step_info* const failed = text::find_stored_failure(*workflow)) {
+        reason->advice += "; the failure of the step " + in_quotes(failed->name) +
+                          " is stored, so only starting over from that step runs it again";
     }
 }
 

@@ -127,7 +127,8 @@ backend::step_log& log_of(backend::job_lease& lease)
 void refuse_mix_with_checkpoint(backend::job_lease& lease)
 {
     lease.steps->refuse("a job has steps or a checkpoint, not both; store the position of a loop "
-                        "as the value of a step, or move the loop to a child");
+                        "as the value of a step, or move the loop to a child, and then start the "
+                        "job over if it has saved a checkpoint");
 }
 
 step_call::step_call(const leased_job& holder, step_kind kind, std::string name)

@@ -4,6 +4,7 @@
 #include "api/arguments/jobs.hpp"
 #include "api/workflow/step_call.hpp"
 #include "core/error.hpp"
+#include "runtime/asio.hpp"
 #include "runtime/errors.hpp"
 #include "runtime/time.hpp"
 #include "text/capacity.hpp"
@@ -89,6 +90,20 @@ asio::awaitable<void> commit_step(step_call* call, new_step* running,
 
 // ---- Functions ----------------------------------------------------------------------------------
 
+/// Asio's `&&` and `||` wrap the exceptions of their branches, and keep that of the left one.
+std::exception_ptr unwrapped(std::exception_ptr failure)
+{
+    while (true) {
+        try {
+            std::rethrow_exception(failure);
+        } catch (const asio::multiple_exceptions& several) {
+            failure = several.first_exception();
+        } catch (...) {
+            return failure;
+        }
+    }
+}
+
 /// Whether an exception is a failure of the step itself, rather than a problem of the database or a
 /// request of the handler. Unless the handler is being stopped, a cancellation is such a failure:
 /// it comes from a time limit inside the step.
@@ -104,18 +119,28 @@ bool is_own_failure(const step_call& call, const std::exception_ptr& failure)
            !runtime::is_caught_as<unstorable_value>(failure);
 }
 
-/// The step is tried again in the next attempt, or it has failed for good.
-[[noreturn]] void fail_step(step_call& call, new_step& running)
+/// Handles what the step's function has thrown.
+[[noreturn]] void fail_step(step_call& call, new_step& running,
+                            const detail::step_function& function)
 {
     const backend::job_lease& lease = *call.lease;
+    const std::exception_ptr& failure = running.failure;
     lease.steps->require_running(); // the function may have broken a rule, such as by a nested step
-    if (lease.attempt < lease.max_attempts &&
-        !runtime::is_caught_as<permanent_failure>(running.failure)) {
-        call.fail_attempt(running.failure);
+    if (runtime::is_queue_full(failure) && !function.in_transaction) {
+        call.fail_attempt(failure); // giving the job back would repeat the effects forever
+    }
+    if (!is_own_failure(call, failure)) {
+        std::rethrow_exception(failure);
+    }
+    if (lease.handler.has_worker && lease.handler.is_cancelled()) {
+        std::rethrow_exception(runtime::cancelled_failure()); // which may be the cause
+    }
+    if (lease.attempt < lease.max_attempts && !runtime::is_caught_as<permanent_failure>(failure)) {
+        call.fail_attempt(failure);
     }
     running.step.value.clear();
     running.step.error =
-        core::storable_error_text(runtime::text_of(running.failure), core::max_attempt_error_bytes);
+        core::storable_error_text(runtime::text_of(failure), core::max_attempt_error_bytes);
     running.finish();
     call.note_failure(*running.step.error);
     call.throw_step_failure(std::move(running.step));
@@ -156,7 +181,7 @@ asio::awaitable<void> run_plainly(step_call* call, new_step* running,
             running->step.value = function->plain();
         }
     } catch (...) {
-        running->failure = std::current_exception();
+        running->failure = unwrapped(std::current_exception());
     }
     const asio::cancellation_state state = co_await asio::this_coro::cancellation_state;
     const backend::handler_state& handler = call->lease->handler;
@@ -180,19 +205,12 @@ asio::awaitable<void> run_new_function(step_call* call, const detail::step_funct
         auto work = function->in_transaction ? run_in_transaction(call, &running, function)
                                              : run_plainly(call, &running, function);
         co_await std::move(work);
-        if (running.failure && runtime::is_queue_full(running.failure) &&
-            !function->in_transaction) {
-            call->fail_attempt(running.failure); // giving it back would repeat its effects forever
-        }
-        if (running.failure && !is_own_failure(*call, running.failure)) {
-            std::rethrow_exception(running.failure);
+        if (running.failure) {
+            fail_step(*call, running, *function);
         }
     } catch (const unstorable_value& reason) {
         throw permanent_failure("the step '" + call->key().name +
                                 "' has run, but its value cannot be stored: " + reason.what());
-    }
-    if (running.failure) {
-        fail_step(*call, running);
     }
 }
 

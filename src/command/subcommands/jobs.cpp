@@ -299,12 +299,20 @@ std::string describe_start_over(std::size_t steps, const std::vector<job_info>& 
 asio::awaitable<bool> redrive_and_change(skein::database db, job_info letter,
                                          const job_change* changes)
 {
+    struct rollback {};
     const skein::queue queue = db.queue(letter.queue);
     const auto work = [&](transaction& tx) {
-        return queue.dead_letters().redrive(tx, letter.id) && queue.change(tx, letter.id, *changes);
+        if (!queue.dead_letters().redrive(tx, letter.id) ||
+            !queue.change(tx, letter.id, *changes)) {
+            throw rollback();
+        }
     };
-    const bool is_changed = co_await db.transaction(work);
-    co_return is_changed;
+    try {
+        co_await db.transaction(work);
+    } catch (const rollback&) {
+        co_return false;
+    }
+    co_return true;
 }
 
 asio::awaitable<std::size_t> change_selected(skein::database db, change_arguments args,
@@ -424,7 +432,8 @@ void add_change(const command_group& program)
     add_duration(command, "--delay", args->due.delay, "How long until they are due");
     add_time(command, "--at", args->due.moment, "When they are due");
     command.add_flag("--start-over", args->starts_over,
-                     "Discard their steps and checkpoints, so that finished work runs again");
+                     "Discard their steps and checkpoints, so that finished work runs again; "
+                     "redrives a dead letter");
     command
         .add_option("--start-over-from", args->first_step,
                     "Discard only the latest step of this name, and the steps after it")

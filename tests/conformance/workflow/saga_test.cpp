@@ -4,6 +4,7 @@
 #include "conformance/workflow/workflow_fixture.hpp"
 #include "support/refusal.hpp"
 
+#include SKEIN_ASIO_HEADER(experimental/awaitable_operators.hpp)
 #include <sqlite3.h>
 
 #include <deque>
@@ -161,6 +162,13 @@ TEST_F(Sagas, FailureOfOneJobOfABatchCostsTheOthersNothing)
     const auto report = db_.run(skein::testing::drain(queue_, batched(ship_all)));
     EXPECT_EQ(report, (skein::testing::drain_counts{.finished = 1, .retried = 1}));
     EXPECT_EQ(info_of(first).errors.at(0).text, "HTTP 503");
+
+    fail_with(permanent_failure("no such street"));
+    const std::int64_t hopeless = enqueue();
+    enqueue();
+    const auto next_report = db_.run(skein::testing::drain(queue_, batched(ship_all)));
+    EXPECT_EQ(next_report, (skein::testing::drain_counts{.finished = 1, .dead = 1}));
+    EXPECT_EQ(state_of(hopeless), "dead: the step 'ship' has failed: no such street");
 }
 
 // ---- A step has failed for good -----------------------------------------------------------------
@@ -250,7 +258,9 @@ TEST_F(Sagas, StoredFailureRunsAgainOnlyAfterAStartOverFromItsStep)
     const std::int64_t id = enqueue("1", {.max_attempts = 1});
     EXPECT_EQ(work().dead, 1U);
     redrive(id);
-    EXPECT_THAT(work().failures.at(0).error, HasSubstr("start the job over from that step"));
+    EXPECT_EQ(work().dead, 1U);
+    EXPECT_THAT(db_.run(db_.database().explain_job(id)).reasons.at(0).advice,
+                HasSubstr("only starting over from that step runs it again"));
     db_.run(db_.database().transaction([&](transaction& tx) {
         EXPECT_TRUE(queue_.dead_letters().redrive(tx, id));
         EXPECT_TRUE(queue_.change(tx, id, {.starts_over_from = "ship"}));
@@ -297,13 +307,11 @@ TEST_F(Sagas, CompensateForAConstraintThatFailsAtTheCommit)
 TEST_F(Sagas, MiddlewareThatCompensatesStoresTheFailureOfItsHandler)
 {
     const auto careful = [&](job& held, const auto& next) -> asio::awaitable<void> {
-        for (int round = 1; round <= 2; ++round) {
-            try {
-                co_await next();
-                co_return;
-            } catch (const step_failure& failure) {
-                caught_.push_back(failure.message());
-            }
+        try {
+            co_await next();
+            co_return;
+        } catch (const step_failure& failure) {
+            caught_.push_back(failure.message());
         }
         co_await note(held, "refund");
         co_await held.sleep("survey", 1h);
@@ -314,7 +322,29 @@ TEST_F(Sagas, MiddlewareThatCompensatesStoresTheFailureOfItsHandler)
     db_.advance(1h);
     EXPECT_EQ(db_.run(skein::testing::drain(queue_, around(careful, ship_))), one_finished);
     EXPECT_THAT(effects_, ElementsAre("refund"));
-    EXPECT_EQ(caught_, std::vector<std::string>(4, "too heavy"));
+    EXPECT_THAT(caught_, ElementsAre("too heavy", "too heavy"));
+}
+
+TEST_F(Sagas, MiddlewareThatOnlyRepeatsItsHandlerStoresNoFailure)
+{
+    const auto twice = [&](job& /*held*/, const auto& next) -> asio::awaitable<void> {
+        try {
+            co_await next();
+            co_return;
+        } catch (const step_failure&) { // NOLINT(bugprone-empty-catch): it tries once more
+        }
+        co_await next();
+    };
+    const handler_type order = [&](job& held) -> asio::awaitable<void> {
+        co_await note(held, "charge");
+        co_await ship_(held);
+    };
+    fail_with(service_down(), 2);
+    const std::int64_t id = enqueue("1", {.max_attempts = 1});
+    EXPECT_EQ(db_.run(skein::testing::drain(queue_, around(twice, order))).dead, 1U);
+    redrive(id);
+    EXPECT_EQ(db_.run(skein::testing::drain(queue_, around(twice, order))), one_finished);
+    EXPECT_THAT(effects_, ElementsAre("charge", "ship"));
 }
 
 TEST_F(Sagas, ChildThatIsRedrivenDuringTheCompensationStaysFailed)
@@ -349,6 +379,28 @@ TEST_F(Sagas, DoNotCompensateForInfrastructureErrorsInTheLastAttempt)
     }
     EXPECT_EQ(state_of(id), "suspended");
     EXPECT_THAT(effects_, ElementsAre("charge", "ship"));
+}
+
+TEST_F(Sagas, SeeThroughTheExceptionOfTwoParallelBranches)
+{
+    ship_ = [this](job& held) {
+        return held.step("ship", [this]() -> asio::awaitable<void> {
+            using namespace asio::experimental::awaitable_operators;
+            const auto book = [this]() -> asio::awaitable<void> {
+                ship();
+                co_return;
+            };
+            auto booking = book();
+            auto label = gate_.pass();
+            co_await (std::move(booking) && std::move(label));
+        });
+    };
+    fail_with(snooze(1s));
+    fail_with(service_down());
+    enqueue("1", {.max_attempts = 1});
+    EXPECT_EQ(work().snoozed, 1U);
+    EXPECT_EQ(work_after(1s), one_suspended);
+    EXPECT_THAT(caught_, ElementsAre("ship: HTTP 503"));
 }
 
 TEST_F(Sagas, FullQueueUsesTheAttemptsOfAPlainFunctionButIsNotCompensated)

@@ -305,8 +305,8 @@ BEGIN
 END $$;
 
 -- Removes the steps of a locked job that starts over, from `first_number` on. If none is left, it
--- also removes the dependencies that the job has not been enqueued with. `has_due_time` says whether
--- the same change has given it one.
+-- also removes the dependencies that the job has not been enqueued with. `has_due_time` says
+-- whether the same change has given it one.
 CREATE OR REPLACE FUNCTION _skein_restart_workflow(changed_id BIGINT, first_number BIGINT,
     now BIGINT, has_due_time BOOLEAN)
 RETURNS VOID LANGUAGE plpgsql AS $$
