@@ -81,6 +81,12 @@ inline asio::awaitable<void> book_courier(order placed)
     co_return;
 }
 
+/// Does nothing if the order has no booking.
+inline asio::awaitable<void> cancel_courier([[maybe_unused]] order placed)
+{
+    co_return;
+}
+
 inline void create_tables(skein::transaction& tx)
 {
     tx.execute("CREATE TABLE IF NOT EXISTS shipments (order_number INT, payment TEXT, grams INT)");
@@ -130,6 +136,9 @@ inline asio::awaitable<bool> fulfil(skein::job& job, order placed, skein::queue 
             co_await job.step("book courier", [&] { return book_courier(placed); });
         } catch (const skein::step_failure&) {
             can_ship = false; // C++ allows no co_await in a catch block
+        }
+        if (!can_ship) {
+            co_await job.step("cancel courier", [&] { return cancel_courier(placed); });
         }
     }
     if (!can_ship) {

@@ -79,8 +79,8 @@ namespace skein::text {
 [[nodiscard]] inline const step_info* find_stored_failure(const workflow_info& workflow)
 {
     const auto step =
-        std::find_if(workflow.steps.rbegin(), workflow.steps.rend(),
-                     [](const step_info& stored) { return stored.error.has_value(); });
+        std::ranges::find_if(workflow.steps.rbegin(), workflow.steps.rend(),
+                             [](const step_info& stored) { return stored.error.has_value(); });
     return step == workflow.steps.rend() ? nullptr : &*step;
 }
 
