@@ -90,13 +90,16 @@ asio::awaitable<void> commit_step(step_call* call, new_step* running,
 
 // ---- Functions ----------------------------------------------------------------------------------
 
-/// Asio's `&&` and `||` wrap the exceptions of their branches, and keep that of the left one.
+/// Asio's `&&` and `||` wrap the exceptions of their branches, and keep only one of them.
 std::exception_ptr unwrapped(std::exception_ptr failure)
 {
     while (true) {
         try {
             std::rethrow_exception(failure);
         } catch (const asio::multiple_exceptions& several) {
+            if (!several.first_exception()) {
+                return failure;
+            }
             failure = several.first_exception();
         } catch (...) {
             return failure;
