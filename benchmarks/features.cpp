@@ -61,6 +61,11 @@ constexpr std::array features{
     feature{.name = "stored_limit", .has_stored_limit = true},
     feature{.name = "unique_key", .is_unique = true},
     feature{.name = "own_priority", .has_own_priority = true},
+    feature{.name = "header_and_both_keys",
+            .has_header = true,
+            .is_unique = true,
+            .concurrency_keys = 1000,
+            .limit = 2},
     feature{.name = "1000_keys_limit_2", .concurrency_keys = 1000, .limit = 2},
     feature{.name = "hot_key_limit_64", .concurrency_keys = 1, .limit = 64},
     feature{.name = "hot_key_limit_1000", .concurrency_keys = 1, .limit = 1000},
@@ -76,13 +81,15 @@ struct cost {
 asio::awaitable<void> enqueue_share(skein::queue jobs, feature used, int caller)
 {
     for (int number = caller; number < job_count; number += at_once) {
+        const std::string unique_key = "key " + std::to_string(number);
         const std::string key = used.key_of(number);
         skein::enqueue_options options;
         options.priority = used.has_own_priority ? number : 0;
         options.headers = used.has_header ? &trace : nullptr;
         if (used.is_unique) {
-            options.unique = {.key = key};
-        } else if (used.concurrency_keys != 0) {
+            options.unique = {.key = unique_key};
+        }
+        if (used.concurrency_keys != 0) {
             options.concurrency = {.key = key, .limit = used.limit};
         }
         co_await jobs.enqueue(payload, options);
@@ -140,9 +147,11 @@ std::string json_options(const feature& used, int number)
     nlohmann::json options{{"priority", used.has_own_priority ? number : 0}};
     if (used.has_header) {
         options["headers"] = trace;
-    } else if (used.is_unique) {
-        options["unique_key"] = used.key_of(number);
-    } else if (used.concurrency_keys != 0) {
+    }
+    if (used.is_unique) {
+        options["unique_key"] = "key " + std::to_string(number);
+    }
+    if (used.concurrency_keys != 0) {
         options["concurrency_key"] = used.key_of(number);
         options["concurrency_limit"] = used.limit;
     }

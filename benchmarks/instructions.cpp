@@ -4,9 +4,12 @@
 #include "support/operations.hpp"
 #include "support/scratch_file.hpp"
 
+#include <skein/schema.hpp>
 #include <skein/skein.hpp>
 #include <skein/testing/manual_clock.hpp>
 
+#include <SQLiteCpp/Database.h>
+#include <SQLiteCpp/Transaction.h>
 #include <asio/io_context.hpp>
 
 #include <chrono>
@@ -16,6 +19,7 @@
 #include <map>
 #include <memory>
 #include <stop_token>
+#include <string>
 #include <string_view>
 
 #if __has_include(<valgrind/callgrind.h>)
@@ -49,9 +53,48 @@ asio::awaitable<void> run_worker(const handles& with, share portion)
     co_await skein::run(with.jobs, handler, options, stop.get_token());
 }
 
+/// Each job has a header, a unique key and a concurrency key.
+asio::awaitable<void> enqueue_with_features(const handles& to, share portion)
+{
+    static std::size_t job_count = 0; // of all runs, so that no job is a duplicate
+    const skein::headers trace{{"trace", "4bf92f3577b34da6"}};
+    const std::string group = std::to_string(portion.which);
+    for (std::size_t round = 0; round != portion.rounds; ++round) {
+        const std::string key = std::to_string(++job_count);
+        const skein::enqueue_options options{
+            .unique = {.key = key}, .concurrency = {.key = group, .limit = 2}, .headers = &trace};
+        co_await to.jobs.enqueue(plain_loop::payload, options);
+    }
+}
+
+/// The first attempt of each job fails.
+asio::awaitable<void> retry_and_ack(const handles& from, share portion)
+{
+    for (std::size_t round = 0; round != 2 * portion.rounds; ++round) {
+        skein::job held = co_await from.jobs.claim();
+        if (held.attempt() == 1) {
+            co_await held.retry(std::chrono::seconds{0}, "timeout");
+        } else {
+            co_await held.ack();
+        }
+    }
+}
+
+/// Gives the file the optional triggers of all features.
+void create_all_triggers(const std::string& path)
+{
+    SQLite::Database file(path, SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE);
+    SQLite::Transaction creation(file);
+    for (const std::string& statement : skein::schema::create(skein::schema::tables::main)) {
+        file.exec(statement);
+    }
+    creation.commit();
+}
+
 struct task {
     operation work;
     operation before = nullptr; ///< what `work` needs, not counted
+    bool has_all_triggers = false;
 };
 
 const std::map<std::string_view, task> tasks{
@@ -64,6 +107,11 @@ const std::map<std::string_view, task> tasks{
     {"notify", {notify}},
     {"keyed_enqueue", {enqueue_keyed}},
     {"keyed_job", {do_job, enqueue_keyed}},
+    {"featured_enqueue", {enqueue_with_features}},
+    {"featured_job", {do_job, enqueue_with_features}},
+    {"retried_job", {retry_and_ack, enqueue}},
+    {"enqueue_beside_features", {.work = enqueue, .has_all_triggers = true}},
+    {"job_beside_features", {.work = do_job, .before = enqueue, .has_all_triggers = true}},
 };
 
 } // namespace
@@ -78,12 +126,18 @@ int main(int argc, char** argv)
 {
     const auto selected = tasks.find(argc == 2 ? argv[1] : "");
     if (selected == tasks.end()) {
-        std::cerr << "usage: instructions "
-                     "enqueue|job|worker|publish|message|event|notify|keyed_enqueue|keyed_job\n";
+        std::cerr << "usage: instructions <operation>, which is one of:\n";
+        for (const auto& [name, ignored] : tasks) {
+            std::cerr << "  " << name << '\n';
+        }
         return 2;
     }
     asio::io_context io;
+    const task& chosen = selected->second;
     const scratch_file file;
+    if (chosen.has_all_triggers) {
+        create_all_triggers(file.path());
+    }
     // The clock stands still. Under callgrind, a batch can take so long that the engine would renew
     // leases after it, and the count would depend on the machine's load.
     const skein::database database(io.get_executor(), file.path(),
@@ -91,7 +145,6 @@ int main(int argc, char** argv)
                                     .clock = std::make_shared<skein::testing::manual_clock>(
                                         std::chrono::system_clock::now())});
     const handles with(database);
-    const task& chosen = selected->second;
     const auto work = [&] { run_all(io, with, chosen.work, at_once, rounds); };
 
     run_all(io, with, chosen.before, at_once, rounds);
