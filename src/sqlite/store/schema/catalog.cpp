@@ -65,6 +65,25 @@ std::string as_stored(std::string_view statement)
     return substitute(statement, " IF NOT EXISTS ", " ");
 }
 
+/// Makes `object` a conversion if it copies rows from a table that the script drops.
+void recognize_conversion(declaration& object, const std::vector<declaration>& script)
+{
+    constexpr std::string_view beginning = "INSERT INTO ";
+    if (!object.text.starts_with(beginning)) {
+        return;
+    }
+    const auto removal = std::ranges::find_if(script, [&](const declaration& other) {
+        return other.text.starts_with("DROP TABLE ") &&
+               object.text.find(other.name) != std::string::npos;
+    });
+    if (removal != script.end()) {
+        const std::string_view rest = after(object.text, beginning);
+        object.type = declaration::kind::conversion;
+        object.name = rest.substr(0, rest.find(' '));
+        object.old_table = removal->name;
+    }
+}
+
 } // namespace
 
 declaration::declaration(std::string statement) : text(std::move(statement))
@@ -104,6 +123,9 @@ std::vector<declaration> declarations_of(const script& source, std::string_view 
     std::vector<declaration> declarations;
     for (const std::string_view statement : source.statements) {
         declarations.emplace_back(substitute(statement, default_table_prefix, table_prefix));
+    }
+    for (declaration& object : declarations) {
+        recognize_conversion(object, declarations);
     }
     return declarations;
 }
@@ -145,6 +167,13 @@ std::vector<column_definition> catalog::missing_columns(const declaration& table
     std::erase_if(missing,
                   [&](const column_definition& column) { return has_word(stored, column.name); });
     return missing;
+}
+
+bool catalog::awaits(const declaration& conversion) const
+{
+    // The old table alone proves nothing, since the extension may have had to leave it in place.
+    return conversion.type == declaration::kind::conversion && has(conversion.old_table) &&
+           !has(conversion.name);
 }
 
 std::string catalog::advise_on_rc_1() const

@@ -21,11 +21,12 @@ struct column_definition {
 /// One statement of a script.
 struct declaration {
     enum class kind {
-        table,   ///< CREATE TABLE IF NOT EXISTS, with a line for each column
-        index,   ///< CREATE INDEX IF NOT EXISTS
-        trigger, ///< CREATE TRIGGER IF NOT EXISTS
-        removal, ///< DROP … IF EXISTS
-        repair,  ///< any other statement; it changes rows
+        table,      ///< CREATE TABLE IF NOT EXISTS, with a line for each column
+        index,      ///< CREATE INDEX IF NOT EXISTS
+        trigger,    ///< CREATE TRIGGER IF NOT EXISTS
+        removal,    ///< DROP … IF EXISTS
+        conversion, ///< INSERT INTO … (columns) SELECT, from a table that its script drops
+        repair,     ///< any other statement; it changes rows
     };
 
     /// Reads a statement whose prefix has been filled in.
@@ -36,7 +37,8 @@ struct declaration {
 
     std::string text;
     kind type = kind::repair;
-    std::string name; ///< of its table, index or trigger; empty for a repair
+    std::string name;      ///< of its table, index or trigger; empty for a repair
+    std::string old_table; ///< a table that a conversion reads
 };
 
 [[nodiscard]] std::vector<declaration> declarations_of(const script& source,
@@ -61,6 +63,9 @@ public:
 
     /// The declared columns that a table of the file lacks.
     [[nodiscard]] std::vector<column_definition> missing_columns(const declaration& table) const;
+
+    /// Whether this is a conversion whose rows are still in their old table.
+    [[nodiscard]] bool awaits(const declaration& conversion) const;
 
     /// Why a file of 1.0.0-rc.1 cannot be upgraded, and what to do; empty if it can, or if the file
     /// is of another version.

@@ -2,8 +2,13 @@
 
 #include "sqlite/sql/upgrade.hpp"
 
+#include <absl/strings/str_join.h>
+#include <absl/strings/str_split.h>
+
 #include <algorithm>
+#include <iterator>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -11,11 +16,45 @@ namespace skein::sqlite::store {
 
 namespace {
 
-std::string stand_in_for_table(const catalog& file, const schema& target, const declaration& table)
+std::string default_of(const column_definition& column)
+{
+    constexpr std::string_view keyword = " DEFAULT ";
+    const std::size_t position = column.text.find(keyword);
+    return position == std::string::npos ? "NULL" : column.text.substr(position + keyword.size());
+}
+
+/// The rows that a conversion would insert, with all columns of the table.
+std::string converted_rows(const declaration& conversion, const declaration& table)
+{
+    const std::string_view text = conversion.text;
+    const std::size_t list_begin = text.find('(') + 1;
+    const std::size_t list_end = text.find(')');
+    const std::string list(text.substr(list_begin, list_end - list_begin));
+    const std::set<std::string> listed = absl::StrSplit(list, absl::ByAnyChar(", \n"));
+    std::string select = "SELECT NULL AS rowid";
+    for (const column_definition& column : table.columns()) {
+        select += ", " + (listed.contains(column.name) ? column.name : default_of(column)) +
+                  " AS " + column.name;
+    }
+    return select + " FROM (WITH converted (" + list + ") AS (" +
+           std::string(text.substr(list_end + 1)) + ") SELECT * FROM converted)";
+}
+
+std::string stand_in_for_table(const catalog& file, const schema& target, const declaration& table,
+                               const std::vector<declaration>& declarations)
 {
     if (table.name == target.with_prefix("harel_transport_groups") &&
         file.has(target.with_prefix("harel_transport_messages"))) {
         return target.with_prefix(sql::upgrade::groups_of_messages);
+    }
+    std::vector<std::string> selects;
+    for (const declaration& object : declarations) {
+        if (object.name == table.name && file.awaits(object)) {
+            selects.push_back(converted_rows(object, table));
+        }
+    }
+    if (!selects.empty()) {
+        return absl::StrJoin(selects, " UNION ALL ");
     }
     std::string select = "SELECT NULL AS rowid";
     for (const column_definition& column : table.columns()) {
@@ -31,18 +70,13 @@ std::string stand_in_for_column(const catalog& file, const schema& target,
         file.has(target.with_prefix("harel_transport_messages"))) {
         return '(' + target.with_prefix(sql::upgrade::expiry_of_head) + ')';
     }
-    constexpr std::string_view keyword = " DEFAULT ";
-    const std::size_t position = column.text.find(keyword);
-    return position == std::string::npos ? "NULL" : column.text.substr(position + keyword.size());
+    return default_of(column);
 }
 
 /// `nullopt` if the table has all its columns.
-std::optional<std::string> stand_in_for(const catalog& file, const schema& target,
-                                        const declaration& table)
+std::optional<std::string> with_missing_columns(const catalog& file, const schema& target,
+                                                const declaration& table)
 {
-    if (!file.has(table.name)) {
-        return stand_in_for_table(file, target, table);
-    }
     const std::vector<column_definition> missing = file.missing_columns(table);
     if (missing.empty()) {
         return std::nullopt;
@@ -79,16 +113,22 @@ stand_ins::stand_ins(const catalog& file, const schema& target)
             return index.text.find("ON " + stand_in.name + ' ') != std::string::npos;
         });
     };
+    std::vector<declaration> declarations;
     for (const script& source : target.scripts) {
-        for (const declaration& object : declarations_of(source, target.table_prefix)) {
-            if (object.type == declaration::kind::table) {
-                if (std::optional<std::string> select = stand_in_for(file, target, object)) {
-                    tables_.push_back({object.name, *std::move(select)});
-                }
-            } else if (object.type == declaration::kind::index &&
-                       (!file.has_as_declared(object) || is_on_stand_in(object))) {
-                unusable_indexes_.push_back(object.name);
+        std::ranges::move(declarations_of(source, target.table_prefix),
+                          std::back_inserter(declarations));
+    }
+    for (const declaration& object : declarations) {
+        if (object.type == declaration::kind::table && !file.has(object.name)) {
+            tables_.push_back(
+                {object.name, stand_in_for_table(file, target, object, declarations)});
+        } else if (object.type == declaration::kind::table) {
+            if (std::optional<std::string> select = with_missing_columns(file, target, object)) {
+                tables_.push_back({object.name, *std::move(select)});
             }
+        } else if (object.type == declaration::kind::index &&
+                   (!file.has_as_declared(object) || is_on_stand_in(object))) {
+            unusable_indexes_.push_back(object.name);
         }
     }
 }

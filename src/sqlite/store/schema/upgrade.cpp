@@ -53,6 +53,24 @@ void refuse_before_rc_1(const catalog& file)
     }
 }
 
+void require_upgradable(const catalog& file, const schema& target)
+{
+    require_known_version(file, target.record);
+    require_known_version(file, file_version());
+    refuse_before_rc_1(file);
+    // The upgrade of any schema would lock out the release that can still cure the cause.
+    if (const std::string advice = file.advise_on_rc_1(); !advice.empty()) {
+        throw outdated_schema(advice);
+    }
+}
+
+/// The statements that follow all tables and indexes. A trigger may name the tables of any script,
+/// and a repair may fire any trigger.
+struct later_statements {
+    std::vector<std::string> triggers;
+    std::vector<std::string> repairs;
+};
+
 void plan_table(const catalog& file, const declaration& table, upgrade_plan& plan)
 {
     if (!file.has(table.name)) {
@@ -80,25 +98,26 @@ void plan_index(const catalog& file, const declaration& index, upgrade_plan& pla
 
 /// If one trigger of a script differs, all are created again. SQLite runs the triggers of a table
 /// in an order that depends on when they were created, and that order should be the same in every
-/// file.
-void plan_triggers(const catalog& file, const std::vector<declaration>& declarations,
-                   upgrade_plan& plan)
+/// file. Returns whether one differs.
+bool plan_triggers(const catalog& file, const std::vector<declaration>& declarations,
+                   std::vector<std::string>& statements)
 {
     const auto differs = [&](const declaration& object) {
         return object.type == declared::trigger && !file.has_as_declared(object);
     };
     if (std::ranges::none_of(declarations, differs)) {
-        return;
+        return false;
     }
     for (const declaration& object : declarations) {
         if (object.type != declared::trigger) {
             continue;
         }
-        if (file.has(object.name)) {
-            plan.statements.push_back("DROP TRIGGER " + object.name);
+        if (file.has(object.name)) { // unless the upgrade has dropped its table by then
+            statements.push_back("DROP TRIGGER IF EXISTS " + object.name);
         }
-        plan.statements.push_back(object.text);
+        statements.push_back(object.text);
     }
+    return true;
 }
 
 /// Whether the file uses a script's optional triggers. Their record may have been lost.
@@ -111,9 +130,9 @@ bool has_installed(const catalog& file, const version_row& record,
     return file.version_of(record.name) != 0 || std::ranges::any_of(declarations, is_installed);
 }
 
-/// Without `has_triggers`, the script's triggers and repairs are left to `install_triggers`.
-void plan_script(const catalog& file, const std::vector<declaration>& declarations,
-                 bool has_triggers, upgrade_plan& plan)
+/// Plans the tables, indexes, conversions and removals of a script. Returns whether there are any.
+bool plan_tables(const catalog& file, const std::vector<declaration>& declarations,
+                 upgrade_plan& plan)
 {
     const std::size_t planned_before = plan.statements.size();
     for (const declaration& object : declarations) {
@@ -121,22 +140,27 @@ void plan_script(const catalog& file, const std::vector<declaration>& declaratio
             plan_table(file, object, plan);
         } else if (object.type == declared::index) {
             plan_index(file, object, plan);
+        } else if (file.awaits(object)) {
+            plan.statements.push_back(object.text);
         } else if (object.type == declared::removal && file.has(object.name)) {
             plan.statements.push_back(object.text);
             plan.converts_older_honker =
                 plan.converts_older_honker || object.name.starts_with("_honker_live_");
         }
     }
-    if (!has_triggers) {
-        return;
-    }
-    plan_triggers(file, declarations, plan);
-    if (plan.statements.size() == planned_before) {
+    return plan.statements.size() != planned_before;
+}
+
+/// The repairs run if `needs_repair`, or if a trigger differs.
+void plan_triggers_and_repairs(const catalog& file, const std::vector<declaration>& declarations,
+                               bool needs_repair, later_statements& later)
+{
+    if (!plan_triggers(file, declarations, later.triggers) && !needs_repair) {
         return;
     }
     for (const declaration& object : declarations) {
         if (object.type == declared::repair) {
-            plan.statements.push_back(object.text);
+            later.repairs.push_back(object.text);
         }
     }
 }
@@ -211,14 +235,9 @@ upgrade_plan plan_upgrade(const catalog& file, const schema& target, trigger_cho
 {
     upgrade_plan plan;
     plan.is_recorded = file.version_of(target.record.name) != 0;
-    require_known_version(file, target.record);
-    require_known_version(file, file_version());
-    refuse_before_rc_1(file);
-    // The upgrade of any schema would lock out the release that can still cure the cause.
-    if (const std::string advice = file.advise_on_rc_1(); !advice.empty()) {
-        throw outdated_schema(advice);
-    }
+    require_upgradable(file, target);
     std::vector<version_row> records{target.record, file_version()};
+    later_statements later;
     for (const script& source : target.scripts) {
         if (source.triggers) {
             require_known_version(file, *source.triggers);
@@ -230,16 +249,22 @@ upgrade_plan plan_upgrade(const catalog& file, const schema& target, trigger_cho
             accept_newer_script(file, declarations, plan);
             continue;
         }
-        const bool has_triggers = !source.triggers || triggers == trigger_choice::all ||
-                                  has_installed(file, *source.triggers, declarations);
-        plan_script(file, declarations, has_triggers, plan);
+        const bool has_changes = plan_tables(file, declarations, plan);
         if (stored_revision < revision.version) {
             plan.statements.push_back(statement_that_records(revision));
         }
-        if (source.triggers && has_triggers) {
+        if (!source.triggers) {
+            plan_triggers_and_repairs(file, declarations, has_changes, later);
+        } else if (triggers == trigger_choice::all ||
+                   has_installed(file, *source.triggers, declarations)) {
+            // Optional triggers also maintain the tables of earlier scripts.
+            plan_triggers_and_repairs(file, declarations,
+                                      has_changes || !plan.missing_tables.empty(), later);
             records.push_back(*source.triggers);
         }
     }
+    plan.statements.insert(plan.statements.end(), later.triggers.begin(), later.triggers.end());
+    plan.statements.insert(plan.statements.end(), later.repairs.begin(), later.repairs.end());
     if (file.versions().contains("largest payload")) {
         plan.statements.emplace_back(sql::upgrade::forget_largest_payload);
     }
