@@ -12,13 +12,13 @@ FROM (SELECT value / 5 AS i, value % 5 AS part FROM generate_series(0, 5 * {fift
 INSERT INTO _skein_limited_jobs (id, queue, key, slot_state, priority, run_at)
 SELECT id, queue, 'key', 2, 0, {now} FROM _honker_live WHERE id % 5 = 3;
 
-INSERT INTO _skein_job_limits (queue, key, slot_count) SELECT DISTINCT queue, key, 1
+INSERT INTO _skein_concurrency_keys (queue, key, slot_count) SELECT DISTINCT queue, key, 1
 FROM _skein_limited_jobs;
 
 INSERT INTO _skein_paused_jobs SELECT id, queue, 'pending', {now} FROM _honker_live
 WHERE id % 5 = 4;
 
-INSERT INTO _skein_paused_queues SELECT DISTINCT queue FROM _skein_paused_jobs;
+INSERT INTO _skein_queues (queue, is_paused) SELECT DISTINCT queue, 1 FROM _skein_paused_jobs;
 
 INSERT INTO _skein_steps (job_id, number, kind, name, began_at, suspended_attempt)
 SELECT 5 * value, 0, 'signal', 'paid ' || value, {now} * 1000000, 0

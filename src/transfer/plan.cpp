@@ -222,10 +222,10 @@ void add_unique_keys(plan_builder steps)
 
 void add_settings(plan_builder steps)
 {
-    steps.copy("settings", "_skein_queue_settings", source::queue_settings, target::queue_settings);
-    steps.copy("settings", "_skein_key_settings", source::key_settings, target::key_settings);
+    steps.copy("settings", "_skein_queues", source::queue_settings, target::queue_settings);
+    steps.copy("settings", "_skein_concurrency_keys", source::key_settings, target::key_settings);
     steps.copy("", "", source::queue_features, target::queue_features);
-    steps.copy("settings", "_skein_capacities", source::capacities, target::capacities,
+    steps.copy("settings", "_skein_queues", source::capacities, target::capacities,
                installing(optional_triggers::capacities));
     steps.finish(steps.bind(target::count_bounded_jobs));
 }
@@ -258,13 +258,13 @@ void add_holds(plan_builder steps)
 void add_held_jobs(plan_builder steps)
 {
     const trigger_installer triggers = installing(optional_triggers::held_jobs);
-    steps.copy("", "_skein_job_limits", source::concurrency_limits, target::concurrency_limits,
-               triggers);
+    steps.copy("", "_skein_concurrency_keys", source::concurrency_limits,
+               target::concurrency_limits, triggers);
     steps.copy("", "_skein_limited_jobs", source::limited_jobs, target::limited_jobs, triggers);
     steps.copy("", "_skein_limited_letters", source::limited_dead_letters,
                target::limited_dead_letters, triggers);
-    steps.copy("paused_queues", "_skein_paused_queues", source::paused_queues,
-               target::paused_queues, triggers);
+    steps.copy("paused_queues", "_skein_queues", source::paused_queues, target::paused_queues,
+               triggers);
     steps.copy("", "_skein_paused_jobs", source::paused_jobs, target::paused_jobs, triggers);
 }
 

@@ -57,7 +57,7 @@ TEST_F(AddedFunctions, GiveKeysToScheduledJobs)
     EXPECT_THAT(each(call("honker_scheduler_tick(1030)"), "fire_at"), ElementsAre("1010"));
     claim("q");
     EXPECT_EQ(call("honker_scheduler_tick(1040)"), "[]");
-    EXPECT_EQ(value("SELECT key, slot_count FROM _skein_job_limits"), "c|1");
+    EXPECT_EQ(value("SELECT key, slot_count FROM _skein_concurrency_keys"), "c|1");
     EXPECT_THAT(refusal_of("skein_scheduler_add('t', 'q', '@every 10s', '{}',"
                            " '{\"unique_replaces_payload\":true}')"),
                 HasSubstr("needs a \"unique_key\""));

@@ -262,7 +262,7 @@ protected:
     void expect_upgrade_by(const std::string& statement) const
     {
         const std::string held_jobs =
-            "SELECT * FROM _skein_limited_jobs; SELECT * FROM _skein_job_limits;"
+            "SELECT * FROM _skein_limited_jobs;"
             "SELECT * FROM _skein_limited_letters; SELECT * FROM _skein_paused_jobs;"
             "SELECT * FROM _skein_holds; SELECT * FROM _honker_live";
         const std::vector<std::string> before = file_.sql(held_jobs);

@@ -50,12 +50,13 @@ constexpr std::array held_violations{
     "SELECT 'limited and gone', id FROM _skein_limited_jobs WHERE id NOT IN (SELECT id FROM"
     " _honker_live)",
     "SELECT 'undecided', id FROM _skein_limited_jobs WHERE slot_state NOT IN (0, 1, 2)",
-    "SELECT 'stuck', l.id FROM _skein_limited_jobs AS l JOIN _skein_job_limits AS k USING (queue,"
+    "SELECT 'stuck', l.id FROM _skein_limited_jobs AS l JOIN _skein_concurrency_keys AS k USING "
+    "(queue,"
     " key) WHERE slot_state = 2 AND slot_count > (SELECT count(*) FROM _skein_limited_jobs AS "
     "other WHERE"
     " other.queue = l.queue AND other.key = l.key AND other.slot_state = 1)",
-    "SELECT 'key of nobody', key FROM _skein_job_limits WHERE (queue, key) NOT IN (SELECT queue,"
-    " key FROM _skein_limited_jobs)",
+    "SELECT 'key of nobody', key FROM _skein_concurrency_keys WHERE concurrency IS NULL"
+    " AND (queue, key) NOT IN (SELECT queue, key FROM _skein_limited_jobs)",
 };
 constexpr std::array unique_violations{
     "SELECT 'key of a job that is gone', id FROM _skein_unique_jobs WHERE ends_at IS NULL AND id"

@@ -68,10 +68,8 @@ TEST_F(JobKeyFunctions, KeepAKeyWhileItsJobRunsAndForAPeriod)
 TEST_F(JobKeyFunctions, ObeyStoredSettingsAndTakeTurns)
 {
     call("honker_bootstrap()");
-    sql("INSERT INTO _skein_queue_features (queue) VALUES ('q');"
-        "INSERT INTO _skein_queue_settings (queue, concurrency, key_concurrency, permits, per, "
-        "burst)"
-        " VALUES ('q', 3, 2, 1, 10000000, 4)");
+    sql("INSERT INTO _skein_queues (queue, has_features, concurrency, key_concurrency, permits,"
+        " per, burst) VALUES ('q', 1, 3, 2, 1, 10000000, 4)");
     for (const std::string key : {"a", "a", "a", "b", "b"}) {
         add(R"({"concurrency_key":")" + key + "\"}");
     }

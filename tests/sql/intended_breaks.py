@@ -7,5 +7,6 @@ REFUSED_RELEASES = {"1.0.0-rc.1"}
 LOST_FACTS = [
     r"notifications has version |.* accepts programs from ",
     r"an insert into (skein_harel_clock|_skein_lock_renewals|_skein_true_occurrences) ",
+    r"an insert into _skein_(paused_queues|queue_features|queue_settings|capacities|job_limits|key_settings) ",
     r"function skein_settings_of_key\(|column [123] of skein_settings_of_key ",  # a key has no rate
 ]

@@ -596,17 +596,17 @@ TEST_F(PostgresTransfer, SkipsLeftoversWithLongNames)
 {
     sync_wait(database(folder_ / "app.db").queue("q").enqueue("1"));
     const support::plain_connection other(folder_ / "app.db");
-    other.sql(
-        "CREATE TEMP TABLE names AS SELECT hex(randomblob(2000)) AS name"
-        " UNION ALL SELECT replace(hex(zeroblob(150)), '0', CAST(x'ff' AS TEXT))"
-        " UNION ALL SELECT hex(zeroblob(500));"
-        "INSERT INTO _honker_rate_limits SELECT name, 0, 1 FROM names;"
-        "INSERT INTO _skein_rate_limits SELECT name || ' 1/60000000/5', 1 FROM names;"
-        "INSERT INTO _skein_unique_jobs (queue, key, id, while_running, ends_at)"
-        " SELECT 'q', name, 10 + rowid, 0, 1 FROM names;"
-        "INSERT INTO _skein_job_limits (queue, key, slot_count) SELECT name, 'k', 1 FROM names;"
-        "INSERT INTO _skein_removed_events SELECT name, 1 FROM names;"
-        "INSERT INTO _skein_removed_notifications SELECT name, 1 FROM names");
+    other.sql("CREATE TEMP TABLE names AS SELECT hex(randomblob(2000)) AS name"
+              " UNION ALL SELECT replace(hex(zeroblob(150)), '0', CAST(x'ff' AS TEXT))"
+              " UNION ALL SELECT hex(zeroblob(500));"
+              "INSERT INTO _honker_rate_limits SELECT name, 0, 1 FROM names;"
+              "INSERT INTO _skein_rate_limits SELECT name || ' 1/60000000/5', 1 FROM names;"
+              "INSERT INTO _skein_unique_jobs (queue, key, id, while_running, ends_at)"
+              " SELECT 'q', name, 10 + rowid, 0, 1 FROM names;"
+              "INSERT INTO _skein_concurrency_keys (queue, key, slot_count) SELECT name, 'k', 1 "
+              "FROM names;"
+              "INSERT INTO _skein_removed_events SELECT name, 1 FROM names;"
+              "INSERT INTO _skein_removed_notifications SELECT name, 1 FROM names");
     const transfer_counts moved = sync_wait(with("app.db").to_server());
     EXPECT_EQ(moved.at("jobs"), 1U);
     EXPECT_EQ(moved.at("rate_limits"), 2U) << "those whose name has exactly 1,000 bytes";

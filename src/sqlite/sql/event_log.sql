@@ -36,7 +36,7 @@ END;
 SELECT 1 FROM sqlite_temp_schema WHERE name = '_skein_note_drop';
 
 -- name: has_capacities() -> exists
-SELECT 1 FROM _skein_capacities LIMIT 1;
+SELECT 1 FROM _skein_queues WHERE when_full IS NOT NULL LIMIT 1;
 
 -- name: watch_drops(is_on: bool)
 UPDATE temp._skein_events SET watches_drops = :is_on;

@@ -78,7 +78,7 @@ void preallocate_log(sqlite::connection connection, std::uint64_t bytes)
 /// Whether the queue is so full that it drops its oldest job for a new one of this size.
 bool replaces_oldest(session& db, std::string_view queue, std::uint64_t bytes)
 {
-    if (!db.connection().has_table("_skein_capacities")) {
+    if (!db.connection().has_table("_skein_queues")) {
         return false;
     }
     const auto row = sql::queue::capacity::find(db, {.queue = queue});

@@ -262,7 +262,7 @@ TEST_F(LimitsUnderKills, NoKeyExceedsItsLimitOrGetsStuck)
     EXPECT_EQ(number("SELECT max(attempt) > 1 FROM account"), 1) << "nobody held a job";
     EXPECT_THAT(file_.sql("SELECT * FROM too_many"), ::testing::IsEmpty());
     EXPECT_EQ(number("SELECT (SELECT count(*) FROM _skein_limited_jobs)"
-                     " + (SELECT count(*) FROM _skein_job_limits)"),
+                     " + (SELECT count(*) FROM _skein_concurrency_keys)"),
               0);
     EXPECT_EQ(file_.value("PRAGMA integrity_check"), "ok");
 }

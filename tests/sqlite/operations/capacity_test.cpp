@@ -135,9 +135,9 @@ TEST_F(CapacityInFile, CostsAPlainJobNothingWhileNoQueueIsBounded)
     const support::statement_counter counter(db_.handle());
     enqueue();
     finish_one();
-    EXPECT_EQ(counter.count("_skein_capacities"), 0U);
+    EXPECT_EQ(counter.count("when_full"), 0U);
     EXPECT_EQ(value("SELECT count(*) FROM sqlite_schema WHERE type = 'trigger' AND sql LIKE "
-                    "'%_skein_capacities%'"),
+                    "'%when_full%'"),
               "0");
 }
 

@@ -146,8 +146,9 @@ TEST_F(Pausing, WaitingClaimTakesNoJobAfterAnInterruptedPause)
     add(700);
     EXPECT_TRUE(db_.run(queue_.pause()));
     // As after a kill: some jobs are not set aside.
-    other_.sql("DELETE FROM _skein_paused_queues; DELETE FROM _skein_paused_jobs WHERE id > 9;"
-               " INSERT INTO _skein_paused_queues VALUES ('q')");
+    other_.sql(
+        "UPDATE _skein_queues SET is_paused = 0; DELETE FROM _skein_paused_jobs WHERE id > 9;"
+        " UPDATE _skein_queues SET is_paused = 1");
     const support::statement_counter statements(db_.handle());
     auto waiting = db_.launch(queue_.claim());
     db_.advance(1s);
@@ -161,7 +162,8 @@ TEST_F(Pausing, InterruptedResumeIsCompletedByClaims)
 {
     add(700);
     EXPECT_TRUE(db_.run(queue_.pause()));
-    other_.sql("DELETE FROM _skein_paused_queues; DELETE FROM _skein_paused_jobs WHERE id = 5");
+    other_.sql(
+        "UPDATE _skein_queues SET is_paused = 0; DELETE FROM _skein_paused_jobs WHERE id = 5");
     EXPECT_EQ(held(), "699");
 
     std::size_t claimed = 0;
@@ -180,7 +182,8 @@ TEST_F(Pausing, InterruptedResumeContinuesWhenJobsEnd)
 {
     add(10);
     EXPECT_TRUE(db_.run(queue_.pause()));
-    other_.sql("DELETE FROM _skein_paused_queues; DELETE FROM _skein_paused_jobs WHERE id = 5");
+    other_.sql(
+        "UPDATE _skein_queues SET is_paused = 0; DELETE FROM _skein_paused_jobs WHERE id = 5");
 
     EXPECT_TRUE(db_.run(queue_.cancel(5)));
     EXPECT_EQ(held(), "7");

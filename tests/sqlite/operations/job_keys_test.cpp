@@ -136,7 +136,7 @@ TEST_F(Concurrency, AckOfTheLastJobOfAKeyLeavesNoRows)
     EXPECT_TRUE(db_.run(claim().ack()));
 
     EXPECT_EQ(value("SELECT count(*) FROM _skein_limited_jobs"), "0");
-    EXPECT_EQ(value("SELECT count(*) FROM _skein_job_limits"), "0");
+    EXPECT_EQ(value("SELECT count(*) FROM _skein_concurrency_keys"), "0");
 }
 
 TEST_F(Concurrency, AProgramThatKnowsTheSharedTablesKeepsToTheLimit)
@@ -167,7 +167,7 @@ TEST_F(Concurrency, RedrivenJobKeepsItsLimit)
     job second = claim();
     const std::int64_t letter = second.id();
     EXPECT_TRUE(db_.run(second.fail("no")));
-    EXPECT_EQ(value("SELECT count(*) FROM _skein_job_limits"), "0");
+    EXPECT_EQ(value("SELECT count(*) FROM _skein_concurrency_keys"), "0");
 
     EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(letter)));
     add("3", "k", 1);

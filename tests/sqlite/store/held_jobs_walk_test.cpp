@@ -51,7 +51,7 @@ WHERE has_turn <> awaits_turn
 UNION ALL SELECT 'is blocked out of turn, or not in its turn: ' || id FROM (
     SELECT id, state, is_blocked, slot_count, row_number() OVER (PARTITION BY queue, key
         ORDER BY state = 'pending', priority DESC, run_at, id) AS turn
-    FROM real_jobs LEFT JOIN _skein_job_limits USING (queue, key)
+    FROM real_jobs LEFT JOIN _skein_concurrency_keys USING (queue, key)
     WHERE key IS NOT NULL AND state <> 'scheduled')
 WHERE is_blocked IS NOT (state = 'pending' AND turn > slot_count) OR slot_count IS NULL
 UNION ALL SELECT 'has begun, but has no true copy: ' || id FROM real_jobs
@@ -61,7 +61,7 @@ UNION ALL SELECT 'is marked wrongly as begun or not begun: ' || id FROM (
     UNION ALL SELECT id, has_begun FROM _skein_earlier_unique_jobs)
 WHERE mark <> (id IN (SELECT id FROM real_jobs WHERE has_begun))
 UNION ALL SELECT 'is still a candidate: ' || id FROM _skein_limited_jobs WHERE slot_state = 3
-UNION ALL SELECT 'a limit outlives its jobs: ' || key FROM _skein_job_limits
+UNION ALL SELECT 'a limit outlives its jobs: ' || key FROM _skein_concurrency_keys
 WHERE (queue, key) NOT IN (SELECT queue, key FROM _skein_limited_jobs)
 UNION ALL SELECT 'has ended, but is still ' || what || ': ' || id FROM (
     SELECT 'paused' AS what, id FROM _skein_paused_jobs

@@ -5,26 +5,34 @@
 --     bytes: int, dropped_jobs: int, dropped_dead_letters: int, counted_through: int?)
 SELECT max_jobs, max_bytes, when_full, max_dead_letters, jobs, bytes, dropped_jobs,
     dropped_dead_letters, counted_through
-FROM _skein_capacities WHERE queue = :queue;
+FROM _skein_queues WHERE queue = :queue AND when_full IS NOT NULL;
 
 -- name: list_queues() -> many text
-SELECT queue FROM _skein_capacities;
+SELECT queue FROM _skein_queues WHERE when_full IS NOT NULL;
 
 -- name: add(queue: text)
-INSERT INTO _skein_capacities (queue, when_full, counted_through, dead_letters)
-VALUES (:queue, 'wait', :MIN_INTEGER, (SELECT count(*) FROM _honker_dead WHERE queue = :queue));
+INSERT INTO _skein_queues (queue, when_full, counted_through, dead_letters)
+VALUES (:queue, 'wait', :MIN_INTEGER, (SELECT count(*) FROM _honker_dead WHERE queue = :queue))
+ON CONFLICT (queue) DO UPDATE
+SET when_full = excluded.when_full, counted_through = excluded.counted_through,
+    dead_letters = excluded.dead_letters;
 
 -- name: set_limits(queue: text, max_jobs: int?, max_bytes: int?, when_full: text,
 --     max_dead_letters: int?)
-UPDATE _skein_capacities SET max_jobs = :max_jobs, max_bytes = :max_bytes, when_full = :when_full,
+UPDATE _skein_queues SET max_jobs = :max_jobs, max_bytes = :max_bytes, when_full = :when_full,
     max_dead_letters = :max_dead_letters
 WHERE queue = :queue;
 
--- name: remove(queue: text)
-DELETE FROM _skein_capacities WHERE queue = :queue;
-
 -- name: forget_jobs(queue: text)
+-- A trigger lowers the queue's totals.
 DELETE FROM _skein_bounded_jobs WHERE queue = :queue;
+
+-- name: remove(queue: text)
+UPDATE _skein_queues
+SET when_full = NULL, max_jobs = NULL, max_bytes = NULL, max_dead_letters = NULL, dead_letters = 0,
+    counted_through = NULL, dropped_jobs = 0, dropped_dead_letters = 0, dropped_at = NULL,
+    has_unreported_drops = 0
+WHERE queue = :queue;
 
 -- ---- What other limits would drop --------------------------------------------------------------
 
@@ -62,19 +70,19 @@ WHERE id > :after AND id <= coalesce(:last, :MAX_INTEGER) AND queue = :queue
 ON CONFLICT (queue, priority, id) DO NOTHING;
 
 -- name: set_counted_through(queue: text, id: int?)
-UPDATE _skein_capacities SET counted_through = :id WHERE queue = :queue;
+UPDATE _skein_queues SET counted_through = :id WHERE queue = :queue;
 
 -- ---- Adding jobs -------------------------------------------------------------------------------
 
 -- name: can_defer(queue: text) -> exists
-SELECT 1 FROM _skein_capacities WHERE queue = :queue AND NOT is_deferred;
+SELECT 1 FROM _skein_queues WHERE queue = :queue AND when_full IS NOT NULL AND NOT is_deferred;
 
 -- name: defer(queue: text)
-UPDATE _skein_capacities SET is_deferred = 1, new_job = NULL WHERE queue = :queue;
+UPDATE _skein_queues SET is_deferred = 1, new_job = NULL WHERE queue = :queue;
 
 -- name: enforce(queue: text, now: int)
 -- A new job that has become a dead letter meanwhile needs no room.
-UPDATE _skein_capacities
+UPDATE _skein_queues
 SET is_deferred = 0, written_at = :now, new_job = (SELECT id FROM _honker_live WHERE id = new_job)
 WHERE queue = :queue;
 
@@ -82,9 +90,9 @@ WHERE queue = :queue;
 SELECT 1 FROM _skein_dropped_jobs WHERE block = :id >> 6 AND bits & (1 << (:id & 63));
 
 -- name: count_skipped_job(queue: text, now: int)
-UPDATE _skein_capacities SET dropped_jobs = dropped_jobs + 1, has_unreported_drops = 1,
+UPDATE _skein_queues SET dropped_jobs = dropped_jobs + 1, has_unreported_drops = 1,
     dropped_at = :now
-WHERE queue = :queue;
+WHERE queue = :queue AND when_full IS NOT NULL;
 
 -- name: take_unreported_drops(queue: text)
-UPDATE _skein_capacities SET has_unreported_drops = 0 WHERE queue = :queue AND has_unreported_drops;
+UPDATE _skein_queues SET has_unreported_drops = 0 WHERE queue = :queue AND has_unreported_drops;

@@ -41,5 +41,5 @@ WHERE id = :id AND run_at = :old_run_at AND NOT is_released;
 -- triggers of held jobs then give it a slot in its key, and hold it again.
 UPDATE _honker_live SET run_at = :run_at, state = 'pending'
 WHERE id = :id AND EXISTS (
-    SELECT 1 FROM _skein_paused_jobs CROSS JOIN _skein_paused_queues USING (queue)
-    WHERE id = :id AND state = 'scheduled' AND run_at = :run_at);
+    SELECT 1 FROM _skein_paused_jobs CROSS JOIN _skein_queues USING (queue)
+    WHERE id = :id AND is_paused AND state = 'scheduled' AND run_at = :run_at);

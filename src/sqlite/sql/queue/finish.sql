@@ -134,7 +134,7 @@ DELETE FROM _honker_live WHERE {{listed_fence_may_end_job}};
 -- row: kept_row(id: int, attempts: int, keep_finished: int)
 
 -- fragment: select_jobs_to_keep
-SELECT id, attempts, keep_finished FROM _honker_live CROSS JOIN _skein_queue_settings USING (queue)
+SELECT id, attempts, keep_finished FROM _honker_live CROSS JOIN _skein_queues USING (queue)
 WHERE keep_finished IS NOT NULL
 
 -- name: find_to_keep(id: int, worker: text, attempt: int?, now: int) -> many kept_row
@@ -144,7 +144,7 @@ WHERE keep_finished IS NOT NULL
 -- The limit spares reading the list if no queue keeps finished jobs.
 WITH {{listed}}
 {{select_jobs_to_keep}} AND {{listed_fence_may_end_job}}
-LIMIT iif(EXISTS (SELECT 1 FROM _skein_queue_settings WHERE keep_finished IS NOT NULL), -1, 0);
+LIMIT iif(EXISTS (SELECT 1 FROM _skein_queues WHERE keep_finished IS NOT NULL), -1, 0);
 
 -- name: copy_to_finished(id: int, worker: text, attempt: int?, now: int, kept_until: int,
 --     headers: text?, errors: text?, progress: real?, text: text, uncounted: int, lapses: int)

@@ -12,32 +12,34 @@ SELECT run_at FROM _skein_holds WHERE id = :id AND NOT is_released;
 -- name: find_reasons(id: int, queue: text)
 --     -> one (is_paused: bool, key: text?, list: text?)
 -- What holds a held job. A pause that has ended still holds the jobs that it has yet to release.
-SELECT EXISTS (SELECT 1 FROM _skein_paused_queues WHERE queue = :queue)
+SELECT EXISTS (SELECT 1 FROM _skein_queues WHERE queue = :queue AND is_paused)
         OR EXISTS (SELECT 1 FROM _skein_paused_jobs WHERE id = :id) AS is_paused,
     (SELECT key FROM _skein_limited_jobs WHERE id = :id AND slot_state = :SLOT_BLOCKED) AS key,
     (SELECT subject FROM _skein_holds WHERE id = :id AND NOT is_released AND reason = 'rate_limit')
         AS list;
 
 -- name: has_features(queue: text) -> exists
-SELECT 1 FROM _skein_queue_features WHERE queue = :queue;
+SELECT 1 FROM _skein_queues WHERE queue = :queue AND has_features;
 
 -- name: add_features(queue: text)
-INSERT INTO _skein_queue_features (queue) VALUES (:queue) ON CONFLICT DO NOTHING;
+INSERT INTO _skein_queues (queue, has_features) VALUES (:queue, 1)
+ON CONFLICT (queue) DO UPDATE SET has_features = 1 WHERE NOT has_features;
 
 -- ---- Pauses ------------------------------------------------------------------------------------
 
 -- name: is_paused(queue: text) -> exists
-SELECT 1 FROM _skein_paused_queues WHERE queue = :queue;
+SELECT 1 FROM _skein_queues WHERE queue = :queue AND is_paused;
 
 -- name: list_paused() -> many text
 -- The comparison with the empty BLOB excludes names that are not text.
-SELECT queue FROM _skein_paused_queues WHERE queue < x'';
+SELECT queue FROM _skein_queues WHERE is_paused AND queue < x'';
 
 -- name: pause(queue: text)
-INSERT INTO _skein_paused_queues (queue) VALUES (:queue) ON CONFLICT DO NOTHING;
+INSERT INTO _skein_queues (queue, is_paused) VALUES (:queue, 1)
+ON CONFLICT (queue) DO UPDATE SET is_paused = 1 WHERE NOT is_paused;
 
 -- name: resume(queue: text)
-DELETE FROM _skein_paused_queues WHERE queue = :queue;
+UPDATE _skein_queues SET is_paused = 0 WHERE queue = :queue AND is_paused;
 
 -- name: hold_pending(queue: text, limit: int)
 INSERT INTO _skein_paused_jobs (id, queue, state, run_at)
@@ -59,25 +61,24 @@ WHERE id IN (
 -- ---- Concurrency limits ------------------------------------------------------------------------
 
 -- name: set_limit(queue: text, key: text, slots: int)
-INSERT INTO _skein_job_limits (queue, key, slot_count) VALUES (:queue, :key, :slots)
+INSERT INTO _skein_concurrency_keys (queue, key, slot_count) VALUES (:queue, :key, :slots)
 ON CONFLICT (queue, key) DO UPDATE SET slot_count = excluded.slot_count, requested_limit = NULL
 WHERE slot_count <> excluded.slot_count OR requested_limit IS NOT NULL;
 
 -- name: set_limit_below_settings(queue: text, key: text, slots: int)
 -- Changes no row unless stored settings apply to the key.
-INSERT INTO _skein_job_limits (queue, key, slot_count, requested_limit)
+INSERT INTO _skein_concurrency_keys (queue, key, slot_count, requested_limit)
 SELECT :queue, :key, coalesce(own.concurrency, common.key_concurrency) AS stored_limit, :slots
-FROM _skein_queue_features AS features
-LEFT JOIN _skein_key_settings AS own ON own.queue = :queue AND own.key = :key
-LEFT JOIN _skein_queue_settings AS common ON common.queue = :queue
-WHERE features.queue = :queue AND stored_limit IS NOT NULL
+FROM _skein_queues AS common
+LEFT JOIN _skein_concurrency_keys AS own ON own.queue = :queue AND own.key = :key
+WHERE common.queue = :queue AND stored_limit IS NOT NULL
 ON CONFLICT (queue, key) DO UPDATE SET requested_limit = excluded.requested_limit;
-
--- name: has_limit(queue: text, key: text) -> exists
-SELECT 1 FROM _skein_job_limits WHERE queue = :queue AND key = :key;
 
 -- fragment: jobs_of_key
 _skein_limited_jobs WHERE queue = :queue AND key = :key
+
+-- name: has_jobs(queue: text, key: text) -> exists
+SELECT 1 FROM {{jobs_of_key}} LIMIT 1;
 
 -- name: find_slot(queue: text, key: text, slots: int, priority: int, run_at: int) -> one int
 -- Where a new job that is due belongs, so that it can be inserted there. That costs a fraction of
@@ -87,7 +88,8 @@ _skein_limited_jobs WHERE queue = :queue AND key = :key
 -- A key cannot have more jobs than there are ids between the first and the last job of any key,
 -- which saves counting them under a high limit.
 SELECT CASE
-    WHEN EXISTS (SELECT 1 FROM _skein_paused_queues WHERE queue = :queue) THEN :SLOT_CANDIDATE
+    WHEN EXISTS (SELECT 1 FROM _skein_queues WHERE queue = :queue AND is_paused)
+        THEN :SLOT_CANDIDATE
     WHEN NOT EXISTS (SELECT 1 FROM {{jobs_of_key}} AND slot_state = :SLOT_BLOCKED)
         AND ((SELECT max(id) FROM _skein_limited_jobs) - (SELECT min(id) FROM _skein_limited_jobs)
                 < slot_count - 1
@@ -98,7 +100,7 @@ SELECT CASE
             ORDER BY priority, run_at DESC LIMIT 1)
         THEN :SLOT_BLOCKED
     ELSE :SLOT_CANDIDATE END
-FROM _skein_job_limits
+FROM _skein_concurrency_keys
 WHERE queue = :queue AND key = :key AND coalesce(requested_limit, slot_count) = :slots;
 
 -- name: add_new_job(id: int, queue: text, key: text, slot_state: int, priority: int, run_at: int)

@@ -60,12 +60,11 @@ WHERE id = :id AND state = 'scheduled' AND run_at <> :AWAITING_TURN;
 -- name: find_concurrency_key(id: int) -> one (key: text, slots: int)
 -- The limit that applies, even if it has not reached the slots yet.
 SELECT jobs.key,
-    coalesce(own.concurrency, common.key_concurrency, limits.requested_limit, limits.slot_count)
+    coalesce(limits.concurrency, common.key_concurrency, limits.requested_limit, limits.slot_count)
         AS slots
 FROM _skein_limited_jobs AS jobs
-JOIN _skein_job_limits AS limits ON limits.queue = jobs.queue AND limits.key = jobs.key
-LEFT JOIN _skein_key_settings AS own ON own.queue = jobs.queue AND own.key = jobs.key
-LEFT JOIN _skein_queue_settings AS common ON common.queue = jobs.queue
+JOIN _skein_concurrency_keys AS limits ON limits.queue = jobs.queue AND limits.key = jobs.key
+LEFT JOIN _skein_queues AS common ON common.queue = jobs.queue
 WHERE jobs.id = :id;
 
 -- name: count_dead(queue: text) -> one int

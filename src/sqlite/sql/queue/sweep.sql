@@ -87,7 +87,7 @@ SELECT
     {{has_due_jobs}} AS has_due,
     {{has_expired_jobs}} AS has_expired,
     EXISTS (SELECT 1 FROM {{lapsed_jobs}}) AS has_lapsed,
-    EXISTS (SELECT 1 FROM _skein_queue_features WHERE queue = :queue) AS has_features;
+    EXISTS (SELECT 1 FROM _skein_queues WHERE queue = :queue AND has_features) AS has_features;
 
 -- ---- The effects of time -----------------------------------------------------------------------
 

@@ -57,7 +57,7 @@ ORDER BY run_at, id LIMIT 1;
 SELECT
     (SELECT min(died_at) FROM _honker_dead
         WHERE queue = :queue AND died_at BETWEEN :earliest AND :now) AS dead_since,
-    (SELECT dropped_at FROM _skein_capacities WHERE queue = :queue) AS dropped_at,
+    (SELECT dropped_at FROM _skein_queues WHERE queue = :queue) AS dropped_at,
     (SELECT min(run_at) FROM (
         SELECT coalesce((SELECT run_at FROM _skein_limited_jobs
             WHERE id = paused.id AND turn IS NOT NULL), run_at) AS run_at

@@ -5,8 +5,8 @@
 --     a job is added, or grows  -->  its row in _skein_bounded_jobs  -->  the queue's totals
 --                               -->  new_job is set  -->  above a limit: refuse, or drop jobs
 
--- A queue has a row while it has a limit; a NULL limit is absent. when_full is the name of an
--- `overflow_policy`. jobs and bytes are the totals of _skein_bounded_jobs.
+-- The limits are in the queue's row of _skein_queues. Its columns jobs and bytes are the totals of
+-- _skein_bounded_jobs.
 --
 -- Writing an id to new_job or to new_letter makes the triggers below enforce the limits. While
 -- skein adds a job in several statements, it sets is_deferred, and they act when that is cleared.
@@ -15,29 +15,9 @@
 --
 -- The jobs that the queue had before its capacity are counted in slices. counted_through is the
 -- last id of those slices, and NULL after the last one.
-CREATE TABLE IF NOT EXISTS _skein_capacities (
-    queue TEXT PRIMARY KEY,
-    max_jobs INTEGER,
-    max_bytes INTEGER,
-    when_full TEXT NOT NULL,
-    max_dead_letters INTEGER,
-    jobs INTEGER NOT NULL DEFAULT 0,
-    bytes INTEGER NOT NULL DEFAULT 0,
-    dead_letters INTEGER NOT NULL DEFAULT 0,
-    dropped_jobs INTEGER NOT NULL DEFAULT 0,
-    dropped_dead_letters INTEGER NOT NULL DEFAULT 0,
-    has_unreported_drops INTEGER NOT NULL DEFAULT 0,
-    new_job INTEGER,
-    new_letter INTEGER,
-    is_deferred INTEGER NOT NULL DEFAULT 0,
-    counted_through INTEGER,
-    is_change INTEGER NOT NULL DEFAULT 0,
-    written_at INTEGER,
-    dropped_at INTEGER
-) WITHOUT ROWID;
 
--- The live jobs of those queues, in the order in which they are dropped. The shared format allows
--- no such index. Setting is_dropped removes the job.
+-- The live jobs of the queues with a capacity, in the order in which they are dropped. The shared
+-- format allows no such index. Setting is_dropped removes the job.
 --
 -- The priority of a job that has begun is the text 'begun', which sorts after all numbers. So the
 -- search for jobs to drop ends before it reaches any of those.
@@ -54,20 +34,21 @@ CREATE TABLE IF NOT EXISTS _skein_bounded_jobs (
 
 CREATE TRIGGER IF NOT EXISTS _skein_bound_new_job
 AFTER INSERT ON _honker_live
-WHEN EXISTS (SELECT 1 FROM _skein_capacities WHERE queue = NEW.queue)
+WHEN EXISTS (SELECT 1 FROM _skein_queues WHERE queue = NEW.queue AND when_full IS NOT NULL)
 BEGIN
     INSERT INTO _skein_bounded_jobs (queue, priority, id, bytes)
     VALUES (NEW.queue, iif(NEW.id IN (SELECT id FROM _skein_begun_jobs), 'begun', NEW.priority),
         NEW.id, length(CAST(NEW.payload AS BLOB)))
     ON CONFLICT (queue, priority, id) DO NOTHING;
 
-    UPDATE _skein_capacities SET new_job = NEW.id, is_change = 0, written_at = NEW.created_at
+    UPDATE _skein_queues SET new_job = NEW.id, is_change = 0, written_at = NEW.created_at
     WHERE queue = NEW.queue;
 END;
 
 CREATE TRIGGER IF NOT EXISTS _skein_bound_changed_job
 AFTER UPDATE OF queue, priority, payload ON _honker_live
-WHEN EXISTS (SELECT 1 FROM _skein_capacities WHERE queue IN (OLD.queue, NEW.queue))
+WHEN EXISTS (
+    SELECT 1 FROM _skein_queues WHERE queue IN (OLD.queue, NEW.queue) AND when_full IS NOT NULL)
 BEGIN
     DELETE FROM _skein_bounded_jobs
     WHERE queue = OLD.queue AND priority IN (OLD.priority, 'begun') AND id = OLD.id;
@@ -75,21 +56,22 @@ BEGIN
     INSERT INTO _skein_bounded_jobs (queue, priority, id, bytes)
     SELECT queue, iif(NEW.id IN (SELECT id FROM _skein_begun_jobs), 'begun', NEW.priority),
         NEW.id, length(CAST(NEW.payload AS BLOB))
-    FROM _skein_capacities WHERE queue = NEW.queue;
+    FROM _skein_queues WHERE queue = NEW.queue AND when_full IS NOT NULL;
 
-    UPDATE _skein_capacities SET new_job = NEW.id, is_change = 1, written_at = NULL
-    WHERE queue = NEW.queue AND (NEW.queue <> OLD.queue OR (bytes > max_bytes
-        AND length(CAST(NEW.payload AS BLOB)) > length(CAST(OLD.payload AS BLOB))));
+    UPDATE _skein_queues SET new_job = NEW.id, is_change = 1, written_at = NULL
+    WHERE queue = NEW.queue AND when_full IS NOT NULL
+        AND (NEW.queue <> OLD.queue OR (bytes > max_bytes
+            AND length(CAST(NEW.payload AS BLOB)) > length(CAST(OLD.payload AS BLOB))));
 END;
 
 CREATE TRIGGER IF NOT EXISTS _skein_bound_ended_job
 AFTER DELETE ON _honker_live
-WHEN EXISTS (SELECT 1 FROM _skein_capacities WHERE queue = OLD.queue)
+WHEN EXISTS (SELECT 1 FROM _skein_queues WHERE queue = OLD.queue AND when_full IS NOT NULL)
 BEGIN
     DELETE FROM _skein_bounded_jobs
     WHERE queue = OLD.queue AND priority = OLD.priority AND id = OLD.id;
 
-    UPDATE _skein_capacities SET new_letter = OLD.id
+    UPDATE _skein_queues SET new_letter = OLD.id
     WHERE queue = OLD.queue AND EXISTS (SELECT 1 FROM _honker_dead WHERE id = OLD.id);
 END;
 
@@ -114,13 +96,13 @@ END;
 CREATE TRIGGER IF NOT EXISTS _skein_raise_usage
 AFTER INSERT ON _skein_bounded_jobs
 BEGIN
-    UPDATE _skein_capacities SET jobs = jobs + 1, bytes = bytes + NEW.bytes WHERE queue = NEW.queue;
+    UPDATE _skein_queues SET jobs = jobs + 1, bytes = bytes + NEW.bytes WHERE queue = NEW.queue;
 END;
 
 CREATE TRIGGER IF NOT EXISTS _skein_lower_usage
 AFTER DELETE ON _skein_bounded_jobs
 BEGIN
-    UPDATE _skein_capacities SET jobs = jobs - 1, bytes = bytes - OLD.bytes WHERE queue = OLD.queue;
+    UPDATE _skein_queues SET jobs = jobs - 1, bytes = bytes - OLD.bytes WHERE queue = OLD.queue;
 END;
 
 -- ---- Refusing and dropping jobs ----------------------------------------------------------------
@@ -132,7 +114,7 @@ END;
 -- one slice is enough. If dropping other jobs cannot make enough room, none of them is dropped. A
 -- change is then refused, and a new job is dropped itself.
 CREATE TRIGGER IF NOT EXISTS _skein_enforce_capacity
-AFTER UPDATE OF new_job, is_deferred ON _skein_capacities
+AFTER UPDATE OF new_job, is_deferred ON _skein_queues
 WHEN NEW.new_job IS NOT NULL AND NOT NEW.is_deferred
     AND (NEW.jobs > NEW.max_jobs OR NEW.bytes > NEW.max_bytes)
 BEGIN
@@ -163,13 +145,13 @@ BEGIN
                     WHERE id = NEW.new_job))), 0));
 
     SELECT RAISE(ABORT, 'queue full: the capacity of the queue has no room for the job')
-    FROM _skein_capacities
+    FROM _skein_queues
     WHERE queue = NEW.queue AND is_change AND dropped_jobs = NEW.dropped_jobs;
 
     UPDATE _skein_bounded_jobs SET is_dropped = 1
     WHERE queue = NEW.queue AND id = NEW.new_job
         AND priority = (SELECT priority FROM _honker_live WHERE id = NEW.new_job)
-        AND (SELECT dropped_jobs FROM _skein_capacities WHERE queue = NEW.queue) = NEW.dropped_jobs;
+        AND (SELECT dropped_jobs FROM _skein_queues WHERE queue = NEW.queue) = NEW.dropped_jobs;
 END;
 
 CREATE TRIGGER IF NOT EXISTS _skein_drop_job
@@ -186,7 +168,7 @@ BEGIN
 
     UPDATE _skein_dependencies SET outcome = 'dropped' WHERE dependency_id = NEW.id;
 
-    UPDATE _skein_capacities SET dropped_jobs = dropped_jobs + 1, has_unreported_drops = 1,
+    UPDATE _skein_queues SET dropped_jobs = dropped_jobs + 1, has_unreported_drops = 1,
         dropped_at = coalesce(written_at, dropped_at)
     WHERE queue = NEW.queue;
 END;
@@ -197,20 +179,21 @@ END;
 CREATE TRIGGER IF NOT EXISTS _skein_bound_new_letter
 AFTER INSERT ON _honker_dead
 BEGIN
-    UPDATE _skein_capacities SET dead_letters = dead_letters + 1,
+    UPDATE _skein_queues SET dead_letters = dead_letters + 1,
         new_letter = iif(EXISTS (SELECT 1 FROM _honker_live WHERE id = NEW.id), NULL, NEW.id)
-    WHERE queue = NEW.queue;
+    WHERE queue = NEW.queue AND when_full IS NOT NULL;
 END;
 
 CREATE TRIGGER IF NOT EXISTS _skein_bound_removed_letter
 AFTER DELETE ON _honker_dead
 BEGIN
-    UPDATE _skein_capacities SET dead_letters = dead_letters - 1 WHERE queue = OLD.queue;
+    UPDATE _skein_queues SET dead_letters = dead_letters - 1
+    WHERE queue = OLD.queue AND when_full IS NOT NULL;
 END;
 
 -- The new letter stays, because other triggers and statements may still need it.
 CREATE TRIGGER IF NOT EXISTS _skein_drop_dead_letters
-AFTER UPDATE OF new_letter ON _skein_capacities
+AFTER UPDATE OF new_letter ON _skein_queues
 WHEN NEW.new_letter IS NOT NULL AND NEW.dead_letters > NEW.max_dead_letters
 BEGIN
     DELETE FROM _honker_dead WHERE id IN (
@@ -219,7 +202,7 @@ BEGIN
             AND NOT EXISTS (SELECT 1 FROM _honker_live WHERE id = letter.id)
         ORDER BY died_at, id LIMIT min(NEW.dead_letters - NEW.max_dead_letters, 500));
 
-    UPDATE _skein_capacities
+    UPDATE _skein_queues
     SET dropped_dead_letters = dropped_dead_letters + NEW.dead_letters - dead_letters,
         dropped_at = coalesce(
             (SELECT died_at FROM _honker_dead WHERE id = NEW.new_letter), dropped_at)
@@ -230,11 +213,13 @@ END;
 
 DELETE FROM _skein_bounded_jobs;
 
-UPDATE _skein_capacities SET jobs = 0, bytes = 0, counted_through = NULL,
-    dead_letters = (SELECT count(*) FROM _honker_dead WHERE queue = _skein_capacities.queue);
+UPDATE _skein_queues SET jobs = 0, bytes = 0, counted_through = NULL,
+    dead_letters = (SELECT count(*) FROM _honker_dead WHERE queue = _skein_queues.queue)
+WHERE when_full IS NOT NULL;
 
 INSERT INTO _skein_bounded_jobs (queue, priority, id, bytes)
 SELECT queue, iif(id IN (SELECT id FROM _skein_begun_jobs), 'begun', priority), id,
     length(CAST(payload AS BLOB))
 FROM _honker_live
-WHERE EXISTS (SELECT 1 FROM _skein_capacities) AND queue IN (SELECT queue FROM _skein_capacities);
+WHERE EXISTS (SELECT 1 FROM _skein_queues WHERE when_full IS NOT NULL)
+    AND queue IN (SELECT queue FROM _skein_queues WHERE when_full IS NOT NULL);

@@ -50,10 +50,6 @@
 -- Triggers cannot have parameters, so the constants of constants.sql appear as literals followed by
 -- their names. The build checks them. The numbers are part of the file format.
 
-CREATE TABLE IF NOT EXISTS _skein_paused_queues (
-    queue TEXT PRIMARY KEY
-) WITHOUT ROWID;
-
 -- The jobs that a pause holds, with the state and due time that they return to.
 CREATE TABLE IF NOT EXISTS _skein_paused_jobs (
     id INTEGER PRIMARY KEY,
@@ -67,22 +63,6 @@ ON _skein_paused_jobs (queue, run_at);
 
 CREATE INDEX IF NOT EXISTS _skein_paused_jobs_ready
 ON _skein_paused_jobs (queue, run_at) WHERE state = 'pending';
-
--- The queues that have used turns, stored settings or waiting lists. Claims of other queues look
--- for none of these.
-CREATE TABLE IF NOT EXISTS _skein_queue_features (
-    queue TEXT PRIMARY KEY
-) WITHOUT ROWID;
-
--- slot_count is the number of slots of a concurrency key. While stored settings determine that
--- number, requested_limit keeps the limit that the producer gave. Otherwise it is NULL.
-CREATE TABLE IF NOT EXISTS _skein_job_limits (
-    queue TEXT NOT NULL,
-    key TEXT NOT NULL,
-    slot_count INTEGER NOT NULL,
-    requested_limit INTEGER,
-    PRIMARY KEY (queue, key)
-) WITHOUT ROWID;
 
 -- The live jobs that have a concurrency key. priority and run_at give their order in it.
 --

@@ -1,5 +1,6 @@
 #include "sqlite/store/queue/capacity.hpp"
 
+#include "sqlite/sql/queue/settings.hpp"
 #include "sqlite/store/schema/upgrade.hpp"
 #include "sqlite/store/slices.hpp"
 
@@ -23,8 +24,9 @@ bool set_capacity(session& db, std::string_view queue, const core::capacity& lim
         return false;
     }
     if (!limits.is_set()) {
-        capacity_sql::remove(db, {.queue = queue});
         capacity_sql::forget_jobs(db, {.queue = queue});
+        capacity_sql::remove(db, {.queue = queue});
+        sql::queue::settings::remove_if_plain(db, {.queue = queue});
         return true;
     }
     if (!stored) {

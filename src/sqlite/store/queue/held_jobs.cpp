@@ -1,5 +1,6 @@
 #include "sqlite/store/queue/held_jobs.hpp"
 
+#include "sqlite/sql/queue/settings.hpp"
 #include "sqlite/store/schema/upgrade.hpp"
 
 #include <optional>
@@ -24,7 +25,9 @@ void store_limit(session& db, std::string_view queue, std::string_view key, std:
 bool set_queue_paused(session& db, std::string_view queue, bool is_paused)
 {
     if (!is_paused) {
-        return held_jobs_sql::resume(db, {.queue = queue}) == 1;
+        const bool was_paused = held_jobs_sql::resume(db, {.queue = queue}) == 1;
+        sql::queue::settings::remove_if_plain(db, {.queue = queue});
+        return was_paused;
     }
     install_triggers(db, optional_triggers::held_jobs);
     return held_jobs_sql::pause(db, {.queue = queue}) == 1;
@@ -75,7 +78,7 @@ void add_limited_job(session& db, std::int64_t id, const limited_job& job, slot_
 void restore_concurrency_key(session& db, std::string_view queue, std::int64_t id)
 {
     if (const auto limit = held_jobs_sql::find_dead_job_limit(db, {.id = id})) {
-        if (!held_jobs_sql::has_limit(db, {.queue = queue, .key = limit->key})) {
+        if (!held_jobs_sql::has_jobs(db, {.queue = queue, .key = limit->key})) {
             store_limit(db, queue, limit->key, limit->slots);
         }
         held_jobs_sql::add_redriven_job(db, {.id = id, .key = limit->key});

@@ -92,7 +92,6 @@ void review_keys_from(session& db, std::string_view queue, std::string_view firs
         review_key(db, queue, key);
     }
     settings_sql::set_next_key(db, {.queue = queue, .key = next});
-    settings_sql::remove_if_empty(db, {.queue = queue});
 }
 
 } // namespace
@@ -117,7 +116,6 @@ bool set_queue_settings(session& db, std::string_view queue, const stored_settin
                                      .permits = part_of(settings.rate, &core::pace::permits),
                                      .per = part_of(settings.rate, &core::pace::per),
                                      .burst = part_of(settings.rate, &core::pace::burst)});
-    settings_sql::remove_if_empty(db, {.queue = queue});
     apply_settings(db, queue, now);
     return true;
 }
@@ -132,7 +130,8 @@ bool set_key_limit(session& db, std::string_view queue, std::string_view key,
     if (limit) {
         settings_sql::set_for_key(db, {.queue = queue, .key = key, .concurrency = *limit});
     } else {
-        settings_sql::remove_for_key(db, {.queue = queue, .key = key});
+        settings_sql::clear_for_key(db, {.queue = queue, .key = key});
+        settings_sql::remove_key_without_jobs(db, {.queue = queue, .key = key});
     }
     review_key(db, queue, key);
     return true;
@@ -149,7 +148,7 @@ bool set_keep_finished(session& db, std::string_view queue, std::optional<std::i
         return false;
     }
     settings_sql::set_keep_finished(db, {.queue = queue, .seconds = seconds});
-    settings_sql::remove_if_empty(db, {.queue = queue});
+    settings_sql::remove_if_plain(db, {.queue = queue});
     return true;
 }
 

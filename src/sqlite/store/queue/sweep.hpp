@@ -32,7 +32,7 @@ struct swept_job {
 struct sweep_result {
     bool had_expired_jobs = false;  ///< that were not claimed
     bool had_lapsed_leases = false; ///< even of jobs with attempts left
-    bool has_features = false;      ///< see `_skein_queue_features`
+    bool has_features = false;      ///< see `_skein_queues`
     bool may_have_more_due = false;
     bool may_have_more_dead = false;
     std::vector<swept_job> jobs = {};

@@ -30,7 +30,7 @@
 #include "sqlite/sql/tables/notification_headers.hpp"
 #include "sqlite/sql/tables/notifications.hpp"
 #include "sqlite/sql/tables/older_honker.hpp"
-#include "sqlite/sql/tables/queue_settings.hpp"
+#include "sqlite/sql/tables/queues.hpp"
 #include "sqlite/sql/tables/rate_limits.hpp"
 #include "sqlite/sql/tables/schedules.hpp"
 #include "sqlite/sql/tables/steps.hpp"
@@ -111,10 +111,10 @@ const schema& main_schema()
                            {"job_ends", table_sql::job_ends::statements},
                            {"finished_jobs", table_sql::finished_jobs::statements},
                            {"message_letters", table_sql::message_letters::statements},
+                           {"queues", table_sql::queues::statements},
                            script_of(unique_jobs),
                            script_of(holds), // held_jobs reads its table
                            script_of(held_jobs),
-                           {"queue_settings", table_sql::queue_settings::statements},
                            script_of(stop_requests),
                            script_of(job_notes),
                            script_of(due_times),

@@ -120,12 +120,14 @@ ORDER BY queue, key;
 -- The producers' limits. That of a dead letter's key counts only if no live job has that key.
 SELECT key, queue, most, unixepoch() + 60
 FROM (
-    SELECT queue, key, coalesce(requested_limit, slot_count) AS most FROM _skein_job_limits
+    SELECT queue, key, coalesce(requested_limit, slot_count) AS most
+    FROM _skein_concurrency_keys limits
+    WHERE EXISTS (SELECT 1 FROM _skein_limited_jobs WHERE queue = limits.queue AND key = limits.key)
     UNION ALL
     SELECT dead.queue, limited.key, max(limited.requested_limit)
     FROM _skein_limited_letters limited JOIN _honker_dead dead ON dead.id = limited.id
     WHERE NOT EXISTS (
-        SELECT 1 FROM _skein_job_limits live
+        SELECT 1 FROM _skein_limited_jobs live
         WHERE live.queue = dead.queue AND live.key = limited.key)
     GROUP BY dead.queue, limited.key)
 WHERE skein_is_short_name(queue) AND skein_is_short_name(key)
@@ -134,24 +136,28 @@ ORDER BY queue, key;
 -- text: queue_settings
 SELECT queue, concurrency, key_concurrency, permits, per, burst, arrival, keep_finished,
     iif(next_key IS NULL, NULL, '')
-FROM _skein_queue_settings ORDER BY queue;
-
--- text: capacities
-SELECT queue, max_jobs, max_bytes, when_full, max_dead_letters FROM _skein_capacities
+FROM _skein_queues
+WHERE coalesce(concurrency, key_concurrency, permits, next_key, keep_finished) IS NOT NULL
 ORDER BY queue;
 
+-- text: capacities
+SELECT queue, max_jobs, max_bytes, when_full, max_dead_letters FROM _skein_queues
+WHERE when_full IS NOT NULL ORDER BY queue;
+
 -- text: drops
-SELECT queue, dropped_jobs, dropped_dead_letters FROM _skein_capacities ORDER BY queue;
+SELECT queue, dropped_jobs, dropped_dead_letters FROM _skein_queues
+WHERE when_full IS NOT NULL ORDER BY queue;
 
 -- text: key_settings
-SELECT key, queue, concurrency FROM _skein_key_settings ORDER BY queue, key;
+SELECT key, queue, concurrency FROM _skein_concurrency_keys
+WHERE concurrency IS NOT NULL ORDER BY queue, key;
 
 -- text: waiting_lists
 SELECT name, queue, limit_name, spacing, batch, slack, release_at, set_at
 FROM _skein_waiting_lists ORDER BY queue, name;
 
 -- text: paused_queues
-SELECT queue FROM _skein_paused_queues ORDER BY queue;
+SELECT queue FROM _skein_queues WHERE is_paused ORDER BY queue;
 
 -- text: steps
 SELECT job_id, number, kind, name, began_at, ended_at, deadline, suspended_attempt, value, error

@@ -68,30 +68,36 @@ INSERT INTO _skein_unique_letters (id, key, while_running) VALUES (:id, :key, :w
 
 -- text: queue_settings(queue, concurrency, key_concurrency, permits, per, burst, arrival,
 --     keep_finished)
-INSERT INTO _skein_queue_settings (
+INSERT INTO _skein_queues (
     queue, concurrency, key_concurrency, permits, per, burst, arrival, keep_finished)
 VALUES (:queue, :concurrency, :key_concurrency, :permits, :per, :burst, :arrival, :keep_finished);
 
 -- text: capacities(queue, max_jobs, max_bytes, when_full, max_dead_letters, dropped_jobs,
 --     dropped_dead_letters)
 -- The jobs and dead letters have arrived already, so none is refused or dropped.
-INSERT INTO _skein_capacities (queue, max_jobs, max_bytes, when_full, max_dead_letters,
+INSERT INTO _skein_queues (queue, max_jobs, max_bytes, when_full, max_dead_letters,
     dropped_jobs, dropped_dead_letters, dead_letters)
 VALUES (:queue, :max_jobs, :max_bytes, :when_full, :max_dead_letters, :dropped_jobs,
-    :dropped_dead_letters, (SELECT count(*) FROM _honker_dead WHERE queue = :queue));
+    :dropped_dead_letters, (SELECT count(*) FROM _honker_dead WHERE queue = :queue))
+ON CONFLICT (queue) DO UPDATE
+SET max_jobs = :max_jobs, max_bytes = :max_bytes, when_full = :when_full,
+    max_dead_letters = :max_dead_letters, dropped_jobs = :dropped_jobs,
+    dropped_dead_letters = :dropped_dead_letters, dead_letters = excluded.dead_letters;
 
 -- text: count_bounded_jobs
 INSERT OR IGNORE INTO _skein_bounded_jobs (queue, priority, id, bytes)
 SELECT queue, iif(id IN (SELECT id FROM _skein_begun_jobs), 'begun', priority), id,
     length(CAST(payload AS BLOB))
 FROM _honker_live
-WHERE queue IN (SELECT queue FROM _skein_capacities);
+WHERE queue IN (SELECT queue FROM _skein_queues WHERE when_full IS NOT NULL);
 
 -- text: key_settings(key, queue, concurrency)
-INSERT INTO _skein_key_settings (key, queue, concurrency) VALUES (:key, :queue, :concurrency);
+INSERT INTO _skein_concurrency_keys (key, queue, concurrency, slot_count, requested_limit)
+VALUES (:key, :queue, :concurrency, :concurrency, 0);
 
 -- text: queue_features(queue)
-INSERT INTO _skein_queue_features (queue) VALUES (:queue) ON CONFLICT DO NOTHING;
+INSERT INTO _skein_queues (queue, has_features) VALUES (:queue, 1)
+ON CONFLICT (queue) DO UPDATE SET has_features = 1;
 
 -- text: waiting_lists(name, queue, limit_name, spacing, batch, slack, release_at, set_at)
 INSERT INTO _skein_waiting_lists (name, queue, limit_name, spacing, batch, slack,
@@ -129,12 +135,11 @@ VALUES (:name, :sent_at, :expires_at, :value);
 
 -- text: concurrency_limits(key, queue, most)
 -- :most is the producer's limit, and the settings have arrived already.
-INSERT INTO _skein_job_limits (key, queue, slot_count, requested_limit)
-SELECT :key, :queue, coalesce(own.concurrency, common.key_concurrency, :most),
-    iif(coalesce(own.concurrency, common.key_concurrency) IS NULL, NULL, :most)
-FROM (SELECT 1)
-LEFT JOIN _skein_key_settings AS own ON own.queue = :queue AND own.key = :key
-LEFT JOIN _skein_queue_settings AS common ON common.queue = :queue;
+INSERT INTO _skein_concurrency_keys (key, queue, slot_count, requested_limit)
+SELECT :key, :queue, coalesce(key_concurrency, :most), iif(key_concurrency IS NULL, NULL, :most)
+FROM (SELECT 1) LEFT JOIN _skein_queues ON queue = :queue
+WHERE true
+ON CONFLICT (queue, key) DO UPDATE SET requested_limit = :most;
 
 -- text: limited_jobs(id, key)
 -- A trigger gives each candidate a slot, or holds it if its key is full.
@@ -149,7 +154,8 @@ FROM _honker_live WHERE id = :id;
 INSERT INTO _skein_limited_letters (id, key, requested_limit) VALUES (:id, :key, :most);
 
 -- text: paused_queues(queue)
-INSERT INTO _skein_paused_queues (queue) VALUES (:queue);
+INSERT INTO _skein_queues (queue, is_paused) VALUES (:queue, 1)
+ON CONFLICT (queue) DO UPDATE SET is_paused = 1;
 
 -- text: paused_jobs(id)
 -- A trigger holds the job. Skips one that its concurrency key holds already.

@@ -8,7 +8,7 @@ AFTER UPDATE OF state, run_at, priority ON _honker_live
 WHEN NEW.state <> 'processing' AND NEW.run_at <> -62135596801 /* AWAITING_TURN */
     AND (NEW.state <> 'scheduled' OR NEW.run_at <> 253402300797 /* HELD_UNTIL */
         OR NEW.priority <> OLD.priority)
-    AND (EXISTS (SELECT 1 FROM _skein_paused_queues WHERE queue = NEW.queue)
+    AND (EXISTS (SELECT 1 FROM _skein_queues WHERE queue = NEW.queue AND is_paused)
         OR EXISTS (SELECT 1 FROM _skein_paused_jobs WHERE id = NEW.id)
         OR EXISTS (
             SELECT 1 FROM _skein_limited_jobs WHERE id = NEW.id
@@ -38,5 +38,5 @@ BEGIN
     SELECT id, queue, state, run_at FROM _honker_live
     WHERE id = NEW.id AND state IN ('pending', 'scheduled')
         AND NOT (state = 'scheduled' AND run_at = 253402300797 /* HELD_UNTIL */)
-        AND EXISTS (SELECT 1 FROM _skein_paused_queues WHERE queue = NEW.queue);
+        AND EXISTS (SELECT 1 FROM _skein_queues WHERE queue = NEW.queue AND is_paused);
 END;

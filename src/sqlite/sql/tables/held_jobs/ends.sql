@@ -17,7 +17,7 @@ BEGIN
     DELETE FROM _skein_paused_jobs
     WHERE id IN (
             SELECT id FROM _skein_paused_jobs WHERE queue = OLD.queue ORDER BY run_at, id LIMIT 2)
-        AND NOT EXISTS (SELECT 1 FROM _skein_paused_queues WHERE queue = OLD.queue);
+        AND NOT EXISTS (SELECT 1 FROM _skein_queues WHERE queue = OLD.queue AND is_paused);
 END;
 
 -- A dead letter shows the real due time of a job that was held, or awaited its turn.
@@ -42,7 +42,7 @@ BEGIN
     INSERT INTO _skein_limited_letters (id, key, requested_limit)
     SELECT jobs.id, jobs.key, coalesce(limits.requested_limit, limits.slot_count)
     FROM _skein_limited_jobs AS jobs
-    JOIN _skein_job_limits AS limits ON limits.queue = jobs.queue AND limits.key = jobs.key
+    JOIN _skein_concurrency_keys AS limits ON limits.queue = jobs.queue AND limits.key = jobs.key
     WHERE jobs.id = NEW.id;
 END;
 

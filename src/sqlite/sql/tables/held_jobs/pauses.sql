@@ -28,7 +28,7 @@ END;
 CREATE TRIGGER IF NOT EXISTS _skein_pause_new_job
 AFTER INSERT ON _honker_live
 WHEN NEW.state IN ('pending', 'scheduled')
-    AND EXISTS (SELECT 1 FROM _skein_paused_queues WHERE queue = NEW.queue)
+    AND EXISTS (SELECT 1 FROM _skein_queues WHERE queue = NEW.queue AND is_paused)
 BEGIN
     INSERT INTO _skein_paused_jobs (id, queue, state, run_at)
     SELECT id, NEW.queue, NEW.state, NEW.run_at FROM _honker_live WHERE id = NEW.id;
@@ -39,7 +39,7 @@ END;
 CREATE TRIGGER IF NOT EXISTS _skein_refuse_claim
 BEFORE UPDATE OF state ON _honker_live
 WHEN NEW.state = 'processing'
-    AND EXISTS (SELECT 1 FROM _skein_paused_queues WHERE queue = NEW.queue)
+    AND EXISTS (SELECT 1 FROM _skein_queues WHERE queue = NEW.queue AND is_paused)
 BEGIN
     INSERT INTO _skein_job_lapses (job_id, lapses) SELECT OLD.id, 1 WHERE OLD.state = 'processing'
     ON CONFLICT (job_id) DO UPDATE SET lapses = lapses + 1;

@@ -5,7 +5,7 @@ DELETE FROM _skein_limited_jobs WHERE id NOT IN (SELECT id FROM _honker_live);
 
 DELETE FROM _skein_paused_jobs
 WHERE id NOT IN (SELECT id FROM _honker_live)
-    OR queue NOT IN (SELECT queue FROM _skein_paused_queues);
+    OR queue NOT IN (SELECT queue FROM _skein_queues WHERE is_paused);
 
 -- Releases the jobs that nothing holds.
 UPDATE _honker_live SET state = 'pending', run_at = created_at

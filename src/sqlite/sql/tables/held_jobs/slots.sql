@@ -42,7 +42,8 @@ BEGIN
         AND (-NEW.priority, NEW.run_at, NEW.id) < (-priority, run_at, id)
         AND (SELECT count(*) FROM _skein_limited_jobs
                 WHERE queue = NEW.queue AND key = NEW.key AND slot_state = 1 /* SLOT_GRANTED */)
-            >= (SELECT slot_count FROM _skein_job_limits WHERE queue = NEW.queue AND key = NEW.key);
+            >= (SELECT slot_count FROM _skein_concurrency_keys
+                WHERE queue = NEW.queue AND key = NEW.key);
 
     -- A free slot goes to the first in claim order among the blocked jobs and the candidate.
     UPDATE _skein_limited_jobs SET slot_state = 1 /* SLOT_GRANTED */
@@ -58,7 +59,8 @@ BEGIN
             ORDER BY priority DESC, run_at, id LIMIT 1)
         AND (SELECT count(*) FROM _skein_limited_jobs
                 WHERE queue = NEW.queue AND key = NEW.key AND slot_state = 1 /* SLOT_GRANTED */)
-            < (SELECT slot_count FROM _skein_job_limits WHERE queue = NEW.queue AND key = NEW.key);
+            < (SELECT slot_count FROM _skein_concurrency_keys
+                WHERE queue = NEW.queue AND key = NEW.key);
 
     -- A candidate that has got no slot is blocked.
     UPDATE _skein_limited_jobs SET slot_state = 2 /* SLOT_BLOCKED */
@@ -76,7 +78,7 @@ BEGIN
     UPDATE _skein_limited_jobs SET turn = NULL WHERE id = NEW.id AND turn IS NOT NULL;
 END;
 
--- Passes on the slot of a job that has ended. A key without jobs loses its limit.
+-- Passes on the slot of a job that has ended. A key without jobs loses the producer's limit.
 --
 -- A key has more jobs in slots than it should only after its limit was lowered, and then all of
 -- them are claimed. So the slots are counted only if their last holder is claimed.
@@ -96,21 +98,21 @@ BEGIN
                 WHEN (SELECT count(*) FROM _skein_limited_jobs
                         WHERE queue = OLD.queue AND key = OLD.key
                             AND slot_state = 1 /* SLOT_GRANTED */)
-                    < (SELECT slot_count FROM _skein_job_limits
+                    < (SELECT slot_count FROM _skein_concurrency_keys
                         WHERE queue = OLD.queue AND key = OLD.key)
                     THEN id END
             FROM _skein_limited_jobs
             WHERE queue = OLD.queue AND key = OLD.key AND slot_state = 2 /* SLOT_BLOCKED */
             ORDER BY priority DESC, run_at, id LIMIT 1);
 
-    DELETE FROM _skein_job_limits
-    WHERE queue = OLD.queue AND key = OLD.key AND NOT EXISTS (
+    DELETE FROM _skein_concurrency_keys
+    WHERE queue = OLD.queue AND key = OLD.key AND concurrency IS NULL AND NOT EXISTS (
         SELECT 1 FROM _skein_limited_jobs WHERE queue = OLD.queue AND key = OLD.key);
 END;
 
 -- Blocks the last unclaimed jobs if the limit is lowered, and grants slots if it is raised.
 CREATE TRIGGER IF NOT EXISTS _skein_change_limit
-AFTER UPDATE OF slot_count ON _skein_job_limits
+AFTER UPDATE OF slot_count ON _skein_concurrency_keys
 BEGIN
     UPDATE _skein_limited_jobs SET slot_state = 2 /* SLOT_BLOCKED */ WHERE id IN (
         SELECT holder.id FROM _skein_limited_jobs AS holder

@@ -9,7 +9,7 @@ CREATE TRIGGER IF NOT EXISTS _skein_admit_job
 AFTER UPDATE OF slot_state ON _skein_limited_jobs
 WHEN NEW.slot_state = 1 /* SLOT_GRANTED */
     AND OLD.slot_state IN (2 /* SLOT_BLOCKED */, 3 /* SLOT_CANDIDATE */)
-    AND NOT EXISTS (SELECT 1 FROM _skein_paused_queues WHERE queue = NEW.queue)
+    AND NOT EXISTS (SELECT 1 FROM _skein_queues WHERE queue = NEW.queue AND is_paused)
 BEGIN
     -- Go behind the last job that awaits its turn. If there is none, turn is NULL.
     UPDATE _skein_limited_jobs SET (turn, behind_run_at, behind_id) = (
@@ -46,7 +46,7 @@ CREATE TRIGGER IF NOT EXISTS _skein_pause_admitted_job
 AFTER UPDATE OF slot_state ON _skein_limited_jobs
 WHEN NEW.slot_state = 1 /* SLOT_GRANTED */
     AND OLD.slot_state IN (2 /* SLOT_BLOCKED */, 3 /* SLOT_CANDIDATE */)
-    AND EXISTS (SELECT 1 FROM _skein_paused_queues WHERE queue = NEW.queue)
+    AND EXISTS (SELECT 1 FROM _skein_queues WHERE queue = NEW.queue AND is_paused)
 BEGIN
     -- Go behind the last job that awaits its turn. If there is none, turn is NULL.
     UPDATE _skein_limited_jobs SET (turn, behind_run_at, behind_id) = (
@@ -76,9 +76,11 @@ END;
 -- Tells the claims of this queue to look for jobs that await their turn.
 CREATE TRIGGER IF NOT EXISTS _skein_begin_turns
 AFTER UPDATE OF turn ON _skein_limited_jobs
-WHEN NEW.turn = 1 AND NOT EXISTS (SELECT 1 FROM _skein_queue_features WHERE queue = NEW.queue)
+WHEN NEW.turn = 1
+    AND NOT EXISTS (SELECT 1 FROM _skein_queues WHERE queue = NEW.queue AND has_features)
 BEGIN
-    INSERT INTO _skein_queue_features (queue) VALUES (NEW.queue);
+    INSERT INTO _skein_queues (queue, has_features) VALUES (NEW.queue, 1)
+    ON CONFLICT (queue) DO UPDATE SET has_features = 1;
 END;
 
 -- A job that is claimed or changed, or that another program makes pending, has had its turn. It
