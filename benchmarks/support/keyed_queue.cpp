@@ -39,7 +39,7 @@ std::string add_unique(const std::string& queue)
            " INSERT INTO _honker_live (queue, payload, state, run_at, worker_id) SELECT " +
            name +
            ", '0', 'scheduled', unixepoch() + 1000000 + i, 'unique' FROM n;"
-           " INSERT INTO _skein_unique_jobs (queue, key, id, while_running)"
+           " INSERT INTO _skein_job_keys (queue, key, id, is_unique_running)"
            " SELECT queue, 'user ' || id, id, 1 FROM _honker_live WHERE worker_id = 'unique'"
            " AND queue = " +
            name;

@@ -192,32 +192,18 @@ void continue_ids(plan_builder& steps, std::string_view table, statement last)
 void add_jobs(plan_builder steps)
 {
     steps.copy("jobs", "_honker_live", source::jobs, target::jobs);
-    steps.copy("", "_skein_due_times", source::due_times, target::due_times,
-               installing(optional_triggers::due_times));
     steps.copy("dead_letters", "_honker_dead", source::dead_letters, target::dead_letters);
-    steps.copy("", "_skein_message_letters", source::message_letters, target::message_letters);
+    const trigger_installer triggers = installing(optional_triggers::side_rows);
+    steps.copy("", "_skein_jobs", source::side_rows, target::side_rows, triggers);
+    steps.copy("", "_skein_job_contents", source::job_contents, target::job_contents, triggers);
+    steps.copy("", "_skein_job_keys", source::unique_keys, target::unique_keys, triggers);
     steps.copy("finished_jobs", "_skein_finished_jobs", source::finished_jobs,
                target::finished_jobs);
     steps.copy("results", "_honker_results", source::results, target::results);
     steps.copy("", "_skein_forgotten_jobs", source::forgotten_jobs, target::forgotten_jobs);
     steps.copy("", "", source::removed_jobs, target::removed_jobs);
     steps.copy("", "_skein_dropped_jobs", source::dropped_jobs, target::dropped_jobs);
-    steps.copy("", "_skein_uncounted_attempts", source::uncounted_attempts,
-               target::uncounted_attempts);
-    steps.copy("", "_skein_job_lapses", source::lapses, target::lapses);
-    steps.copy("", "_skein_job_notes", source::job_metadata, target::job_metadata,
-               installing(optional_triggers::job_notes));
     continue_ids(steps, "_honker_live", steps.bind(source::last_of_column, "skein_jobs", "id"));
-}
-
-void add_unique_keys(plan_builder steps)
-{
-    const trigger_installer triggers = installing(optional_triggers::unique_jobs);
-    steps.copy("", "_skein_unique_jobs", source::unique_keys, target::unique_keys, triggers);
-    steps.copy("", "_skein_earlier_unique_jobs", source::earlier_unique_jobs,
-               target::earlier_unique_jobs, triggers);
-    steps.copy("", "_skein_unique_letters", source::unique_dead_letters,
-               target::unique_dead_letters, triggers);
 }
 
 void add_settings(plan_builder steps)
@@ -240,7 +226,6 @@ void add_workflows(plan_builder steps)
     steps.copy("steps", "_skein_steps", source::steps, target::steps,
                installing(optional_triggers::steps));
     steps.copy("", "_skein_dependencies", source::dependencies, target::dependencies, triggers);
-    steps.copy("", "_skein_children", source::children, target::children, triggers);
     steps.copy("signals", "_skein_signals", source::signals, target::signals);
 }
 
@@ -249,7 +234,7 @@ void add_workflows(plan_builder steps)
 void add_holds(plan_builder steps)
 {
     steps.copy("", "_skein_waiting_lists", source::waiting_lists, target::waiting_lists);
-    steps.copy("", "_skein_holds", source::holds, target::holds,
+    steps.copy("", "_skein_jobs", source::holds, target::holds,
                installing(optional_triggers::holds));
     steps.copy("", "", source::waiting_jobs, target::waiting_jobs);
 }
@@ -261,8 +246,6 @@ void add_held_jobs(plan_builder steps)
     steps.copy("", "_skein_concurrency_keys", source::concurrency_limits,
                target::concurrency_limits, triggers);
     steps.copy("", "_skein_limited_jobs", source::limited_jobs, target::limited_jobs, triggers);
-    steps.copy("", "_skein_limited_letters", source::limited_dead_letters,
-               target::limited_dead_letters, triggers);
     steps.copy("paused_queues", "_skein_queues", source::paused_queues, target::paused_queues,
                triggers);
     steps.copy("", "_skein_paused_jobs", source::paused_jobs, target::paused_jobs, triggers);
@@ -323,7 +306,6 @@ plan plan_to_sqlite(const std::vector<std::string>& prefixes)
 {
     plan steps;
     to_sqlite::add_jobs(plan_builder(steps));
-    to_sqlite::add_unique_keys(plan_builder(steps));
     to_sqlite::add_settings(plan_builder(steps));
     to_sqlite::add_workflows(plan_builder(steps));
     to_sqlite::add_holds(plan_builder(steps));

@@ -216,7 +216,7 @@ INSTANTIATE_TEST_SUITE_P(
         time_column{"_honker_rate_limits", "window_start"},
         time_column{"_skein_rate_limits", "arrival"}, time_column{"_honker_stream", "created_at"},
         time_column{"_honker_notifications", "created_at"},
-        time_column{"_skein_unique_jobs", "ends_at"}, time_column{"_skein_limited_jobs", "run_at"},
+        time_column{"_skein_job_keys", "ends_at"}, time_column{"_skein_limited_jobs", "run_at"},
         time_column{"harel_transport_messages", "lock_expiry"},
         time_column{"harel_transport_groups", "last_claimed_at"},
         time_column{"harel_transport_groups", "blocked_until"}));

@@ -261,10 +261,8 @@ protected:
 
     void expect_upgrade_by(const std::string& statement) const
     {
-        const std::string held_jobs =
-            "SELECT * FROM _skein_limited_jobs;"
-            "SELECT * FROM _skein_limited_letters; SELECT * FROM _skein_paused_jobs;"
-            "SELECT * FROM _skein_holds; SELECT * FROM _honker_live";
+        const std::string held_jobs = "SELECT * FROM _skein_limited_jobs; SELECT * FROM "
+                                      "_skein_paused_jobs; SELECT * FROM _honker_live";
         const std::vector<std::string> before = file_.sql(held_jobs);
         const extension_connection program(directory_ / "test.db");
         program.sql(statement);
@@ -297,7 +295,7 @@ TEST_F(ReleasedFile, IsUpgradedBesideAViewThatNeedsAnotherExtension)
 
 TEST_F(Files, FailedUpgradeLeavesNothingInATransactionThatHasTheWriteLock)
 {
-    sql("SELECT honker_bootstrap(); DROP TABLE _skein_job_notes;"
+    sql("SELECT honker_bootstrap(); DROP TABLE _skein_job_contents;"
         "DELETE FROM _skein_meta WHERE name = 'main';"
         "CREATE TRIGGER spoiled BEFORE INSERT ON _skein_meta WHEN NEW.name = 'main'"
         " BEGIN SELECT raise(ABORT, 'spoiled'); END");
@@ -306,7 +304,7 @@ TEST_F(Files, FailedUpgradeLeavesNothingInATransactionThatHasTheWriteLock)
     EXPECT_THAT(program.refusal("SELECT honker_enqueue('q', '2', NULL, NULL, 0, 3, NULL)"),
                 HasSubstr("spoiled"));
     program.sql("COMMIT");
-    EXPECT_EQ(value("SELECT count(*) FROM sqlite_schema WHERE name = '_skein_job_notes'"), "0");
+    EXPECT_EQ(value("SELECT count(*) FROM sqlite_schema WHERE name = '_skein_job_contents'"), "0");
     EXPECT_THAT(sql("SELECT payload FROM _honker_live"), ElementsAre("1"));
 }
 

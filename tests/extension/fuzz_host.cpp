@@ -59,12 +59,15 @@ constexpr std::array held_violations{
     " AND (queue, key) NOT IN (SELECT queue, key FROM _skein_limited_jobs)",
 };
 constexpr std::array unique_violations{
-    "SELECT 'key of a job that is gone', id FROM _skein_unique_jobs WHERE ends_at IS NULL AND id"
+    "SELECT 'key of a job that is gone', id FROM _skein_job_keys WHERE ends_at IS NULL AND id"
     " NOT IN (SELECT id FROM _honker_live)",
 };
 
 constexpr std::array notes_violations{
-    "SELECT 'notes of a job that is gone', id FROM _skein_job_notes WHERE id NOT IN (SELECT id FROM"
+    "SELECT 'notes of a job that is gone', id FROM _skein_job_contents WHERE id NOT IN (SELECT id "
+    "FROM"
+    " _honker_live) AND id NOT IN (SELECT id FROM _honker_dead)",
+    "SELECT 'side row of a job that is gone', id FROM _skein_jobs WHERE id NOT IN (SELECT id FROM"
     " _honker_live) AND id NOT IN (SELECT id FROM _honker_dead)",
 };
 
@@ -374,10 +377,10 @@ void host::check_tables()
     if (!rows("SELECT 1 FROM sqlite_schema WHERE name = '_skein_limited_jobs'").empty()) {
         check_tables(held_violations);
     }
-    if (!rows("SELECT 1 FROM sqlite_schema WHERE name = '_skein_unique_jobs'").empty()) {
+    if (!rows("SELECT 1 FROM sqlite_schema WHERE name = '_skein_job_keys'").empty()) {
         check_tables(unique_violations);
     }
-    if (!rows("SELECT 1 FROM sqlite_schema WHERE name = '_skein_job_notes'").empty()) {
+    if (!rows("SELECT 1 FROM sqlite_schema WHERE name = '_skein_job_contents'").empty()) {
         check_tables(notes_violations);
     }
 }

@@ -37,7 +37,7 @@ TEST_F(JobEndFunctions, AckOnlyAJobWhoseClaimMatches)
 TEST_F(JobEndFunctions, RetryKeepsErrorsInAFileWithoutHeaders)
 {
     const auto errors = [&](const std::string& id) {
-        return each(value("SELECT errors FROM _skein_job_notes WHERE id = " + id), "text");
+        return each(value("SELECT errors FROM _skein_job_contents WHERE id = " + id), "text");
     };
     const std::string first = enqueue("q");
     claim("q");
@@ -46,7 +46,7 @@ TEST_F(JobEndFunctions, RetryKeepsErrorsInAFileWithoutHeaders)
 
     claim("q");
     EXPECT_EQ(call("honker_ack(" + first + ", 'w')"), "1");
-    EXPECT_EQ(value("SELECT count(*) FROM _skein_job_notes"), "0");
+    EXPECT_EQ(value("SELECT count(*) FROM _skein_job_contents"), "0");
 }
 
 /// The first error also installs the triggers of the notes, here beside a running statement.
@@ -58,7 +58,7 @@ TEST_F(JobEndFunctions, RetryKeepsItsErrorInsideAWritingStatement)
     sql("CREATE TABLE jobs (id); INSERT INTO jobs VALUES (1), (2); CREATE TABLE outcomes (v);"
         "INSERT INTO outcomes SELECT honker_retry(id, 'w', 0, 'timeout') FROM jobs");
     EXPECT_THAT(sql("SELECT v FROM outcomes"), ::testing::ElementsAre("1", "1"));
-    EXPECT_THAT(sql("SELECT errors ->> '$[0].text' FROM _skein_job_notes"),
+    EXPECT_THAT(sql("SELECT errors ->> '$[0].text' FROM _skein_job_contents"),
                 ::testing::ElementsAre("timeout", "timeout"));
 }
 

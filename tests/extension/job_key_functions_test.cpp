@@ -102,7 +102,7 @@ TEST_F(JobKeyFunctions, TakeHeadersAndShowThemWhereThereAreSome)
     const std::string claimed = claim("q", 2);
     EXPECT_THAT(claimed, HasSubstr(R"("headers":{"tenant":"7"})"));
     EXPECT_EQ(call("honker_retry(1, 'w', 0, 'why', 1)"), "1");
-    EXPECT_EQ(value("SELECT errors FROM _skein_job_notes"),
+    EXPECT_EQ(value("SELECT errors FROM _skein_job_contents"),
               R"([{"attempt":1,"at":1000,"text":"why"}])");
 }
 

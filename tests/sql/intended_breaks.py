@@ -8,5 +8,9 @@ LOST_FACTS = [
     r"notifications has version |.* accepts programs from ",
     r"an insert into (skein_harel_clock|_skein_lock_renewals|_skein_true_occurrences) ",
     r"an insert into _skein_(paused_queues|queue_features|queue_settings|capacities|job_limits|key_settings) ",
+    r"an insert into _skein_(uncounted_attempts|checked_attempts|job_lapses|stop_requests|due_times|holds) ",
+    r"an insert into _skein_(begun_jobs|children|job_notes|(limited|unique|message)_letters) ",
+    r"an insert into _skein_(unique_jobs|earlier_unique_jobs|removed_jobs) ",
+    r"(unique_jobs|stop_requests|job_notes|due_times) has version ",
     r"function skein_settings_of_key\(|column [123] of skein_settings_of_key ",  # a key has no rate
 ]

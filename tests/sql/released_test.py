@@ -180,7 +180,7 @@ class ReleasedInterface(Fixture):
         job = self.value("skein_enqueue('w', '7')")
         self.rows("* FROM skein_claim('w', 'w')")
         self.db.executescript(f"""
-            INSERT INTO _skein_job_notes (id, progress, progress_text) VALUES ({job}, 0.5, 'half');
+            INSERT INTO _skein_jobs (id, queue, progress, progress_text) VALUES ({job}, 'w', 0.5, 'half');
             INSERT INTO _skein_steps (job_id, number, kind, name, began_at, ended_at, deadline, value)
             VALUES ({job}, 1, 'step', 's', 1, 2, NULL, CAST('8' AS BLOB)), ({job}, 2, 'signal', 't', 2, NULL, 3, NULL)""")
         yield from self.facts_of_json(f"show {job}")

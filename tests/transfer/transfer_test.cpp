@@ -587,7 +587,7 @@ TEST_F(PostgresTransfer, RefusesLongNamesInUseBeforeAnythingIsClosed)
     };
     other.sql("INSERT INTO _honker_stream (topic, payload) VALUES (hex(zeroblob(501)), '1')");
     expect_refused("Change the topic of 1 in events");
-    other.sql("UPDATE _skein_unique_jobs SET key = hex(zeroblob(501))");
+    other.sql("UPDATE _skein_job_keys SET key = hex(zeroblob(501))");
     expect_refused("Change the unique_key of 1 in jobs");
     EXPECT_TRUE(sync_wait(db_.queue("q").enqueue("3")).is_created());
 }
@@ -601,7 +601,7 @@ TEST_F(PostgresTransfer, SkipsLeftoversWithLongNames)
               " UNION ALL SELECT hex(zeroblob(500));"
               "INSERT INTO _honker_rate_limits SELECT name, 0, 1 FROM names;"
               "INSERT INTO _skein_rate_limits SELECT name || ' 1/60000000/5', 1 FROM names;"
-              "INSERT INTO _skein_unique_jobs (queue, key, id, while_running, ends_at)"
+              "INSERT INTO _skein_job_keys (queue, key, id, is_unique_running, ends_at)"
               " SELECT 'q', name, 10 + rowid, 0, 1 FROM names;"
               "INSERT INTO _skein_concurrency_keys (queue, key, slot_count) SELECT name, 'k', 1 "
               "FROM names;"

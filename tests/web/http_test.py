@@ -95,7 +95,8 @@ class Pages(Dashboard):
         self.assertIn("waits for job 1", self.get("queue?name=last").page.text)
         with sqlite3.connect(self.database()) as file:
             file.execute("UPDATE _skein_dependencies SET is_child = 1")
-            file.execute("INSERT INTO _skein_children (id, parent_id, root_id) VALUES (1, 3, 3)")
+            file.execute("INSERT INTO _skein_jobs (id, queue, parent_id, root_id)"
+                         " SELECT id, queue, 3, 3 FROM _honker_live WHERE id = 1")
         page = self.get("job?id=1").page
         self.assertRegex(page.text, r"Parent\s*job 3")
         self.assertIn("job?id=3", page.links)

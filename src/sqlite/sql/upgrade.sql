@@ -26,6 +26,14 @@ WHERE m.group_id = main.harel_transport_groups.group_id ORDER BY seq LIMIT 1;
 -- Stands in for SQLite's table `sqlite_sequence`.
 SELECT NULL AS name, NULL AS seq WHERE 0;
 
+-- text: has_side_tables_of_rc_1
+-- Each of those tables had an optional trigger on the end of a job, except for these two.
+SELECT 1 FROM _skein_uncounted_attempts UNION ALL SELECT 1 FROM _skein_message_letters
+UNION ALL
+SELECT 1 FROM sqlite_schema
+WHERE type = 'trigger' AND tbl_name = '_honker_live' AND name GLOB '_skein_forget_*'
+LIMIT 1;
+
 -- text: advise_on_rc_1
 -- Says what to do if 1.0.0-rc.1 has stored something that this version cannot continue.
 SELECT printf('keys no longer have stored rates; pace their jobs with skein::throttled, and first'

@@ -197,8 +197,7 @@ void use_every_feature(support::manual_database& db)
 
 /// The upgrade of a file leaves these columns of 1.0.0-rc.1 in place.
 constexpr const char* drop_unused_columns = R"sql(
-    ALTER TABLE _skein_due_times DROP delayed_at; ALTER TABLE _skein_due_times DROP true_start;
-    ALTER TABLE _skein_limited_jobs DROP has_begun; ALTER TABLE _skein_job_notes DROP checkpoint_step;
+    ALTER TABLE _skein_limited_jobs DROP has_begun;
     ALTER TABLE harel_transport_groups DROP true_start;
     ALTER TABLE second_transport_groups DROP true_start)sql";
 

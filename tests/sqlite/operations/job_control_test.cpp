@@ -259,7 +259,7 @@ TEST_F(StopRequests, AreReportedByAHeartbeat)
 
     EXPECT_TRUE(running.stop_requested());
     EXPECT_TRUE(db_.run(running.ack()));
-    EXPECT_EQ(value("SELECT count(*) FROM _skein_stop_requests"), "0");
+    EXPECT_EQ(value("SELECT count(*) FROM _skein_jobs"), "0");
 }
 
 } // namespace

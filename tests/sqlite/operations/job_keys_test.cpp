@@ -19,7 +19,7 @@ protected:
 
     std::string jobs() { return value("SELECT count(*) FROM _honker_live"); }
 
-    std::string keys() { return value("SELECT count(*) FROM _skein_unique_jobs"); }
+    std::string keys() { return value("SELECT count(*) FROM _skein_job_keys"); }
 };
 
 TEST_F(UniqueJobs, EveryKindOfEndFreesTheKey)
@@ -52,7 +52,7 @@ TEST_F(UniqueJobs, AJobThatIsTriedAgainTakesBackAKeyThatHasBecomeFree)
     EXPECT_EQ(jobs(), "1");
     EXPECT_TRUE(db_.run(queue_.cancel(first.id)));
     EXPECT_TRUE(add("4", {.key = "k"}).is_created());
-    EXPECT_EQ(value("SELECT count(*) FROM _skein_earlier_unique_jobs"), "0");
+    EXPECT_EQ(value("SELECT count(*) FROM _skein_jobs"), "0");
 }
 
 TEST_F(UniqueJobs, KeysWhosePeriodIsOverDoNotPileUp)
@@ -84,12 +84,12 @@ TEST_F(UniqueJobs, TriggersAreInstalledWhenTheFirstKeyIsUsed)
 {
     enqueue();
     const std::string count =
-        "SELECT count(*) FROM sqlite_schema WHERE type = 'trigger' AND name LIKE '%unique%'";
+        "SELECT count(*) FROM sqlite_schema WHERE type = 'trigger' AND tbl_name = '_honker_live'";
     EXPECT_EQ(value(count), "0");
 
     add("1", {.key = "k"});
     EXPECT_NE(value(count), "0");
-    EXPECT_EQ(value("SELECT version FROM _skein_meta WHERE name = 'unique_jobs'"), "1");
+    EXPECT_EQ(value("SELECT version FROM _skein_meta WHERE name = 'side_rows'"), "1");
 }
 
 TEST_F(UniqueJobs, AReplacedRowDoesNotHoldItsKeyForever)
@@ -174,7 +174,8 @@ TEST_F(Concurrency, RedrivenJobKeepsItsLimit)
     job third = claim();
     EXPECT_EQ(third.payload(), "2");
     EXPECT_FALSE(db_.run(queue_.try_claim()));
-    EXPECT_EQ(value("SELECT count(*) FROM _skein_limited_letters"), "0");
+    EXPECT_TRUE(db_.run(third.ack()));
+    EXPECT_EQ(value("SELECT count(*) FROM _skein_jobs"), "0");
 }
 
 /// Another program has dropped some of the tables that keep the limits of keys, and the program
@@ -195,7 +196,7 @@ TEST_F(DroppedTables, AreMadeAgainBeforeADeadLetterIsRedriven)
 {
     const std::int64_t id = enqueue("1", limited_);
     EXPECT_TRUE(db_.run(claim().fail("no")));
-    drop("TABLE _skein_limited_letters");
+    drop("TABLE _skein_jobs");
     EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(id)));
     EXPECT_TRUE(db_.run(claim().ack()));
 }
@@ -205,7 +206,7 @@ TEST_F(DroppedTables, DoNotKeepAJobFromBeingDeadLettered)
     const std::int64_t id =
         enqueue("1", {.max_attempts = 1, .concurrency = {.key = limited_.concurrency.key}});
     static_cast<void>(claim({.visibility = 1s}).detach());
-    drop("TABLE _skein_limited_letters");
+    drop("TABLE _skein_jobs");
     db_.advance(3s);
     EXPECT_FALSE(db_.run(queue_.try_claim()));
     EXPECT_EQ(state_of(id), "dead: max attempts exceeded: its worker died, or lost its lease");
@@ -259,10 +260,10 @@ protected:
 TEST_F(UnusedFeatures, InstallNoTrigger)
 {
     work();
-    EXPECT_EQ(value("SELECT name FROM sqlite_schema WHERE type = 'trigger'"
-                    " AND tbl_name = '_honker_live' AND name <> '_skein_forget_due_time'"),
-              "_skein_count_uncounted")
-        << "it runs when a job is given back uncounted; the other one is installed by a delay";
+    EXPECT_EQ(value("SELECT group_concat(name) FROM sqlite_schema WHERE type = 'trigger'"
+                    " AND tbl_name = '_honker_live'"),
+              "_skein_count_uncounted_claim,_skein_end_job")
+        << "a delay installs those of side rows";
 }
 
 TEST_F(UnusedFeatures, HeartbeatQueriesOnlyStopRequestsAndGrace)
@@ -273,7 +274,7 @@ TEST_F(UnusedFeatures, HeartbeatQueriesOnlyStopRequestsAndGrace)
     const support::statement_counter statements(db_.handle());
     EXPECT_TRUE(db_.run(running.extend(60s)));
     EXPECT_EQ(statements.count("sqlite_schema"), 0U);
-    EXPECT_EQ(statements.count("_skein_stop_requests"), 1U);
+    EXPECT_EQ(statements.count("stopping_attempt"), 1U);
     EXPECT_EQ(statements.count("_skein_"), 2U);
     EXPECT_EQ(statements.count("_skein_lease_graces"), 1U);
 }
@@ -287,7 +288,8 @@ TEST_F(RedrivenJobs, DoNotTakeAUniqueKeyFromItsCurrentHolder)
     EXPECT_TRUE(other.is_created());
     redrive(dead);
     EXPECT_EQ(add({.key = "k"}).id, other.id);
-    EXPECT_EQ(value("SELECT count(*) FROM _skein_unique_letters"), "0");
+    EXPECT_TRUE(db_.run(queue_.cancel(other.id)));
+    EXPECT_TRUE(add({.key = "k"}).is_created()) << "the redriven job has lost the key for good";
 }
 
 } // namespace

@@ -24,7 +24,7 @@ protected:
         return info ? info->headers : headers{{"no", "job"}};
     }
 
-    std::string kept() { return value("SELECT count(*) FROM _skein_job_notes"); }
+    std::string kept() { return value("SELECT count(*) FROM _skein_job_contents"); }
 };
 
 TEST_F(JobHeaders, AreRemovedWithTheirJobWhateverProgramEndsIt)
@@ -92,10 +92,10 @@ TEST_F(JobHeaders, AreOmittedIfAnotherProgramHasCorruptedThem)
 {
     const std::int64_t id = enqueue("1", {.headers = &trace_headers});
     for (const std::string spoiled : {"'{'", "'[1]'", "x'ff'", "7"}) {
-        other_.sql("UPDATE _skein_job_notes SET headers = " + spoiled);
+        other_.sql("UPDATE _skein_job_contents SET headers = " + spoiled);
         EXPECT_EQ(found(id), headers()) << spoiled;
     }
-    other_.sql(R"(UPDATE _skein_job_notes SET headers = '{"a":"b","c":1}')");
+    other_.sql(R"(UPDATE _skein_job_contents SET headers = '{"a":"b","c":1}')");
     EXPECT_EQ(claim().headers(), (headers{{"a", "b"}}));
 }
 
@@ -106,10 +106,10 @@ TEST_F(AttemptErrors, AreOmittedIfAnotherProgramHasCorruptedThem)
     const std::int64_t id = enqueue("1");
     retry("1");
     for (const std::string spoiled : {"'{'", "7", R"('[1, {"attempt": "x"}]')", "x'ff'"}) {
-        other_.sql("UPDATE _skein_job_notes SET errors = " + spoiled);
+        other_.sql("UPDATE _skein_job_contents SET errors = " + spoiled);
         EXPECT_THAT(errors(id), IsEmpty()) << spoiled;
     }
-    other_.sql("UPDATE _skein_job_notes SET errors = '{'");
+    other_.sql("UPDATE _skein_job_contents SET errors = '{'");
     retry("2");
     EXPECT_THAT(errors(id), ElementsAre("2 at 101: 2"));
 }
@@ -130,7 +130,7 @@ TEST_F(Progress, IsWrittenByTheNextHeartbeatAlone)
 
     const support::statement_counter statements(db_.handle());
     EXPECT_TRUE(db_.run(held.extend(30s)));
-    EXPECT_EQ(statements.count("_skein_job_notes"), 0U) << "it is written";
+    EXPECT_EQ(statements.count("progress"), 0U) << "it is written";
     EXPECT_EQ(db_.run(held.retry(0s)), retry_outcome::waiting);
     EXPECT_EQ(found(), job_progress(0.4, "page 7"));
 }
@@ -155,7 +155,7 @@ TEST_F(Progress, IsSeenWhenAnotherProcessWritesIt)
     write(held, 0.1);
     auto waiting = wait(job_progress(0.1));
     auto another = wait(job_progress(0.1));
-    other_.sql("UPDATE _skein_job_notes SET progress = 0.75, progress_text = 'there'");
+    other_.sql("UPDATE _skein_jobs SET progress = 0.75, progress_text = 'there'");
     db_.advance(1ms);
     EXPECT_EQ(waiting.result(), job_progress(0.75, "there"));
     EXPECT_EQ(another.result(), job_progress(0.75, "there"));
@@ -170,7 +170,7 @@ TEST_F(FinishedJobs, AreReportedAsFinishedByAResultWait)
     job held = claim();
     EXPECT_TRUE(db_.run(held.ack()));
     EXPECT_EQ(wait.result().outcome, job_outcome::finished);
-    other_.sql("DELETE FROM _skein_removed_jobs"); // nothing else is known
+    other_.sql("DELETE FROM _skein_job_ends"); // nothing else is known
     EXPECT_EQ(db_.run(db_.database().results().wait(id)).outcome, job_outcome::finished);
 }
 

@@ -156,6 +156,7 @@ TEST_P(QueueMigrationAcrossProcesses, ConcurrentMigrationsGiveTheSameResultAsOne
     fill(alone);
     let_go(start_openers(path_, 8));
     let_go(start_openers(other_path, 1));
+    let_go(start_openers(other_path, 2)); // a claim finds lapsed leases, and installs triggers
     const std::string schema = "SELECT type, name, tbl_name, sql FROM sqlite_schema";
     EXPECT_EQ(together.sql(schema), alone.sql(schema));
     EXPECT_EQ(together.value("SELECT version FROM _skein_meta WHERE name = 'main'"), "2");

@@ -68,8 +68,7 @@ protected:
     std::string stored_rows()
     {
         return value("SELECT (SELECT count(*) FROM _skein_steps) + (SELECT count(*) FROM"
-                     " _skein_dependencies) + (SELECT count(*) FROM _skein_holds) + (SELECT "
-                     "count(*) FROM _skein_begun_jobs)");
+                     " _skein_dependencies) + (SELECT count(*) FROM _skein_jobs)");
     }
 
     std::vector<job_end> ends_;
@@ -213,7 +212,7 @@ TEST_F(WorkflowInFile, AJobWhoseEndIsForgottenCountsAsFailed)
 {
     const std::int64_t first = enqueue_other();
     finish_other();
-    other_.sql("UPDATE _skein_removed_jobs SET id = 1000");
+    other_.sql("UPDATE _skein_job_ends SET id = 1000");
     const std::int64_t id = enqueue_after(first);
     EXPECT_TRUE(is_empty());
     EXPECT_EQ(state_of(id), death_by(first, "has ended, and the database no longer knows how"));
@@ -271,23 +270,22 @@ TEST_F(WorkflowInFile, AnOutboxSendsSignalsAndAddsDependentJobsWithItsTransactio
 
 TEST_F(WorkflowInFile, TriggersAreInstalledAtFirstUse)
 {
-    const auto has_triggers_for = [&](const std::string& table) {
-        return !other_
-                    .sql("SELECT 1 FROM sqlite_schema WHERE type = 'trigger' AND instr(sql, '" +
-                         table + "')")
-                    .empty();
+    const auto has_trigger = [&](const std::string& name) {
+        return !other_.sql("SELECT 1 FROM sqlite_schema WHERE name = '" + name + "'").empty();
     };
     EXPECT_TRUE(signal("unheard"));
     const std::int64_t first = enqueue_other();
-    EXPECT_FALSE(has_triggers_for("_skein_steps"));
+    EXPECT_FALSE(has_trigger("_skein_end_job"));
+    EXPECT_FALSE(has_trigger("_skein_begin_job"));
     suspend_for_signal();
-    EXPECT_TRUE(has_triggers_for("_skein_steps"));
-    EXPECT_FALSE(has_triggers_for("_skein_dependencies"));
+    EXPECT_TRUE(has_trigger("_skein_begin_job"));
+    EXPECT_FALSE(has_trigger("_skein_record_end"));
     enqueue_after(first);
-    EXPECT_TRUE(has_triggers_for("_skein_dependencies"));
-    EXPECT_FALSE(has_triggers_for("_skein_paused_jobs"));
+    EXPECT_TRUE(has_trigger("_skein_record_end"));
+    EXPECT_FALSE(has_trigger("_skein_pause_job"));
     EXPECT_TRUE(db_.run(db_.database().queue("unrelated").pause()));
-    EXPECT_THAT(other_.sql("SELECT is_released FROM _skein_holds"), ::testing::ElementsAre("0"))
+    EXPECT_THAT(other_.sql("SELECT hold_reason FROM _skein_jobs WHERE is_on_hold"),
+                ::testing::ElementsAre("jobs"))
         << "installing the triggers of pauses releases no job that waits";
 }
 

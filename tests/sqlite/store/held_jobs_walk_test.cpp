@@ -54,21 +54,23 @@ UNION ALL SELECT 'is blocked out of turn, or not in its turn: ' || id FROM (
     FROM real_jobs LEFT JOIN _skein_concurrency_keys USING (queue, key)
     WHERE key IS NOT NULL AND state <> 'scheduled')
 WHERE is_blocked IS NOT (state = 'pending' AND turn > slot_count) OR slot_count IS NULL
-UNION ALL SELECT 'has begun, but has no true copy: ' || id FROM real_jobs
-WHERE has_begun AND id NOT IN (SELECT id FROM _skein_begun_jobs NATURAL JOIN _honker_live)
-UNION ALL SELECT 'is marked wrongly as begun or not begun: ' || id FROM (
-    SELECT id, 1 AS mark FROM _skein_begun_jobs
-    UNION ALL SELECT id, has_begun FROM _skein_earlier_unique_jobs)
-WHERE mark <> (id IN (SELECT id FROM real_jobs WHERE has_begun))
+UNION ALL SELECT 'is marked wrongly as begun or not begun: ' || id
+FROM real_jobs LEFT JOIN _skein_jobs AS side USING (id)
+WHERE real_jobs.has_begun <> (side.has_begun IS 1)
+UNION ALL SELECT 'has begun, but has no true copy of its due time: ' || id
+FROM _skein_jobs LEFT JOIN _honker_live USING (id)
+WHERE wakes_at IS NOT iif(has_begun AND state = 'scheduled', run_at, NULL)
+UNION ALL SELECT 'is gone, but has a side row: ' || id FROM _skein_jobs
+WHERE id NOT IN (SELECT id FROM _honker_live UNION ALL SELECT id FROM _honker_dead)
 UNION ALL SELECT 'is still a candidate: ' || id FROM _skein_limited_jobs WHERE slot_state = 3
 UNION ALL SELECT 'a limit outlives its jobs: ' || key FROM _skein_concurrency_keys
 WHERE (queue, key) NOT IN (SELECT queue, key FROM _skein_limited_jobs)
 UNION ALL SELECT 'has ended, but is still ' || what || ': ' || id FROM (
     SELECT 'paused' AS what, id FROM _skein_paused_jobs
     UNION ALL SELECT 'limited', id FROM _skein_limited_jobs
-    UNION ALL SELECT 'unique', id FROM _skein_unique_jobs WHERE ends_at IS NULL
-    UNION ALL SELECT 'an earlier holder', id FROM _skein_earlier_unique_jobs
-    UNION ALL SELECT 'asked to stop', id FROM _skein_stop_requests)
+    UNION ALL SELECT 'unique', id FROM _skein_job_keys WHERE ends_at IS NULL
+    UNION ALL SELECT 'an earlier holder', id FROM _skein_jobs WHERE earlier_unique_key IS NOT NULL
+    UNION ALL SELECT 'asked to stop', id FROM _skein_jobs WHERE stopping_attempt IS NOT NULL)
 WHERE id NOT IN (SELECT id FROM _honker_live))sql";
 
 class held_jobs_walk {

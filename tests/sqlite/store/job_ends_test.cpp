@@ -181,29 +181,16 @@ TEST_F(RemovedJobs, RecordKeepsOnlyTheNewestJobs)
                        " SELECT i, 'q', '1' FROM n UNION ALL SELECT 50000, 'q', '1'");
     finish_jobs(60'000);
     client_.file().sql("DELETE FROM _honker_dead");
-    EXPECT_LE(std::stoi(client_.file().value("SELECT count(*) FROM _skein_removed_jobs")), 11'000);
+    EXPECT_LE(std::stoi(client_.file().value("SELECT count(*) FROM _skein_job_ends")), 11'000);
     EXPECT_THAT(find(49'999), ::testing::StartsWith("dead"));
     EXPECT_EQ(find(49'998), "done");
     EXPECT_EQ(find(2), "done");
     EXPECT_EQ(find(3), "gone") << "nobody knows any longer";
 }
 
-TEST_F(RemovedJobs, LoseTheirCountsOfAttemptsWhileLiveJobsKeepTheirs)
-{
-    for (int number = 0; number != 300; ++number) {
-        const std::string id = std::to_string(client_.enqueue("1", now));
-        client_.file().sql("INSERT INTO _skein_job_lapses VALUES (" + id + ", 1);" +
-                           "DELETE FROM _honker_live WHERE id > 20");
-    }
-    const std::string count = "SELECT count(*) FROM _skein_job_lapses"
-                              " JOIN _skein_uncounted_attempts ON id = job_id";
-    EXPECT_EQ(client_.file().value(count + " WHERE id <= 20"), "20");
-    EXPECT_LE(std::stoi(client_.file().value(count)), 40);
-}
-
 TEST_F(RemovedJobs, JobThatEndedBeforeTheRecordBeganIsGone)
 {
-    client_.file().sql("DROP TABLE _skein_removed_jobs");
+    client_.file().sql("DROP TABLE _skein_job_ends");
     const std::int64_t id = client_.enqueue("1", now);
     EXPECT_TRUE(client_.ack(client_.claim(now)->fence, now));
     create_queue_tables(client_.file());

@@ -172,14 +172,15 @@ const keyed_crowd keyed_crowds[] = {
     {"UniqueForAPeriodThatIsOver",
      [](keyed_jobs_program& program, int count) {
          add_with_own_keys(program, count, delayed, {.unique = unique_key{"", false, 1000}});
-         program.file().sql("UPDATE _skein_unique_jobs SET ends_at = 900 + id % 50");
+         program.file().sql("UPDATE _skein_job_keys SET ends_at = 900 + id % 50");
      }},
     {"AskedToStop",
      [](keyed_jobs_program& program, int count) {
          add(program, count, of_queue);
          program.claim("q", "holder", 100'000, count, now);
-         program.file().sql("INSERT INTO _skein_stop_requests SELECT id, attempts"
-                            " FROM _honker_live WHERE state = 'processing'");
+         program.file().sql(
+             "INSERT INTO _skein_jobs (id, queue, stopping_attempt) SELECT id, queue, attempts"
+             " FROM _honker_live WHERE state = 'processing'");
      }},
 };
 
@@ -269,7 +270,7 @@ private:
         enqueue("unique on conflict", keys);
         ack("unique", claim("unique"));
         enqueue("unique in its period", keys);
-        program_.file().sql("DELETE FROM _skein_unique_jobs WHERE key = 'own'");
+        program_.file().sql("DELETE FROM _skein_job_keys WHERE key = 'own'");
     }
 
     void measure_limited()

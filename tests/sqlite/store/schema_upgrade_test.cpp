@@ -253,31 +253,31 @@ TEST_F(MainSchema, IndexWithOtherSpellingIsCurrent)
 TEST_F(MainSchema, OptionalTriggersComeOnlyWhenInstalled)
 {
     EXPECT_THAT(triggers_of_every_job(), IsEmpty());
-    install_triggers(tables_.to_write(), optional_triggers::stop_requests);
-    EXPECT_THAT(triggers_of_every_job(), ElementsAre("_skein_forget_stop_request"));
+    install_triggers(tables_.to_write(), optional_triggers::side_rows);
+    EXPECT_THAT(triggers_of_every_job(), ElementsAre("_skein_end_job"));
     EXPECT_TRUE(is_current());
 
-    file_.sql("DROP TABLE _skein_job_notes");
+    file_.sql("DROP TABLE _skein_job_contents");
     upgrade(file_);
-    EXPECT_THAT(triggers_of_every_job(), ElementsAre("_skein_forget_stop_request"));
+    EXPECT_THAT(triggers_of_every_job(), ElementsAre("_skein_end_job"));
 }
 
 TEST_F(MainSchema, RepairRemovesNotesOrphanedWhileTriggerWasMissing)
 {
-    install_triggers(tables_.to_write(), optional_triggers::job_notes);
+    install_triggers(tables_.to_write(), optional_triggers::side_rows);
     file_.sql("INSERT INTO _honker_live (id, queue, payload) VALUES (1, 'q', '1'), (2, 'q', '2');"
-              "INSERT INTO _skein_job_notes (id) VALUES (1), (2);"
-              "DROP TRIGGER _skein_forget_job_notes; DELETE FROM _honker_live WHERE id = 1");
+              "INSERT INTO _skein_job_contents (id) VALUES (1), (2);"
+              "DROP TRIGGER _skein_end_job; DELETE FROM _honker_live WHERE id = 1");
     upgrade(file_);
-    EXPECT_THAT(file_.sql("SELECT id FROM _skein_job_notes"), ElementsAre("2"));
+    EXPECT_THAT(file_.sql("SELECT id FROM _skein_job_contents"), ElementsAre("2"));
 }
 
 TEST_F(MainSchema, InstallingTriggersRemovesNotesOrphanedWithoutThem)
 {
     file_.sql("INSERT INTO _honker_live (id, queue, payload) VALUES (2, 'q', '2');"
-              "INSERT INTO _skein_job_notes (id) VALUES (1), (2)");
-    install_triggers(tables_.to_write(), optional_triggers::job_notes);
-    EXPECT_THAT(file_.sql("SELECT id FROM _skein_job_notes"), ElementsAre("2"));
+              "INSERT INTO _skein_job_contents (id) VALUES (1), (2)");
+    install_triggers(tables_.to_write(), optional_triggers::side_rows);
+    EXPECT_THAT(file_.sql("SELECT id FROM _skein_job_contents"), ElementsAre("2"));
 }
 
 TEST_F(MainSchema, RepairOfOtherTablesKeepsLockFences)

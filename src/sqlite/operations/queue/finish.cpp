@@ -8,7 +8,6 @@
 #include "sqlite/operations/generic_ops.hpp"
 #include "sqlite/operations/queue/events.hpp"
 #include "sqlite/operations/queue/queue.hpp"
-#include "sqlite/sql/queue/due_times.hpp"
 #include "sqlite/store/queue/control.hpp"
 #include "sqlite/store/queue/metadata.hpp"
 #include "sqlite/store/queue/results.hpp"
@@ -214,8 +213,8 @@ std::int64_t count_metadata_rows(session& db, finish_items set)
     }
     std::ranges::sort(ids);
     return ids.empty() ? 0
-                       : std::ssize(sql::queue::metadata::select_ids(db, {.ids = ids})) +
-                             std::ssize(sql::queue::due_times::select_ids(db, {.ids = ids}));
+                       : std::ssize(sql::queue::metadata::select_contents(db, {.ids = ids})) +
+                             std::ssize(sql::queue::metadata::select_side_rows(db, {.ids = ids}));
 }
 
 /// Like `apply_set`, for acks. An ack gives claims nothing to do, unless a trigger releases a held

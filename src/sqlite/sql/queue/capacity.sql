@@ -34,13 +34,19 @@ SET when_full = NULL, max_jobs = NULL, max_bytes = NULL, max_dead_letters = NULL
     has_unreported_drops = 0
 WHERE queue = :queue;
 
+-- name: allow_drop(id: int)
+-- For a job that had begun, and starts over.
+UPDATE _skein_bounded_jobs SET priority = (SELECT priority FROM _honker_live WHERE id = :id)
+WHERE queue = (SELECT queue FROM _honker_live WHERE id = :id) AND priority = 'begun' AND id = :id;
+
 -- ---- What other limits would drop --------------------------------------------------------------
 
 -- fragment: jobs_of_queue
 SELECT id, priority, length(CAST(payload AS BLOB)) AS bytes,
     (state <> 'processing' OR claim_expires_at < :now)
-        AND id NOT IN (SELECT id FROM _skein_begun_jobs) AS may_be_dropped
-FROM _honker_live WHERE queue = :queue
+        AND NOT EXISTS (SELECT 1 FROM _skein_jobs WHERE id = live.id AND has_begun)
+        AS may_be_dropped
+FROM _honker_live AS live WHERE queue = :queue
 
 -- name: count_excess_jobs(queue: text, max_jobs: int?, max_bytes: int?, now: int) -> one int
 -- A job is dropped if the queue is still too full after the jobs before it were dropped. The order
@@ -63,9 +69,9 @@ SELECT id FROM _honker_live WHERE id > :after ORDER BY id LIMIT 1 OFFSET :offset
 
 -- name: count_jobs(queue: text, after: int, last: int?)
 INSERT INTO _skein_bounded_jobs (queue, priority, id, bytes)
-SELECT queue, iif(id IN (SELECT id FROM _skein_begun_jobs), 'begun', priority), id,
+SELECT queue, iif((SELECT has_begun FROM _skein_jobs WHERE id = live.id), 'begun', priority), id,
     length(CAST(payload AS BLOB))
-FROM _honker_live
+FROM _honker_live AS live
 WHERE id > :after AND id <= coalesce(:last, :MAX_INTEGER) AND queue = :queue
 ON CONFLICT (queue, priority, id) DO NOTHING;
 

@@ -6,11 +6,11 @@
 
 -- Programs without the state 'scheduled' store future jobs as 'pending', so run_at must be checked
 -- here too. A job that is known to have no delay is due even if the clock has been set back; see
--- tables/due_times.sql.
+-- tables/side_rows.sql.
 -- fragment: is_due
 (run_at <= :now OR run_at = created_at OR EXISTS (
-    SELECT 1 FROM _skein_due_times AS due
-    WHERE due.id = _honker_live.id AND due.run_at = _honker_live.run_at AND due.due_at IS NULL))
+    SELECT 1 FROM _skein_jobs AS side
+    WHERE side.id = _honker_live.id AND due_run_at = _honker_live.run_at AND due_at IS NULL))
 
 -- fragment: pending_jobs
 _honker_live INDEXED BY _honker_live_ready
@@ -23,11 +23,12 @@ WHERE state = 'processing' AND queue = :queue AND claim_expires_at < :now
 -- The job is runnable, and the claim does not skip it as a crash suspect; see core/attempts.hpp.
 -- fragment: may_be_taken
 ({{is_runnable}} AND NOT (:skips_suspects AND attempts + 1 >= max_attempts AND attempts > 0
-    AND (state = 'processing' OR EXISTS (SELECT 1 FROM _skein_job_lapses WHERE job_id = id))))
+    AND (state = 'processing' OR EXISTS (
+        SELECT 1 FROM _skein_jobs AS side WHERE side.id = _honker_live.id AND lapses > 0))))
 
 -- fragment: claimable_job
 id, payload, attempts + 1 AS attempt, max_attempts, run_at, state = 'processing' AS had_lapsed,
-    EXISTS (SELECT 1 FROM _skein_job_notes AS notes WHERE notes.id = _honker_live.id)
+    EXISTS (SELECT 1 FROM _skein_job_contents AS contents WHERE contents.id = _honker_live.id)
         AS has_metadata
 
 -- name: select_pending(queue: text, now: int, limit: int, skips_suspects: bool)

@@ -31,6 +31,7 @@ ORDER BY job_priority DESC, at, at_id, turn;
 -- first lapsed jobs, so that the claim does not walk past all the dead ones. So that fresh jobs
 -- need not wait for the sweeps, it also reads the pending jobs behind the one that has expired
 -- last. That takes three ranges, because the columns of the index differ in their direction.
+-- The union has the table's name for the sake of the fragment that filters it.
 WITH last_expired AS (
     SELECT priority, run_at, id FROM _honker_live INDEXED BY _honker_live_expiry
     WHERE queue = :queue AND expires_at <= :now ORDER BY expires_at DESC LIMIT 1)
@@ -62,7 +63,7 @@ WHERE id IN (
             UNION ALL
             SELECT * FROM (
                 SELECT id, priority, run_at, state, attempts, max_attempts, expires_at
-                FROM {{lapsed_jobs}} ORDER BY claim_expires_at LIMIT 1000))
+                FROM {{lapsed_jobs}} ORDER BY claim_expires_at LIMIT 1000)) AS _honker_live
         WHERE {{may_be_taken}})
     ORDER BY priority DESC, run_at, id LIMIT :limit)
 ORDER BY priority DESC, run_at, id LIMIT :limit;

@@ -14,8 +14,8 @@ WHERE id = :id AND state IN ('pending', 'scheduled', 'processing') AND queue = :
 
 -- name: record_cancelled(id: int)
 -- The table does not cover ids below its smallest.
-INSERT OR REPLACE INTO _skein_removed_jobs (id, outcome)
-SELECT :id, 'cancelled' WHERE :id >= (SELECT min(id) FROM _skein_removed_jobs);
+INSERT OR REPLACE INTO _skein_job_ends (id, outcome)
+SELECT :id, 'cancelled' WHERE :id >= (SELECT min(id) FROM _skein_job_ends);
 
 -- name: change(id: int, queue: text, payload: text?, priority: int?, now: int)
 -- Changes a job that a claim could still take. A job whose lease has lapsed is taken from its
@@ -33,11 +33,11 @@ WHERE id = :id AND queue = :queue
 -- jobs decide again. A job that waits for others stays held; the next statement is for that.
 UPDATE _honker_live SET run_at = :run_at, state = :state
 WHERE id = :id
-    AND NOT EXISTS (SELECT 1 FROM _skein_holds
-        WHERE id = :id AND reason = 'jobs' AND NOT is_released);
+    AND NOT EXISTS (SELECT 1 FROM _skein_jobs
+        WHERE id = :id AND is_on_hold AND hold_reason = 'jobs');
 
 -- name: reschedule_hold(id: int, run_at: int)
-UPDATE _skein_holds SET run_at = :run_at WHERE id = :id;
+UPDATE _skein_jobs SET hold_run_at = :run_at WHERE id = :id;
 
 -- name: is_processing(id: int) -> exists
 SELECT 1 FROM _honker_live WHERE id = :id AND state = 'processing';
@@ -55,9 +55,9 @@ UPDATE _honker_live SET max_attempts = :max_attempts WHERE id = :id;
 UPDATE _honker_live SET expires_at = :expires_at WHERE id = :id;
 
 -- name: request_stop(id: int, queue: text, now: int)
-INSERT INTO _skein_stop_requests (id, attempts)
-SELECT id, attempts FROM _honker_live WHERE id = :id AND queue = :queue AND {{is_leased}}
-ON CONFLICT (id) DO UPDATE SET attempts = excluded.attempts;
+INSERT INTO _skein_jobs (id, queue, stopping_attempt)
+SELECT id, queue, attempts FROM _honker_live WHERE id = :id AND queue = :queue AND {{is_leased}}
+ON CONFLICT (id) DO UPDATE SET stopping_attempt = excluded.stopping_attempt;
 
 -- name: is_stop_requested(id: int, attempt: int) -> exists
-SELECT 1 FROM _skein_stop_requests WHERE id = :id AND attempts = :attempt;
+SELECT 1 FROM _skein_jobs WHERE id = :id AND stopping_attempt = :attempt;

@@ -79,7 +79,7 @@ FROM _honker_dead WHERE id = :id;
 -- name: forget_removal(id: int)
 -- There is such a record if another program has requeued the job, and that copy was cancelled. The
 -- first row stays, because it marks where the records begin.
-DELETE FROM _skein_removed_jobs WHERE id = :id AND id > (SELECT min(id) FROM _skein_removed_jobs);
+DELETE FROM _skein_job_ends WHERE id = :id AND id > (SELECT min(id) FROM _skein_job_ends);
 
 -- name: remove(id: int, queue: text)
 DELETE FROM _honker_dead WHERE id = :id AND queue = :queue;
@@ -88,15 +88,20 @@ DELETE FROM _honker_dead WHERE id = :id AND queue = :queue;
 
 -- name: add_message(id: int, transport: text, group_id: text, priority: int, routing_key: text?,
 --     payload: text?, headers: text?)
-INSERT INTO _skein_message_letters (id, transport, group_id, priority, routing_key, payload,
-    headers)
-VALUES (:id, :transport, :group_id, :priority, :routing_key, :payload, :headers);
+INSERT INTO _skein_job_contents (id, origin_transport, origin_group, origin_priority,
+    origin_routing_key, origin_payload, origin_headers)
+VALUES (:id, :transport, :group_id, :priority, :routing_key, :payload, :headers)
+ON CONFLICT (id) DO UPDATE
+SET origin_transport = :transport, origin_group = :group_id, origin_priority = :priority,
+    origin_routing_key = :routing_key, origin_payload = :payload, origin_headers = :headers;
 
 -- name: find_origin(id: int) -> one (transport: text, group_id: text)
-SELECT transport, group_id FROM _skein_message_letters WHERE id = :id;
+SELECT origin_transport AS transport, origin_group AS group_id
+FROM _skein_job_contents WHERE id = :id AND origin_transport IS NOT NULL;
 
 -- name: find_message(id: int)
 --     -> one (transport: text, group_id: text, priority: int, routing_key: text?, payload: text?,
 --     headers: text?)
-SELECT transport, group_id, priority, routing_key, payload, headers
-FROM _skein_message_letters WHERE id = :id;
+SELECT origin_transport AS transport, origin_group AS group_id, origin_priority AS priority,
+    origin_routing_key AS routing_key, origin_payload AS payload, origin_headers AS headers
+FROM _skein_job_contents WHERE id = :id AND origin_transport IS NOT NULL;

@@ -25,5 +25,4 @@ SELECT max(run_at) FROM (
         ORDER BY claim_expires_at DESC LIMIT 1)
 ) CROSS JOIN _honker_live AS live USING (id)
 WHERE run_at > :now AND run_at < :HELD_UNTIL AND (run_at = created_at OR EXISTS (
-    SELECT 1 FROM _skein_due_times AS due
-    WHERE due.id = live.id AND due.run_at = live.run_at AND due.due_at IS NULL));
+    SELECT 1 FROM _skein_jobs WHERE id = live.id AND due_run_at = live.run_at AND due_at IS NULL));

@@ -72,11 +72,14 @@ SELECT queue FROM _honker_live
 WHERE id = :id AND worker_id = :worker AND attempts = :attempt AND state = 'processing';
 
 -- name: hold(id: int)
--- For a job whose fence holds, and that has its row in _skein_holds.
+-- For a job whose fence holds, and whose side row has its hold.
 UPDATE _honker_live
 SET worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL,
     run_at = :HELD_UNTIL, state = 'scheduled', {{allow_one_more_attempt}}
 WHERE id = :id;
+
+-- name: give_up_slot(id: int)
+UPDATE _skein_limited_jobs SET slot_state = :SLOT_NONE WHERE id = :id;
 
 -- name: find_lease_end(id: int, worker: text, attempt: int?) -> one (lease_end: int)
 -- Returns a row even for a claim without claim_expires_at, as some programs write it.
@@ -84,7 +87,7 @@ SELECT claim_expires_at AS lease_end FROM _honker_live
 WHERE id = :id AND worker_id = :worker AND attempts = :attempt AND state = 'processing';
 
 -- name: save_checkpoint(id: int, worker: text, attempt: int?, now: int, checkpoint: text)
-INSERT INTO _skein_job_notes (id, checkpoint)
+INSERT INTO _skein_job_contents (id, checkpoint)
 SELECT id, :checkpoint FROM _honker_live WHERE {{fence_holds}}
 ON CONFLICT (id) DO UPDATE SET checkpoint = excluded.checkpoint;
 

@@ -7,7 +7,7 @@ WHERE id = :id AND (slot_state = :SLOT_BLOCKED OR turn IS NOT NULL)
 UNION ALL
 SELECT run_at FROM _skein_paused_jobs WHERE id = :id
 UNION ALL
-SELECT run_at FROM _skein_holds WHERE id = :id AND NOT is_released;
+SELECT hold_run_at FROM _skein_jobs WHERE id = :id AND is_on_hold;
 
 -- name: find_reasons(id: int, queue: text)
 --     -> one (is_paused: bool, key: text?, list: text?)
@@ -15,8 +15,8 @@ SELECT run_at FROM _skein_holds WHERE id = :id AND NOT is_released;
 SELECT EXISTS (SELECT 1 FROM _skein_queues WHERE queue = :queue AND is_paused)
         OR EXISTS (SELECT 1 FROM _skein_paused_jobs WHERE id = :id) AS is_paused,
     (SELECT key FROM _skein_limited_jobs WHERE id = :id AND slot_state = :SLOT_BLOCKED) AS key,
-    (SELECT subject FROM _skein_holds WHERE id = :id AND NOT is_released AND reason = 'rate_limit')
-        AS list;
+    (SELECT hold_subject FROM _skein_jobs
+        WHERE id = :id AND is_on_hold AND hold_reason = 'rate_limit') AS list;
 
 -- name: has_features(queue: text) -> exists
 SELECT 1 FROM _skein_queues WHERE queue = :queue AND has_features;
@@ -117,4 +117,5 @@ FROM _honker_live AS live LEFT JOIN _skein_paused_jobs AS paused ON paused.id = 
 WHERE live.id = :id;
 
 -- name: find_dead_job_limit(id: int) -> one (key: text, slots: int)
-SELECT key, requested_limit AS slots FROM _skein_limited_letters WHERE id = :id;
+SELECT limit_key AS key, requested_limit AS slots
+FROM _skein_jobs WHERE id = :id AND limit_key IS NOT NULL;

@@ -62,10 +62,10 @@ WHERE id = :id AND queue = :queue AND state IN ('pending', 'scheduled', 'process
 SELECT payload FROM _honker_live WHERE id = :id;
 
 -- name: has_unique_key(id: int, queue: text, key: text) -> exists
-SELECT 1 FROM _skein_unique_jobs WHERE id = :id AND queue = :queue AND key = :key;
+SELECT 1 FROM _skein_job_keys WHERE id = :id AND queue = :queue AND key = :key;
 
 -- name: had_unique_key(id: int, queue: text, key: text) -> exists
-SELECT 1 FROM _skein_earlier_unique_jobs WHERE id = :id AND queue = :queue AND key = :key;
+SELECT 1 FROM _skein_jobs WHERE id = :id AND queue = :queue AND earlier_unique_key = :key;
 
 -- name: has_concurrency_key(id: int, queue: text, key: text) -> exists
 SELECT 1 FROM _skein_limited_jobs WHERE id = :id AND queue = :queue AND key = :key;

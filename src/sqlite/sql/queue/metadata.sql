@@ -1,21 +1,27 @@
 -- The metadata of jobs: headers, errors of earlier attempts, progress and checkpoint. See
--- tables/job_notes.sql for the table. The checkpoint is saved in finish.sql, under the fence.
+-- tables/side_rows.sql for the tables. The checkpoint is saved in finish.sql, under the fence.
 
 -- name: find(id: int) -> one (headers: text?, errors: text?, progress: real?, progress_text: text)
-SELECT headers, errors, progress, progress_text FROM _skein_job_notes WHERE id = :id;
+SELECT (SELECT headers FROM _skein_job_contents WHERE id = :id) AS headers,
+    (SELECT errors FROM _skein_job_contents WHERE id = :id) AS errors,
+    (SELECT progress FROM _skein_jobs WHERE id = :id) AS progress,
+    (SELECT progress_text FROM _skein_jobs WHERE id = :id) AS progress_text;
 
 -- name: select_for_claim(ids: int[]) -> many (id: int, headers: text?, checkpoint: text?)
-SELECT id, headers, checkpoint FROM _skein_job_notes WHERE id IN :ids;
+SELECT id, headers, checkpoint FROM _skein_job_contents WHERE id IN :ids;
 
--- name: select_ids(ids: int[]) -> many int
-SELECT id FROM _skein_job_notes WHERE id IN :ids;
+-- name: select_contents(ids: int[]) -> many int
+SELECT id FROM _skein_job_contents WHERE id IN :ids;
+
+-- name: select_side_rows like select_contents
+SELECT id FROM _skein_jobs WHERE id IN :ids;
 
 -- name: set_headers(id: int, headers: text?)
-INSERT INTO _skein_job_notes (id, headers) VALUES (:id, :headers)
+INSERT INTO _skein_job_contents (id, headers) VALUES (:id, :headers)
 ON CONFLICT (id) DO UPDATE SET headers = excluded.headers;
 
 -- name: clear_headers(id: int)
-UPDATE _skein_job_notes SET headers = NULL WHERE id = :id;
+UPDATE _skein_job_contents SET headers = NULL WHERE id = :id;
 
 -- name: append_error(errors: text?, attempt: int, time: int, text: text, max_errors: int)
 --     -> one text
@@ -28,22 +34,20 @@ FROM (
         AS errors);
 
 -- name: find_errors(id: int) -> one (claims: int, errors: text?)
-SELECT attempts AS claims, errors FROM _honker_live LEFT JOIN _skein_job_notes USING (id)
+SELECT attempts AS claims, errors FROM _honker_live LEFT JOIN _skein_job_contents USING (id)
 WHERE id = :id;
 
 -- name: set_errors(id: int, errors: text)
-INSERT INTO _skein_job_notes (id, errors) VALUES (:id, :errors)
+INSERT INTO _skein_job_contents (id, errors) VALUES (:id, :errors)
 ON CONFLICT (id) DO UPDATE SET errors = excluded.errors;
 
 -- name: set_progress(id: int, fraction: real, text: text)
-INSERT INTO _skein_job_notes (id, progress, progress_text) VALUES (:id, :fraction, :text)
-ON CONFLICT (id) DO UPDATE
-SET progress = excluded.progress, progress_text = excluded.progress_text;
+INSERT INTO _skein_jobs (id, queue, progress, progress_text)
+SELECT id, queue, :fraction, :text FROM _honker_live WHERE id = :id
+ON CONFLICT (id) DO UPDATE SET progress = :fraction, progress_text = :text;
 
 -- name: clear_progress(id: int)
-UPDATE _skein_job_notes
-SET progress = NULL, progress_text = NULL, checkpoint = NULL WHERE id = :id;
+UPDATE _skein_jobs SET progress = NULL, progress_text = NULL WHERE id = :id;
 
--- name: clear_shown_progress(id: int)
--- Keeps the checkpoint.
-UPDATE _skein_job_notes SET progress = NULL, progress_text = NULL WHERE id = :id;
+-- name: clear_checkpoint(id: int)
+UPDATE _skein_job_contents SET checkpoint = NULL WHERE id = :id;

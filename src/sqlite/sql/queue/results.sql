@@ -76,18 +76,18 @@ WHERE id IN (
     ORDER BY kept_until LIMIT :limit);
 
 -- ---- Removed jobs ------------------------------------------------------------------------------
--- _skein_removed_jobs says nothing about ids below its smallest.
+-- _skein_job_ends says nothing about ids below its smallest.
 
 -- name: find_removed(id: int) -> one (outcome: text, died_at: int?)
 SELECT 'dropped' AS outcome, NULL AS died_at FROM _skein_dropped_jobs
 WHERE block = :id >> 6 AND bits & (1 << (:id & 63))
 UNION ALL
-SELECT outcome, died_at FROM _skein_removed_jobs WHERE id = :id
+SELECT outcome, died_at FROM _skein_job_ends WHERE id = :id
 UNION ALL
 SELECT 'gone', NULL WHERE :id >> 6 < (SELECT min(block) FROM _skein_forgotten_jobs)
     OR (SELECT bits FROM _skein_forgotten_jobs WHERE block = :id >> 6) & (1 << (:id & 63))
 UNION ALL
-SELECT 'not removed', NULL WHERE :id > (SELECT min(id) FROM _skein_removed_jobs) AND NOT EXISTS (
+SELECT 'not removed', NULL WHERE :id > (SELECT min(id) FROM _skein_job_ends) AND NOT EXISTS (
     SELECT 1 FROM _skein_dropped_jobs
     WHERE block > :id >> 6
         AND block < (SELECT max(block) FROM _skein_dropped_jobs) - :KEPT_DROP_BLOCKS)

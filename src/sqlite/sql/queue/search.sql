@@ -5,17 +5,17 @@
 --     headers: text?, errors: text?, last_error: text?, ending: text?)
 -- SQLite merges the three tables in the order of their ids, and sorts nothing.
 SELECT job.id AS id, job.queue AS queue, job.payload AS payload,
-    coalesce((SELECT key FROM _skein_unique_jobs WHERE id = job.id),
-        (SELECT key FROM _skein_earlier_unique_jobs WHERE id = job.id)) AS unique_key,
+    coalesce((SELECT key FROM _skein_job_keys WHERE id = job.id),
+        (SELECT earlier_unique_key FROM _skein_jobs WHERE id = job.id)) AS unique_key,
     (SELECT key FROM _skein_limited_jobs WHERE id = job.id) AS concurrency_key,
-    notes.headers AS headers, notes.errors AS errors, NULL AS last_error, NULL AS ending
-FROM _honker_live AS job LEFT JOIN _skein_job_notes AS notes ON notes.id = job.id
+    headers, errors, NULL AS last_error, NULL AS ending
+FROM _honker_live AS job LEFT JOIN _skein_job_contents USING (id)
 WHERE job.id <= :highest_id
 UNION ALL
-SELECT job.id, job.queue, job.payload, (SELECT key FROM _skein_unique_letters WHERE id = job.id),
-    (SELECT key FROM _skein_limited_letters WHERE id = job.id),
-    notes.headers, notes.errors, job.last_error, 'dead'
-FROM _honker_dead AS job LEFT JOIN _skein_job_notes AS notes ON notes.id = job.id
+SELECT job.id, job.queue, job.payload, (SELECT unique_key FROM _skein_jobs WHERE id = job.id),
+    (SELECT limit_key FROM _skein_jobs WHERE id = job.id),
+    headers, errors, job.last_error, 'dead'
+FROM _honker_dead AS job LEFT JOIN _skein_job_contents USING (id)
 WHERE job.id <= :highest_id
 UNION ALL
 SELECT id, queue, payload, NULL, NULL, headers, errors, NULL, 'finished'

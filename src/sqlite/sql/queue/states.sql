@@ -10,22 +10,23 @@
 -- statements only read.
 
 -- fragment: is_due_in_this_second
-EXISTS (SELECT 1 FROM _skein_due_times AS due
-    WHERE due.id = live.id AND due.run_at = :now + 1 AND due.due_at <= :exact_now)
+EXISTS (SELECT 1 FROM _skein_jobs
+    WHERE id = live.id AND due_run_at = :now + 1 AND due_at <= :exact_now)
 
 -- fragment: is_due
 (run_at <= :now OR (run_at = :now + 1 AND {{is_due_in_this_second}}))
 
 -- fragment: holds_for_jobs
-_skein_holds WHERE NOT is_released AND reason <> 'rate_limit'
+_skein_jobs WHERE is_on_hold AND hold_reason IN ('jobs', 'failed_dependency')
 
 -- fragment: awaits_jobs
 EXISTS (SELECT 1 FROM {{holds_for_jobs}} AND id = live.id)
 
 -- fragment: is_suspended
 -- For a job that is stored as scheduled, and is not due. A pause puts the due time aside.
-CASE WHEN live.id IN (SELECT id FROM _skein_holds) AND {{awaits_jobs}} THEN 1
-    WHEN live.id NOT IN (SELECT id FROM _skein_begun_jobs) THEN 0
+CASE WHEN live.id NOT IN (SELECT id FROM _skein_jobs) THEN 0
+    WHEN {{awaits_jobs}} THEN 1
+    WHEN NOT (SELECT has_begun FROM _skein_jobs WHERE id = live.id) THEN 0
     WHEN live.run_at = :HELD_UNTIL AND NOT EXISTS (SELECT 1 FROM _skein_paused_jobs
         WHERE id = live.id AND state = 'scheduled' AND NOT {{is_due}}) THEN 0
     ELSE (SELECT 1 FROM _skein_steps
@@ -58,22 +59,19 @@ SELECT {{part}} FROM _honker_live AS live WHERE id = :id;
 SELECT step.kind AS wait_kind, step.name AS wait_name, step.deadline AS wait_deadline,
     (SELECT max(dependency_id) FROM _skein_dependencies INDEXED BY _skein_dependencies_awaited
         WHERE job_id = :id AND is_awaited AND outcome IS NULL) AS awaited_job,
-    EXISTS (SELECT 1 FROM _skein_holds WHERE id = :id AND reason = 'failed_dependency')
+    EXISTS (SELECT 1 FROM _skein_jobs WHERE id = :id AND hold_reason = 'failed_dependency')
         AS is_wait_over
 FROM _honker_live AS live
 LEFT JOIN _skein_steps AS step ON step.job_id = live.id AND step.ended_at IS NULL
     AND iif({{awaits_jobs}}, step.kind = 'jobs', step.suspended_attempt = live.attempts)
 WHERE live.id = :id ORDER BY step.number DESC LIMIT 1;
 
--- fragment: begun_ids
-SELECT id FROM _skein_begun_jobs WHERE state = 'scheduled' AND queue = :queue
-
--- fragment: dependent_ids
-SELECT id FROM {{holds_for_jobs}} AND queue = :queue
-
 -- name: list_possibly_suspended(queue: text, after_id: int) -> many int
 -- The cost does not grow with the jobs that are in no workflow.
-{{begun_ids}} AND id > :after_id UNION {{dependent_ids}} AND id > :after_id ORDER BY id;
+SELECT id FROM _skein_jobs INDEXED BY _skein_jobs_in_waits
+WHERE queue = :queue AND id > :after_id
+    AND (wakes_at IS NOT NULL OR (is_on_hold AND hold_reason <> 'rate_limit'))
+ORDER BY id;
 
 -- ---- Counts ------------------------------------------------------------------------------------
 
@@ -122,10 +120,11 @@ FROM (
     SELECT NULL, {{is_suspended}}
     FROM {{scheduled_jobs}} AND :part = 'held' AND run_at = :HELD_UNTIL
     UNION ALL
-    SELECT NULL, 0 FROM ({{dependent_ids}}) WHERE :part = 'suspended'
+    SELECT NULL, 0 FROM {{holds_for_jobs}} AND queue = :queue AND :part = 'suspended'
     UNION ALL
     SELECT NULL, {{awaits_jobs}} OR NOT {{is_suspended}}
-    FROM ({{begun_ids}} AND run_at > :now) CROSS JOIN _honker_live AS live USING (id)
+    FROM (SELECT id FROM _skein_jobs WHERE queue = :queue AND wakes_at > :now)
+    CROSS JOIN _honker_live AS live USING (id)
     WHERE :part = 'suspended'
     UNION ALL
     SELECT NULL, 0 FROM {{processing_jobs}} AND :part = 'leased' AND claim_expires_at >= :now

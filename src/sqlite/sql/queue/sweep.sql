@@ -27,7 +27,7 @@ iif(
     EXISTS (
         SELECT 1 FROM {{due_scheduled_jobs}}
         UNION ALL
-        SELECT 1 FROM _skein_due_times INDEXED BY _skein_due_times_by_time
+        SELECT 1 FROM _skein_jobs INDEXED BY _skein_jobs_by_due_time
         WHERE queue = :queue AND due_at <= :exact_now),
     0)
 

@@ -1,4 +1,4 @@
--- Unique keys: which job holds a key. See tables/unique_jobs.sql for the tables. Times are epoch
+-- Unique keys: which job holds a key. See tables/job_keys.sql for the table. Times are epoch
 -- seconds.
 
 -- A job whose lease has lapsed does not count as unclaimed. Its worker may still finish it, without
@@ -6,10 +6,10 @@
 -- have read what that request has changed.
 -- fragment: is_unclaimed
 (state IN ('pending', 'scheduled') AND {{is_runnable}}
-    AND NOT EXISTS (SELECT 1 FROM _skein_begun_jobs WHERE id = live.id))
+    AND NOT EXISTS (SELECT 1 FROM _skein_jobs WHERE id = live.id AND has_begun))
 
 -- fragment: has_live_job
-EXISTS (SELECT 1 FROM _honker_live WHERE id = _skein_unique_jobs.id)
+EXISTS (SELECT 1 FROM _honker_live WHERE id = _skein_job_keys.id)
 
 -- A period that begins in the future was stored by a wrong clock, and would swallow jobs until
 -- then.
@@ -18,64 +18,69 @@ EXISTS (SELECT 1 FROM _honker_live WHERE id = _skein_unique_jobs.id)
 
 -- name: find_holder(queue: text, key: text, now: int) -> one int
 -- The latest job of a key holds it during the key's period and while it is unclaimed. With
--- while_running, it also holds the key while it is leased or can be claimed again.
-SELECT id FROM _skein_unique_jobs
+-- is_unique_running, it also holds the key while it is leased or can be claimed again.
+SELECT id FROM _skein_job_keys
 WHERE queue = :queue AND key = :key
     AND ({{is_in_period}} OR EXISTS (
         SELECT 1 FROM _honker_live AS live
-        WHERE live.id = _skein_unique_jobs.id AND live.queue = :queue
-            AND ({{is_unclaimed}} OR (while_running AND (
+        WHERE live.id = _skein_job_keys.id AND live.queue = :queue
+            AND ({{is_unclaimed}} OR (is_unique_running AND (
                 (state = 'processing' AND (claim_expires_at < :now) IS NOT TRUE)
                 OR {{is_runnable}})))));
 
 -- name: find_earlier_holder(queue: text, key: text, now: int) -> one int
 SELECT earlier.id
-FROM _skein_earlier_unique_jobs AS earlier INDEXED BY _skein_earlier_unique_jobs_not_begun
+FROM _skein_jobs AS earlier INDEXED BY _skein_jobs_by_earlier_key
 CROSS JOIN _honker_live AS live ON live.id = earlier.id
-WHERE earlier.queue = :queue AND earlier.key = :key AND NOT has_begun
+WHERE earlier.queue = :queue AND earlier_unique_key = :key AND NOT has_begun
     AND live.queue = :queue AND {{is_unclaimed}}
 ORDER BY earlier.id LIMIT 1;
 
--- name: remember_earlier_holder(queue: text, key: text)
-INSERT INTO _skein_earlier_unique_jobs (id, queue, key, has_begun)
-SELECT id, queue, key, id IN (SELECT id FROM _skein_begun_jobs) FROM _skein_unique_jobs
-WHERE queue = :queue AND key = :key AND {{has_live_job}}
-ON CONFLICT DO NOTHING;
-
--- name: acquire(queue: text, key: text, id: int, while_running: bool, now: int,
---     ends_at: int?)
-INSERT INTO _skein_unique_jobs (queue, key, id, while_running, taken_at, ends_at)
+-- name: add(queue: text, key: text, id: int, while_running: bool, now: int, ends_at: int?)
+-- Changes no row if the key has one.
+INSERT INTO _skein_job_keys (queue, key, id, is_unique_running, taken_at, ends_at)
 VALUES (:queue, :key, :id, :while_running, :now, :ends_at)
-ON CONFLICT (queue, key) DO UPDATE
-SET id = excluded.id, while_running = excluded.while_running, taken_at = excluded.taken_at,
-    ends_at = excluded.ends_at, requested_at = NULL;
+ON CONFLICT (queue, key) DO NOTHING;
+
+-- name: remember_earlier_holder(queue: text, key: text)
+INSERT INTO _skein_jobs (id, queue, earlier_unique_key)
+SELECT id, queue, key FROM _skein_job_keys
+WHERE queue = :queue AND key = :key AND {{has_live_job}}
+ON CONFLICT (id) DO UPDATE SET queue = :queue, earlier_unique_key = :key;
+
+-- name: take_over like add
+UPDATE _skein_job_keys
+SET id = :id, is_unique_running = :while_running, taken_at = :now, ends_at = :ends_at,
+    requested_at = NULL
+WHERE queue = :queue AND key = :key;
 
 -- name: find_first_request(id: int) -> one int
 -- In epoch microseconds.
-SELECT coalesce((SELECT requested_at FROM _skein_unique_jobs WHERE id = :id), created_at * 1000000)
+SELECT coalesce((SELECT requested_at FROM _skein_job_keys WHERE id = :id), created_at * 1000000)
 FROM _honker_live WHERE id = :id;
 
 -- name: set_first_request(id: int, requested_at: int)
-UPDATE _skein_unique_jobs SET requested_at = :requested_at WHERE id = :id;
+UPDATE _skein_job_keys SET requested_at = :requested_at WHERE id = :id;
 
 -- name: find_dead_job_key(id: int) -> one (key: text, while_running: bool)
-SELECT key, while_running FROM _skein_unique_letters WHERE id = :id;
+SELECT unique_key AS key, is_unique_running AS while_running
+FROM _skein_jobs WHERE id = :id AND unique_key IS NOT NULL;
 
 -- name: give_up(id: int)
 -- A dead job still has a row if its period has ended, and was not pruned since.
-DELETE FROM _skein_unique_jobs WHERE id = :id;
+DELETE FROM _skein_job_keys WHERE id = :id;
 
 -- name: delete_ended(now: int, limit: int)
-DELETE FROM _skein_unique_jobs
+DELETE FROM _skein_job_keys
 WHERE (queue, key) IN (
-        SELECT queue, key FROM _skein_unique_jobs WHERE ends_at <= :now
+        SELECT queue, key FROM _skein_job_keys WHERE ends_at <= :now
         ORDER BY ends_at LIMIT :limit)
     AND NOT {{has_live_job}};
 
 -- name: clear_ended_periods(now: int, limit: int)
 -- The job is still live, so only the period ends. A trigger removes the row together with the job.
-UPDATE _skein_unique_jobs SET ends_at = NULL
+UPDATE _skein_job_keys SET ends_at = NULL
 WHERE (queue, key) IN (
-        SELECT queue, key FROM _skein_unique_jobs WHERE ends_at <= :now
+        SELECT queue, key FROM _skein_job_keys WHERE ends_at <= :now
         ORDER BY ends_at LIMIT :limit)
     AND {{has_live_job}};

@@ -31,9 +31,9 @@ WHERE (claim_expires_at < :now) IS NOT TRUE AND claimed_at BETWEEN :earliest AND
 ORDER BY 2, 1 LIMIT 1;
 
 -- name: most_lapses(queue: text, now: int, limit: int) -> one (id: int, lapses: int)
-SELECT id, coalesce((SELECT lapses FROM _skein_job_lapses WHERE job_id = id), 0)
+SELECT id, coalesce((SELECT lapses FROM _skein_jobs WHERE id = leased.id), 0)
     + ((claim_expires_at < :now) IS TRUE) AS lapses
-FROM {{leases}} ORDER BY 2 DESC, 1 LIMIT 1;
+FROM {{leases}} AS leased ORDER BY 2 DESC, 1 LIMIT 1;
 
 -- name: last_death(queue: text, since: int, error: text, limit: int) -> one int
 SELECT id FROM (
@@ -47,8 +47,9 @@ SELECT * FROM (
     WHERE queue = :queue AND slot_state = :SLOT_BLOCKED ORDER BY run_at, id LIMIT 1)
 UNION ALL
 SELECT * FROM (
-    SELECT id, run_at, NULL, subject FROM _skein_holds
-    WHERE queue = :queue AND reason = 'rate_limit' AND NOT is_released ORDER BY run_at, id LIMIT 1)
+    SELECT id, hold_run_at, NULL, hold_subject FROM _skein_jobs
+    WHERE queue = :queue AND is_on_hold AND hold_reason = 'rate_limit'
+    ORDER BY hold_run_at, id LIMIT 1)
 ORDER BY run_at, id LIMIT 1;
 
 -- name: ages(queue: text, now: int, earliest: int)
@@ -65,8 +66,8 @@ SELECT
         ORDER BY paused.run_at LIMIT 16)) AS paused_due_since,
     (SELECT min(claim_expires_at) FROM _honker_live
         WHERE queue = :queue AND state = 'processing' AND claim_expires_at < :now) AS lapsed_since,
-    (SELECT run_at FROM _skein_holds WHERE queue = :queue AND reason = 'failed_dependency'
-        AND NOT is_released LIMIT 1) AS resumable_since;
+    (SELECT hold_run_at FROM _skein_jobs WHERE queue = :queue AND is_on_hold
+        AND hold_reason = 'failed_dependency' LIMIT 1) AS resumable_since;
 
 -- name: find_unknown_state(limit: int) -> one (id: int, state: text)
 -- No index covers unknown states. But no claim takes such a job, so it soon is among the oldest.

@@ -1,8 +1,8 @@
 -- The waiting lists of throttled jobs; see tables/holds.sql. :time is in epoch microseconds.
 
 -- fragment: jobs_of_list
-_skein_holds
-WHERE queue = :queue AND reason = 'rate_limit' AND subject = :list AND NOT is_released
+_skein_jobs INDEXED BY _skein_jobs_on_hold
+WHERE queue = :queue AND is_on_hold AND hold_reason = 'rate_limit' AND hold_subject = :list
 
 -- The clock has been set back since the list got its time. Such a list is due. A small difference
 -- may come from a reader whose snapshot is newer than its time, and means nothing.
@@ -15,8 +15,8 @@ set_at > :time + 1000000
 --     -> one (is_released: bool, has_list: bool)
 SELECT
     EXISTS (
-        SELECT 1 FROM _skein_holds
-        WHERE id = :id AND reason = 'rate_limit' AND attempt + 1 = :attempt)
+        SELECT 1 FROM _skein_jobs
+        WHERE id = :id AND hold_reason = 'rate_limit' AND hold_attempt + 1 = :attempt)
         AS is_released,
     EXISTS (SELECT 1 FROM _skein_waiting_lists WHERE queue = :queue AND name = :list) AS has_list;
 
@@ -34,18 +34,19 @@ WHERE :until_permit IS NOT NULL;
 -- name: add_job(queue: text, list: text, id: int, time: int)
 -- A place is never below the current time, so a new job also goes behind released ones that may
 -- return.
-INSERT INTO _skein_holds (id, queue, reason, subject, place, run_at, attempt)
-SELECT id, :queue, 'rate_limit', :list,
-    max(:time, coalesce((SELECT max(place) + 1 FROM {{jobs_of_list}}), :time)), run_at, attempts
+INSERT INTO _skein_jobs (
+    id, queue, is_on_hold, hold_reason, hold_subject, hold_place, hold_run_at, hold_attempt)
+SELECT id, :queue, 1, 'rate_limit', :list,
+    max(:time, coalesce((SELECT max(hold_place) + 1 FROM {{jobs_of_list}}), :time)),
+    run_at, attempts
 FROM _honker_live WHERE id = :id
 ON CONFLICT (id) DO UPDATE
-SET place = iif(subject = excluded.subject AND attempt + 1 = excluded.attempt,
-        place, excluded.place),
-    reason = excluded.reason, subject = excluded.subject, run_at = excluded.run_at,
-    attempt = excluded.attempt, is_released = 0;
-
--- name: give_up_slot(id: int)
-UPDATE _skein_limited_jobs SET slot_state = :SLOT_NONE WHERE id = :id;
+SET hold_place = iif(
+        hold_reason = 'rate_limit' AND hold_subject = :list
+            AND hold_attempt + 1 = excluded.hold_attempt,
+        hold_place, excluded.hold_place),
+    queue = :queue, is_on_hold = 1, hold_reason = 'rate_limit', hold_subject = :list,
+    hold_run_at = excluded.hold_run_at, hold_attempt = excluded.hold_attempt;
 
 -- ---- Serving the lists -------------------------------------------------------------------------
 
@@ -63,10 +64,10 @@ LIMIT 1;
 
 -- name: release_jobs(queue: text, list: text, limit: int)
 -- Restores each job's original run_at, which keeps the job due after the clock is set back; see
--- tables/due_times.sql.
+-- tables/side_rows.sql.
 UPDATE _honker_live
-SET state = 'pending', run_at = (SELECT run_at FROM _skein_holds WHERE id = _honker_live.id)
-WHERE id IN (SELECT id FROM {{jobs_of_list}} ORDER BY place, id LIMIT :limit);
+SET state = 'pending', run_at = (SELECT hold_run_at FROM _skein_jobs WHERE id = _honker_live.id)
+WHERE id IN (SELECT id FROM {{jobs_of_list}} ORDER BY hold_place, id LIMIT :limit);
 
 -- name: set_time(queue: text, list: text, release_at: int, time: int)
 UPDATE _skein_waiting_lists SET release_at = :release_at, set_at = :time

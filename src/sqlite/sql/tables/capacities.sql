@@ -37,7 +37,8 @@ AFTER INSERT ON _honker_live
 WHEN EXISTS (SELECT 1 FROM _skein_queues WHERE queue = NEW.queue AND when_full IS NOT NULL)
 BEGIN
     INSERT INTO _skein_bounded_jobs (queue, priority, id, bytes)
-    VALUES (NEW.queue, iif(NEW.id IN (SELECT id FROM _skein_begun_jobs), 'begun', NEW.priority),
+    VALUES (NEW.queue,
+        iif((SELECT has_begun FROM _skein_jobs WHERE id = NEW.id), 'begun', NEW.priority),
         NEW.id, length(CAST(NEW.payload AS BLOB)))
     ON CONFLICT (queue, priority, id) DO NOTHING;
 
@@ -54,7 +55,7 @@ BEGIN
     WHERE queue = OLD.queue AND priority IN (OLD.priority, 'begun') AND id = OLD.id;
 
     INSERT INTO _skein_bounded_jobs (queue, priority, id, bytes)
-    SELECT queue, iif(NEW.id IN (SELECT id FROM _skein_begun_jobs), 'begun', NEW.priority),
+    SELECT queue, iif((SELECT has_begun FROM _skein_jobs WHERE id = NEW.id), 'begun', NEW.priority),
         NEW.id, length(CAST(NEW.payload AS BLOB))
     FROM _skein_queues WHERE queue = NEW.queue AND when_full IS NOT NULL;
 
@@ -71,26 +72,10 @@ BEGIN
     DELETE FROM _skein_bounded_jobs
     WHERE queue = OLD.queue AND priority = OLD.priority AND id = OLD.id;
 
+    DELETE FROM _skein_bounded_jobs WHERE queue = OLD.queue AND priority = 'begun' AND id = OLD.id;
+
     UPDATE _skein_queues SET new_letter = OLD.id
     WHERE queue = OLD.queue AND EXISTS (SELECT 1 FROM _honker_dead WHERE id = OLD.id);
-END;
-
-CREATE TRIGGER IF NOT EXISTS _skein_protect_begun_job
-AFTER INSERT ON _skein_begun_jobs
-BEGIN
-    UPDATE _skein_bounded_jobs SET priority = 'begun'
-    WHERE queue = NEW.queue AND priority = NEW.priority AND id = NEW.id;
-END;
-
--- The job starts over, or it has ended.
-CREATE TRIGGER IF NOT EXISTS _skein_unprotect_job
-AFTER DELETE ON _skein_begun_jobs
-BEGIN
-    UPDATE _skein_bounded_jobs SET priority = OLD.priority
-    WHERE queue = OLD.queue AND priority = 'begun' AND id = OLD.id
-        AND EXISTS (SELECT 1 FROM _honker_live WHERE id = OLD.id);
-
-    DELETE FROM _skein_bounded_jobs WHERE queue = OLD.queue AND priority = 'begun' AND id = OLD.id;
 END;
 
 CREATE TRIGGER IF NOT EXISTS _skein_raise_usage
@@ -121,7 +106,7 @@ BEGIN
     SELECT RAISE(ABORT, 'queue full: the capacity of the queue has no room for the job')
     FROM _honker_live WHERE id = NEW.new_job
         AND (NEW.when_full <> 'drop_oldest' OR length(CAST(payload AS BLOB)) > NEW.max_bytes
-            OR state = 'processing' OR id IN (SELECT id FROM _skein_begun_jobs)
+            OR state = 'processing' OR (SELECT has_begun FROM _skein_jobs WHERE id = NEW.new_job)
             OR EXISTS (SELECT 1 FROM _honker_dead WHERE id = NEW.new_job));
 
     UPDATE _skein_bounded_jobs SET is_dropped = 1 WHERE (queue, priority, id) IN (
@@ -218,8 +203,8 @@ UPDATE _skein_queues SET jobs = 0, bytes = 0, counted_through = NULL,
 WHERE when_full IS NOT NULL;
 
 INSERT INTO _skein_bounded_jobs (queue, priority, id, bytes)
-SELECT queue, iif(id IN (SELECT id FROM _skein_begun_jobs), 'begun', priority), id,
+SELECT queue, iif((SELECT has_begun FROM _skein_jobs WHERE id = live.id), 'begun', priority), id,
     length(CAST(payload AS BLOB))
-FROM _honker_live
+FROM _honker_live AS live
 WHERE EXISTS (SELECT 1 FROM _skein_queues WHERE when_full IS NOT NULL)
     AND queue IN (SELECT queue FROM _skein_queues WHERE when_full IS NOT NULL);

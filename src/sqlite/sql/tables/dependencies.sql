@@ -2,7 +2,7 @@
 -- and act on them, whichever program ends a job. They read no clock, and work with any setting of
 -- recursive_triggers.
 --
--- A job that waits has a row in _skein_holds, whose reason is the state of the wait:
+-- A job that waits has a hold, see holds.sql, whose reason is the state of the wait:
 --
 --                  the last awaited dependency ends
 --     'jobs'  ------------------------------------------>  released: pending, or scheduled if
@@ -11,15 +11,15 @@
 --       +------------->  'failed_dependency'  <---------------+  what looked like an ack turns out
 --                                                                to be a failure
 --
--- With the reason 'jobs', place is when the wait began, in epoch microseconds, and subject is
--- empty. With 'failed_dependency', place is the id of that dependency, and subject is its outcome.
+-- With the reason 'jobs', its place is when the wait began, in epoch microseconds, and its subject
+-- is empty. With 'failed_dependency', they are the id of that dependency and its outcome.
 --
 -- A job whose dependency has failed gets 0 as its expires_at. So no program claims it, and the next
 -- sweep of any program makes it a dead letter, to which a trigger gives the true error. That may
 -- fail other jobs in turn, without a recursion of triggers.
 
--- job_id is a live job or a dead letter. is_after marks the jobs of `enqueue_options::after`, and
--- is_required those of them that must finish.
+-- job_id is a live job or a dead letter, with whose side row these rows go. is_after marks the jobs
+-- of `enqueue_options::after`, and is_required those of them that must finish.
 --
 -- outcome is NULL while the dependency is live, and then 'finished', 'dead', 'cancelled', 'dropped'
 -- or 'gone'. error and died_at (epoch seconds) are those of its dead letter. result is a copy of
@@ -53,14 +53,14 @@ CREATE TRIGGER IF NOT EXISTS _skein_record_death
 AFTER INSERT ON _honker_dead
 BEGIN
     UPDATE _honker_dead SET last_error = (
-        SELECT 'dependency failed: job ' || place || CASE subject
+        SELECT 'dependency failed: job ' || hold_place || CASE hold_subject
             WHEN 'dead' THEN ' has died'
             WHEN 'cancelled' THEN ' was cancelled'
             WHEN 'dropped' THEN ' was dropped'
             ELSE ' has ended, and the database no longer knows how' END
-        FROM _skein_holds WHERE id = NEW.id)
-    WHERE id = NEW.id
-        AND EXISTS (SELECT 1 FROM _skein_holds WHERE id = NEW.id AND reason = 'failed_dependency');
+        FROM _skein_jobs WHERE id = NEW.id)
+    WHERE id = NEW.id AND EXISTS (
+        SELECT 1 FROM _skein_jobs WHERE id = NEW.id AND hold_reason = 'failed_dependency');
 
     UPDATE _skein_dependencies
     SET outcome = iif(EXISTS (SELECT 1 FROM _honker_live WHERE id = NEW.id), NULL, 'dead'),
@@ -112,16 +112,15 @@ WHEN NEW.is_awaited AND NEW.outcome IS NOT NULL
         WHERE job_id = NEW.job_id AND is_awaited AND outcome IS NULL)
 BEGIN
     UPDATE _honker_live SET (state, run_at) = (
-        SELECT iif(due.due_at IS NULL, 'pending', 'scheduled'), hold.run_at
-        FROM _skein_holds AS hold
-        LEFT JOIN _skein_due_times AS due ON due.id = hold.id AND due.run_at = hold.run_at
-        WHERE hold.id = NEW.job_id)
+        SELECT iif(due_at IS NOT NULL AND due_run_at = hold_run_at, 'scheduled', 'pending'),
+            hold_run_at
+        FROM _skein_jobs WHERE id = NEW.job_id)
     WHERE id = NEW.job_id AND EXISTS (
-        SELECT 1 FROM _skein_holds WHERE id = NEW.job_id AND reason = 'jobs' AND NOT is_released);
+        SELECT 1 FROM _skein_jobs WHERE id = NEW.job_id AND is_on_hold AND hold_reason = 'jobs');
 END;
 
 -- A job whose wait has a deadline is not held, but scheduled for that time. It becomes due as of
--- the beginning of the wait, whatever the clock says; see due_times.sql.
+-- the beginning of the wait, whatever the clock says; see side_rows.sql.
 CREATE TRIGGER IF NOT EXISTS _skein_wake_dependent
 AFTER UPDATE OF outcome ON _skein_dependencies
 WHEN NEW.is_awaited AND NEW.outcome IS NOT NULL
@@ -133,15 +132,14 @@ WHEN NEW.is_awaited AND NEW.outcome IS NOT NULL
         WHERE job_id = NEW.job_id AND kind = 'jobs' AND ended_at IS NULL AND deadline IS NOT NULL
             AND attempts = suspended_attempt AND state = 'scheduled')
 BEGIN
-    DELETE FROM _skein_due_times WHERE id = NEW.job_id;
-
-    INSERT INTO _skein_due_times (id, queue, run_at)
-    SELECT id, queue, began_at / 1000000 FROM _skein_steps CROSS JOIN _honker_live ON id = job_id
-    WHERE job_id = NEW.job_id AND attempts = suspended_attempt AND began_at / 1000000 <> created_at
-    LIMIT 1;
+    UPDATE _skein_jobs SET due_at = NULL, due_run_at = (
+        SELECT began_at / 1000000 FROM _skein_steps CROSS JOIN _honker_live AS live
+        WHERE job_id = NEW.job_id AND live.id = NEW.job_id AND attempts = suspended_attempt
+            AND began_at / 1000000 <> created_at)
+    WHERE id = NEW.job_id;
 
     UPDATE _honker_live SET state = 'pending',
-        run_at = coalesce((SELECT run_at FROM _skein_due_times WHERE id = NEW.job_id), created_at)
+        run_at = coalesce((SELECT due_run_at FROM _skein_jobs WHERE id = NEW.job_id), created_at)
     WHERE id = NEW.job_id;
 END;
 
@@ -151,47 +149,17 @@ CREATE TRIGGER IF NOT EXISTS _skein_fail_dependent
 AFTER UPDATE OF outcome ON _skein_dependencies
 WHEN NEW.is_awaited AND NEW.is_required AND NEW.outcome <> 'finished'
 BEGIN
-    UPDATE _skein_holds
-    SET reason = 'failed_dependency', place = NEW.dependency_id, subject = NEW.outcome
-    WHERE id = NEW.job_id AND attempt = (SELECT attempts FROM _honker_live WHERE id = NEW.job_id)
-        AND (reason = 'jobs' OR (reason = 'failed_dependency' AND place = NEW.dependency_id));
+    UPDATE _skein_jobs
+    SET hold_reason = 'failed_dependency', hold_place = NEW.dependency_id,
+        hold_subject = NEW.outcome
+    WHERE id = NEW.job_id
+        AND hold_attempt = (SELECT attempts FROM _honker_live WHERE id = NEW.job_id)
+        AND (hold_reason = 'jobs'
+            OR (hold_reason = 'failed_dependency' AND hold_place = NEW.dependency_id));
 
     UPDATE _honker_live SET expires_at = 0
     WHERE id = NEW.job_id AND EXISTS (
-        SELECT 1 FROM _skein_holds WHERE id = NEW.job_id AND reason = 'failed_dependency');
-END;
-
--- ---- The end of the dependent job --------------------------------------------------------------
--- The rows stay while the job is live or a dead letter, like those of job_notes.sql.
-
-CREATE TRIGGER IF NOT EXISTS _skein_forget_job_dependencies
-AFTER DELETE ON _honker_live
-WHEN EXISTS (SELECT 1 FROM _skein_dependencies WHERE job_id = OLD.id)
-    AND NOT EXISTS (SELECT 1 FROM _honker_dead WHERE id = OLD.id)
-BEGIN
-    DELETE FROM _skein_dependencies WHERE job_id = OLD.id;
-END;
-
-CREATE TRIGGER IF NOT EXISTS _skein_forget_letter_dependencies
-AFTER DELETE ON _honker_dead
-WHEN NOT EXISTS (SELECT 1 FROM _honker_live WHERE id = OLD.id)
-BEGIN
-    DELETE FROM _skein_dependencies WHERE job_id = OLD.id;
-END;
-
-CREATE TRIGGER IF NOT EXISTS _skein_renumber_letter_dependencies
-AFTER UPDATE OF id ON _honker_dead
-WHEN NEW.id <> OLD.id
-BEGIN
-    INSERT INTO _skein_dependencies (
-        job_id, dependency_id, is_child, is_after, is_required, is_awaited, outcome, died_at, error,
-        result)
-    SELECT NEW.id, dependency_id, is_child, is_after, is_required, is_awaited, outcome, died_at,
-        error, result
-    FROM _skein_dependencies WHERE job_id = OLD.id;
-
-    DELETE FROM _skein_dependencies
-    WHERE job_id = OLD.id AND NOT EXISTS (SELECT 1 FROM _honker_live WHERE id = OLD.id);
+        SELECT 1 FROM _skein_jobs WHERE id = NEW.job_id AND hold_reason = 'failed_dependency');
 END;
 
 -- ---- After a table or a trigger was missing ----------------------------------------------------
@@ -210,19 +178,19 @@ UPDATE _skein_dependencies SET
         (SELECT 'dead' FROM _honker_dead WHERE id = dependency_id),
         (SELECT 'dropped' FROM _skein_dropped_jobs
         WHERE block = dependency_id >> 6 AND bits & (1 << (dependency_id & 63))),
-        (SELECT removed.outcome FROM _skein_removed_jobs AS removed WHERE id = dependency_id),
+        (SELECT removed.outcome FROM _skein_job_ends AS removed WHERE id = dependency_id),
         (SELECT 'gone' WHERE dependency_id >> 6 < (SELECT min(block) FROM _skein_forgotten_jobs)),
         (SELECT 'gone' FROM _skein_forgotten_jobs
         WHERE block = dependency_id >> 6 AND bits & (1 << (dependency_id & 63))),
-        iif(dependency_id > (SELECT min(id) FROM _skein_removed_jobs), 'finished', 'gone')),
+        iif(dependency_id > (SELECT min(id) FROM _skein_job_ends), 'finished', 'gone')),
     (died_at, error) = (
         SELECT dead.died_at, dead.last_error FROM _honker_dead AS dead WHERE id = dependency_id)
 WHERE outcome IS NULL AND dependency_id NOT IN (SELECT id FROM _honker_live);
 
 UPDATE _honker_live
-SET state = 'scheduled', run_at = (SELECT run_at FROM _skein_holds WHERE id = _honker_live.id)
+SET state = 'scheduled', run_at = (SELECT hold_run_at FROM _skein_jobs WHERE id = _honker_live.id)
 WHERE id IN (
-    SELECT id FROM _skein_holds
-    WHERE reason = 'jobs' AND NOT is_released
+    SELECT id FROM _skein_jobs
+    WHERE is_on_hold AND hold_reason = 'jobs'
         AND id NOT IN (SELECT job_id FROM _skein_dependencies
             WHERE is_awaited AND outcome IS NULL));

@@ -1,5 +1,5 @@
 -- Copies of acknowledged jobs and their metadata, for queues that keep them. A copy is pruned after
--- kept_until. Times are epoch seconds. See job_attempts.sql for uncounted and lapses.
+-- kept_until. Times are epoch seconds. See side_rows.sql for uncounted and lapses.
 
 CREATE TABLE IF NOT EXISTS _skein_finished_jobs (
     id INTEGER PRIMARY KEY,

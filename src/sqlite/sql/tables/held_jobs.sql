@@ -12,11 +12,11 @@
 --     changes.sql  decides again about a job that has changed
 --     slots.sql    decides which jobs of a concurrency key get its slots, and blocks the others
 --     turns.sql    releases a job that gets a slot, behind the jobs of other keys
---     ends.sql     cleans up after jobs and dead letters
+--     ends.sql     frees the slot of a job that has ended
 --     repair.sql   corrects rows after an upgrade
 --
 -- This map shows what fires each trigger, and which others it may fire in turn. The names are
--- without _skein_, and the triggers that only copy or delete a row of a dead letter are left out.
+-- without _skein_.
 --
 --     event                     trigger              fires
 --     a job is enqueued         pause_new_job        pause_job
@@ -88,10 +88,3 @@ ON _skein_limited_jobs (queue, run_at) WHERE slot_state = 2 /* SLOT_BLOCKED */;
 
 CREATE INDEX IF NOT EXISTS _skein_limited_jobs_by_turn
 ON _skein_limited_jobs (queue, priority DESC, turn) WHERE turn IS NOT NULL;
-
--- The keys and limits of dead jobs, which a redrive restores.
-CREATE TABLE IF NOT EXISTS _skein_limited_letters (
-    id INTEGER PRIMARY KEY,
-    key TEXT NOT NULL,
-    requested_limit INTEGER NOT NULL
-);

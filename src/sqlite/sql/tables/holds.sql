@@ -4,32 +4,13 @@
 -- no slot of its concurrency key, and no row in _skein_paused_jobs. Whoever gives it another state
 -- or due time releases it; a pause or its key may then hold it again.
 
--- A job waits for a subject, whose kind is the reason. With the reason 'rate_limit', the subject is
--- the name of a waiting list. place orders the jobs of one subject, and run_at is the real due
--- time. dependencies.sql explains the other reasons.
+-- The hold is in the job's side row. The job waits for hold_subject, whose kind is hold_reason.
+-- With the reason 'rate_limit', the subject is the name of a waiting list; dependencies.sql
+-- explains the other reasons. hold_place orders the jobs of one subject, and hold_run_at is the
+-- real due time. Without a reason, the other columns mean nothing.
 --
--- The row stays when the job is released, so that the job can return to its place. It has that
--- right in the claim that follows the one whose number is in attempt.
-CREATE TABLE IF NOT EXISTS _skein_holds (
-    id INTEGER PRIMARY KEY,
-    queue TEXT NOT NULL,
-    reason TEXT NOT NULL,
-    subject TEXT NOT NULL,
-    place INTEGER NOT NULL,
-    run_at INTEGER NOT NULL,
-    attempt INTEGER NOT NULL,
-    is_released INTEGER NOT NULL DEFAULT 0
-);
-
-CREATE INDEX IF NOT EXISTS _skein_holds_in_order
-ON _skein_holds (queue, reason, subject, place) WHERE NOT is_released;
-
--- Lists the jobs that wait for other jobs, by id.
-CREATE INDEX IF NOT EXISTS _skein_holds_for_jobs
-ON _skein_holds (queue) WHERE NOT is_released AND reason <> 'rate_limit';
-
-CREATE INDEX IF NOT EXISTS _skein_holds_throttled
-ON _skein_holds (queue, run_at) WHERE reason = 'rate_limit' AND NOT is_released;
+-- A release only clears is_on_hold, so that the job can return to its place. It has that right in
+-- the claim that follows the one whose number is in hold_attempt.
 
 -- See core/waiting_list.hpp, which also explains spacing, batch and slack. set_at is when
 -- release_at was written, and so shows whether the clock has been set back. Both are epoch
@@ -60,33 +41,20 @@ AFTER UPDATE OF state, run_at ON _honker_live
 WHEN OLD.run_at = 253402300797 /* HELD_UNTIL */
     AND (NEW.state <> 'scheduled' OR NEW.run_at <> OLD.run_at)
 BEGIN
-    UPDATE _skein_holds SET is_released = 1 WHERE id = NEW.id AND NOT is_released;
-END;
-
-CREATE TRIGGER IF NOT EXISTS _skein_forget_hold
-AFTER DELETE ON _honker_live
-BEGIN
-    DELETE FROM _skein_holds WHERE id = OLD.id;
-END;
-
--- A dead letter shows the real due time.
-CREATE TRIGGER IF NOT EXISTS _skein_bury_hold
-AFTER INSERT ON _honker_dead
-WHEN EXISTS (SELECT 1 FROM _skein_holds WHERE id = NEW.id AND NOT is_released)
-BEGIN
-    UPDATE _honker_dead SET run_at = (SELECT run_at FROM _skein_holds WHERE id = NEW.id)
-    WHERE id = NEW.id;
+    UPDATE _skein_jobs SET is_on_hold = 0 WHERE id = NEW.id AND is_on_hold;
 END;
 
 -- ---- After a table or a trigger was missing ----------------------------------------------------
--- Forgets the jobs that have ended or were changed meanwhile, and releases those without a list.
+-- Ends the holds of jobs that were changed meanwhile, and releases those without a list.
 
-DELETE FROM _skein_holds
-WHERE id NOT IN (SELECT id FROM _honker_live WHERE run_at = 253402300797 /* HELD_UNTIL */);
+UPDATE _skein_jobs SET is_on_hold = 0
+WHERE is_on_hold AND NOT EXISTS (
+    SELECT 1 FROM _honker_live
+    WHERE id = _skein_jobs.id AND run_at = 253402300797 /* HELD_UNTIL */);
 
 UPDATE _honker_live
-SET state = 'pending', run_at = (SELECT run_at FROM _skein_holds WHERE id = _honker_live.id)
+SET state = 'pending', run_at = (SELECT hold_run_at FROM _skein_jobs WHERE id = _honker_live.id)
 WHERE id IN (
-    SELECT id FROM _skein_holds
-    WHERE NOT is_released AND reason = 'rate_limit'
-        AND (queue, subject) NOT IN (SELECT queue, name FROM _skein_waiting_lists));
+    SELECT id FROM _skein_jobs
+    WHERE is_on_hold AND hold_reason = 'rate_limit'
+        AND (queue, hold_subject) NOT IN (SELECT queue, name FROM _skein_waiting_lists));

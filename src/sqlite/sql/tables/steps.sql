@@ -1,5 +1,5 @@
--- The steps of live jobs and dead letters, and signals; see backend/workflows.hpp. Triggers remove
--- the steps as those of job_notes.sql remove the notes.
+-- The steps of live jobs and dead letters, and signals; see backend/workflows.hpp. The steps of a
+-- job go with its side row; see side_rows.sql.
 
 -- kind is the name of a `step_kind`. The times are epoch microseconds, and ended_at is NULL for a
 -- wait that has not ended. value is a BLOB, since a step may return any bytes. error is the message
@@ -39,36 +39,63 @@ CREATE TABLE IF NOT EXISTS _skein_signals (
 CREATE INDEX IF NOT EXISTS _skein_signals_by_expiry
 ON _skein_signals (expires_at) WHERE expires_at IS NOT NULL;
 
-CREATE TRIGGER IF NOT EXISTS _skein_forget_job_steps
-AFTER DELETE ON _honker_live
-WHEN EXISTS (SELECT 1 FROM _skein_steps WHERE job_id = OLD.id)
-BEGIN
-    DELETE FROM _skein_begun_jobs WHERE id = OLD.id;
+-- ---- Jobs that have begun ----------------------------------------------------------------------
+-- Lists and counts of suspended jobs need an index that the shared format does not allow. So while
+-- a job with a step is scheduled, its side row has a copy of its run_at, as wakes_at. The triggers
+-- read the job's row instead of NEW, which other triggers may have made obsolete.
 
-    DELETE FROM _skein_steps
-    WHERE job_id = OLD.id AND NOT EXISTS (SELECT 1 FROM _honker_dead WHERE id = OLD.id);
+-- With its first step, a job no longer expires, and a full queue no longer drops it.
+CREATE TRIGGER IF NOT EXISTS _skein_begin_job
+AFTER INSERT ON _skein_steps
+WHEN NOT EXISTS (SELECT 1 FROM _skein_jobs WHERE id = NEW.job_id AND has_begun)
+BEGIN
+    INSERT INTO _skein_jobs (id, queue, has_begun, wakes_at)
+    SELECT id, queue, 1, iif(state = 'scheduled', run_at, NULL)
+    FROM _honker_live WHERE id = NEW.job_id
+    ON CONFLICT (id) DO UPDATE SET has_begun = 1, wakes_at = excluded.wakes_at;
+
+    UPDATE _honker_live SET expires_at = NULL
+    WHERE id = NEW.job_id AND expires_at IS NOT NULL AND NOT EXISTS (
+        SELECT 1 FROM _skein_jobs WHERE id = NEW.job_id AND hold_reason = 'failed_dependency');
+
+    UPDATE _skein_bounded_jobs SET priority = 'begun'
+    WHERE (queue, priority, id) = (
+        SELECT queue, priority, id FROM _honker_live WHERE id = NEW.job_id);
 END;
 
-CREATE TRIGGER IF NOT EXISTS _skein_forget_letter_steps
-AFTER DELETE ON _honker_dead
-WHEN NOT EXISTS (SELECT 1 FROM _honker_live WHERE id = OLD.id)
+CREATE TRIGGER IF NOT EXISTS _skein_redrive_begun_job
+AFTER INSERT ON _honker_live
+WHEN EXISTS (SELECT 1 FROM _skein_jobs WHERE id = NEW.id AND has_begun)
 BEGIN
-    DELETE FROM _skein_steps WHERE job_id = OLD.id;
+    UPDATE _skein_jobs SET (queue, wakes_at) = (
+        SELECT queue, iif(state = 'scheduled', run_at, NULL) FROM _honker_live WHERE id = NEW.id)
+    WHERE id = NEW.id;
+
+    UPDATE _honker_live SET expires_at = NULL WHERE id = NEW.id AND expires_at IS NOT NULL;
 END;
 
-CREATE TRIGGER IF NOT EXISTS _skein_renumber_letter_steps
-AFTER UPDATE OF id ON _honker_dead
-WHEN NEW.id <> OLD.id
+CREATE TRIGGER IF NOT EXISTS _skein_follow_begun_job
+AFTER UPDATE OF queue, state, run_at ON _honker_live
+WHEN (OLD.state = 'scheduled' OR NEW.state = 'scheduled')
+    AND EXISTS (SELECT 1 FROM _skein_jobs WHERE id = NEW.id AND has_begun)
 BEGIN
-    INSERT INTO _skein_steps (
-        job_id, number, kind, name, began_at, ended_at, deadline, suspended_attempt, value, error)
-    SELECT NEW.id, number, kind, name, began_at, ended_at, deadline, suspended_attempt, value, error
-    FROM _skein_steps WHERE job_id = OLD.id;
-
-    DELETE FROM _skein_steps
-    WHERE job_id = OLD.id AND NOT EXISTS (SELECT 1 FROM _honker_live WHERE id = OLD.id);
+    UPDATE _skein_jobs SET (queue, wakes_at) = (
+        SELECT queue, iif(state = 'scheduled', run_at, NULL) FROM _honker_live WHERE id = NEW.id)
+    WHERE id = NEW.id;
 END;
 
--- Removes the steps of jobs that were deleted while a trigger was missing.
+-- ---- After a table or a trigger was missing ----------------------------------------------------
+
 DELETE FROM _skein_steps
 WHERE job_id NOT IN (SELECT id FROM _honker_live) AND job_id NOT IN (SELECT id FROM _honker_dead);
+
+UPDATE _skein_jobs SET has_begun = 0, wakes_at = NULL
+WHERE has_begun AND id NOT IN (SELECT job_id FROM _skein_steps);
+
+INSERT INTO _skein_jobs (id, queue, has_begun, wakes_at)
+SELECT job_id, coalesce(live.queue, dead.queue), 1, iif(state = 'scheduled', live.run_at, NULL)
+FROM (SELECT DISTINCT job_id FROM _skein_steps)
+LEFT JOIN _honker_live AS live ON live.id = job_id
+LEFT JOIN _honker_dead AS dead ON dead.id = job_id
+WHERE true
+ON CONFLICT (id) DO UPDATE SET queue = excluded.queue, has_begun = 1, wakes_at = excluded.wakes_at;

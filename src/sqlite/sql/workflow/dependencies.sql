@@ -28,13 +28,19 @@ VALUES (
 ON CONFLICT (job_id, dependency_id) DO UPDATE
 SET is_child = is_child OR :is_child, is_awaited = is_awaited OR :is_awaited;
 
+-- name: add_side_row(job_id: int)
+-- The dependencies of a job are removed together with this row.
+INSERT INTO _skein_jobs (id, queue) SELECT id, queue FROM _honker_live WHERE id = :job_id
+ON CONFLICT (id) DO NOTHING;
+
 -- name: add_child(id: int, parent_id: int)
 -- A full queue may have dropped the child already.
-INSERT INTO _skein_children (id, parent_id, root_id)
-SELECT :id, :parent_id,
-    coalesce((SELECT root_id FROM _skein_children WHERE id = :parent_id), :parent_id)
-WHERE EXISTS (SELECT 1 FROM _honker_live WHERE id = :id)
-ON CONFLICT (id) DO NOTHING;
+INSERT INTO _skein_jobs (id, queue, parent_id, root_id)
+SELECT id, queue, :parent_id,
+    coalesce((SELECT root_id FROM _skein_jobs WHERE id = :parent_id), :parent_id)
+FROM _honker_live WHERE id = :id
+ON CONFLICT (id) DO UPDATE SET parent_id = excluded.parent_id, root_id = excluded.root_id
+WHERE parent_id IS NULL;
 
 -- name: await_none(job_id: int)
 UPDATE _skein_dependencies INDEXED BY _skein_dependencies_awaited
@@ -70,13 +76,18 @@ SELECT 1 FROM _skein_dependencies WHERE {{has_failed}} LIMIT 1;
 -- ---- Holds -------------------------------------------------------------------------------------
 
 -- name: find_failure(job_id: int) -> one (dependency_id: int, outcome: text)
-SELECT place AS dependency_id, subject AS outcome FROM _skein_holds
-WHERE id = :job_id AND reason = 'failed_dependency';
+SELECT hold_place AS dependency_id, hold_subject AS outcome FROM _skein_jobs
+WHERE id = :job_id AND hold_reason = 'failed_dependency';
 
 -- name: add_hold(job_id: int, began_at: int, run_at: int?)
-INSERT OR REPLACE INTO _skein_holds (id, queue, reason, subject, place, run_at, attempt)
-SELECT id, queue, 'jobs', '', :began_at, coalesce(:run_at, run_at), attempts
-FROM _honker_live WHERE id = :job_id;
+INSERT INTO _skein_jobs (
+    id, queue, is_on_hold, hold_reason, hold_subject, hold_place, hold_run_at, hold_attempt)
+SELECT id, queue, 1, 'jobs', '', :began_at, coalesce(:run_at, run_at), attempts
+FROM _honker_live WHERE id = :job_id
+ON CONFLICT (id) DO UPDATE
+SET queue = excluded.queue, is_on_hold = 1, hold_reason = 'jobs', hold_subject = '',
+    hold_place = :began_at, hold_run_at = excluded.hold_run_at,
+    hold_attempt = excluded.hold_attempt;
 
 -- name: remove_from_pause(job_id: int)
 -- A pause lists every new job, even one that is inserted as held.
@@ -87,4 +98,5 @@ DELETE FROM _skein_paused_jobs WHERE id = :job_id;
 UPDATE _skein_dependencies SET outcome = outcome WHERE {{has_failed}};
 
 -- name: remove_hold(job_id: int)
-DELETE FROM _skein_holds WHERE id = :job_id AND reason = 'jobs' AND NOT is_released;
+UPDATE _skein_jobs SET is_on_hold = 0, hold_reason = NULL
+WHERE id = :job_id AND is_on_hold AND hold_reason = 'jobs';

@@ -14,14 +14,14 @@ SELECT count(*) AS count, count(*) FILTER (WHERE {{is_open}}) AS open
 FROM _skein_dependencies WHERE job_id = :job_id;
 
 -- name: find_parent(id: int) -> one int
-SELECT parent_id FROM _skein_children WHERE id = :id;
+SELECT parent_id FROM _skein_jobs WHERE id = :id;
 
 -- name: list_descendants(id: int) -> many (id: int, queue: text)
 SELECT child.id, coalesce(live.queue, dead.queue) AS queue
 FROM (
-    SELECT id FROM _skein_children WHERE parent_id = :id
+    SELECT id FROM _skein_jobs WHERE parent_id = :id
     UNION ALL
-    SELECT id FROM _skein_children WHERE root_id = :id AND root_id <> parent_id) AS child
+    SELECT id FROM _skein_jobs WHERE root_id = :id AND root_id <> parent_id) AS child
 LEFT JOIN _honker_live AS live ON live.id = child.id
 LEFT JOIN _honker_dead AS dead ON dead.id = child.id
 WHERE coalesce(live.id, dead.id) IS NOT NULL;
@@ -43,9 +43,9 @@ ORDER BY job_id LIMIT :limit;
 -- Reads at most `:limit` waits for signals, and as many waits for jobs that have a deadline. The
 -- queues share as many of the other waits for jobs.
 WITH RECURSIVE names (name) AS MATERIALIZED (
-    SELECT min(queue) FROM _skein_holds WHERE NOT is_released
+    SELECT min(queue) FROM _skein_jobs WHERE is_on_hold
     UNION
-    SELECT (SELECT min(queue) FROM _skein_holds WHERE NOT is_released AND queue > name)
+    SELECT (SELECT min(queue) FROM _skein_jobs WHERE is_on_hold AND queue > name)
     FROM names WHERE name IS NOT NULL
 ), share (size) AS MATERIALIZED (
     SELECT :limit / max(count(name), 1) + 1 FROM names
@@ -80,7 +80,7 @@ FROM (
             SELECT 1 FROM _skein_dependencies INDEXED BY _skein_dependencies_awaited
             WHERE job_id = id AND {{is_open}})
         UNION ALL
-        SELECT queue, 'jobs', id, place, '', false FROM names CROSS JOIN _skein_holds ON id IN (
-            SELECT id FROM _skein_holds WHERE queue = name AND reason = 'jobs' AND NOT is_released
-            ORDER BY subject, place LIMIT (SELECT size FROM share))))
+        SELECT queue, 'jobs', id, hold_place, '', false FROM names CROSS JOIN _skein_jobs ON id IN (
+            SELECT id FROM _skein_jobs WHERE queue = name AND is_on_hold AND hold_reason = 'jobs'
+            ORDER BY hold_subject, hold_place LIMIT (SELECT size FROM share))))
 WHERE position = 1 ORDER BY queue, kind DESC;

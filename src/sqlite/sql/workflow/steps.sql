@@ -48,7 +48,7 @@ WHERE job_id = :job_id AND number = :number AND kind = 'signal';
 -- A redriven job may be held in its wait for jobs without having been suspended again.
 UPDATE _skein_steps SET deadline = iif(deadline <= :time, deadline, :time)
 WHERE job_id = :job_id AND ended_at IS NULL AND ({{is_suspended}} OR (kind = 'jobs' AND EXISTS (
-    SELECT 1 FROM _skein_holds WHERE id = :job_id AND reason = 'jobs' AND NOT is_released)));
+    SELECT 1 FROM _skein_jobs WHERE id = :job_id AND is_on_hold AND hold_reason = 'jobs')));
 
 -- name: mark_suspended(job_id: int, number: int, attempt: int?)
 UPDATE _skein_steps SET suspended_attempt = :attempt WHERE job_id = :job_id AND number = :number;
@@ -65,4 +65,4 @@ ORDER BY number DESC LIMIT 1;
 DELETE FROM _skein_steps WHERE job_id = :job_id AND number >= :first_number;
 
 -- name: forget_beginning(job_id: int)
-DELETE FROM _skein_begun_jobs WHERE id = :job_id;
+UPDATE _skein_jobs SET has_begun = 0, wakes_at = NULL WHERE id = :job_id;

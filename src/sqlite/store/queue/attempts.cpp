@@ -1,6 +1,7 @@
 #include "sqlite/store/queue/attempts.hpp"
 
 #include "sqlite/sql/queue/attempts.hpp"
+#include "sqlite/store/schema/upgrade.hpp"
 
 #include <algorithm>
 
@@ -11,7 +12,8 @@ core::attempt_history find_attempt_history(session& db, std::int64_t id, std::in
     if (claims <= 0) {
         return {};
     }
-    const auto stored = sql::queue::attempts::find_history(db, {.id = id}).value();
+    const auto stored = sql::queue::attempts::find_history(db, {.id = id})
+                            .value_or(sql::queue::attempts::find_history_row());
     // Another program may have requeued the job, and counted its claims from 0 again.
     return {.uncounted = std::clamp<std::int64_t>(stored.uncounted, 0, claims),
             .lapses = stored.lapses};
@@ -19,6 +21,7 @@ core::attempt_history find_attempt_history(session& db, std::int64_t id, std::in
 
 void count_job_lapse(session& db, std::int64_t id)
 {
+    install_triggers(db, optional_triggers::side_rows);
     sql::queue::attempts::count_lapse(db, {.id = id});
 }
 

@@ -3,7 +3,6 @@
 #include "core/saturating.hpp"
 #include "sqlite/sql/queue/attempts.hpp"
 #include "sqlite/sql/queue/control.hpp"
-#include "sqlite/sql/queue/metadata.hpp"
 #include "sqlite/sql/workflow/dependencies.hpp"
 #include "sqlite/sql/workflow/steps.hpp"
 #include "sqlite/store/queue/attempts.hpp"
@@ -11,6 +10,7 @@
 #include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/queue/inspect.hpp"
+#include "sqlite/store/queue/metadata.hpp"
 #include "sqlite/store/schema/upgrade.hpp"
 #include "sqlite/store/workflow/steps.hpp"
 
@@ -65,7 +65,7 @@ bool apply_job_change(session& db, std::string_view queue, std::int64_t id,
         reschedule_job(db, id, core::due_of(change.run_at, change.delay, now));
     }
     if (starts_over) {
-        sql::queue::metadata::clear_progress(db, {.id = id});
+        clear_job_progress(db, id);
         renew_job_attempts(db, id, std::nullopt);
     }
     return true;
@@ -86,8 +86,8 @@ void forget_attempts(session& db, std::int64_t id, std::int64_t kept_claims,
         control_sql::set_max_attempts(db, {.id = id, .max_attempts = new_max_claims});
     }
     if (uncounted != 0) {
-        sql::queue::attempts::set_uncounted(db, {.id = id, .attempts = uncounted});
-        sql::queue::attempts::forget_lapses(db, {.id = id});
+        install_triggers(db, optional_triggers::side_rows);
+        sql::queue::attempts::reset_history(db, {.id = id, .uncounted = uncounted});
     }
 }
 
@@ -127,7 +127,7 @@ void make_claim_first_attempt(session& db, std::int64_t id)
 
 bool request_job_stop(session& db, std::string_view queue, std::int64_t id, std::int64_t now)
 {
-    install_triggers(db, optional_triggers::stop_requests);
+    install_triggers(db, optional_triggers::side_rows);
     return control_sql::request_stop(db, {.id = id, .queue = queue, .now = now}) == 1;
 }
 

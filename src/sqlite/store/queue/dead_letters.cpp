@@ -4,7 +4,6 @@
 #include "core/page_size.hpp"
 #include "core/saturating.hpp"
 #include "core/true_time.hpp"
-#include "sqlite/sql/queue/metadata.hpp"
 #include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/queue/capacity.hpp"
 #include "sqlite/store/queue/control.hpp"
@@ -84,7 +83,7 @@ std::int64_t revive_job(session& db, dead_job dead, std::int64_t now,
             db, {.id = dead.id, .state = "pending", .run_at = now, .payload = new_payload});
     }
     if (new_payload && *new_payload != dead.payload && !has_job_begun(db, dead.id)) {
-        sql::queue::metadata::clear_progress(db, {.id = dead.id});
+        clear_job_progress(db, dead.id);
     }
     record_due_time(db, dead.id, {.run_at = now});
     dead_letters_sql::forget_removal(db, {.id = dead.id});

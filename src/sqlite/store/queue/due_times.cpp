@@ -49,7 +49,7 @@ void record_due_time(session& db, std::int64_t id, const core::job_due& due)
     if (stored == 0) {
         due_times_sql::forget(db, {.id = id});
     } else {
-        install_triggers(db, optional_triggers::due_times);
+        install_triggers(db, optional_triggers::side_rows);
     }
 }
 

@@ -9,7 +9,7 @@
 #include <string_view>
 
 // The part of a job's due time that the shared format has no room for; see
-// sql/tables/due_times.sql. Changes need a write transaction.
+// sql/tables/side_rows.sql. Changes need a write transaction.
 
 namespace skein::sqlite::store {
 

@@ -178,6 +178,7 @@ bool extend_job(session& db, const core::job_fence& fence, std::int64_t seconds,
 
 bool release_job(session& db, const core::job_fence& fence, std::int64_t now)
 {
+    install_triggers(db, optional_triggers::side_rows); // one of them counts the claim
     return finish_sql::release(db, {.id = fence.id,
                                     .worker = fence.worker_id,
                                     .attempt = fence.attempts,
@@ -188,6 +189,7 @@ bool snooze_job(session& db, const core::job_fence& fence, core::exact_length de
                 core::exact_time now)
 {
     const core::job_due due = core::due_after_delay(delay, now);
+    install_triggers(db, optional_triggers::side_rows); // one of them counts the claim
     const bool is_snoozed = finish_sql::snooze(db, {.id = fence.id,
                                                     .worker = fence.worker_id,
                                                     .attempt = fence.attempts,
@@ -200,10 +202,16 @@ bool snooze_job(session& db, const core::job_fence& fence, core::exact_length de
     return is_snoozed;
 }
 
+void put_job_on_hold(session& db, std::int64_t id)
+{
+    finish_sql::hold(db, {.id = id});
+    finish_sql::give_up_slot(db, {.id = id});
+}
+
 bool save_job_checkpoint(session& db, const core::job_fence& fence, std::string_view checkpoint,
                          std::int64_t now)
 {
-    install_triggers(db, optional_triggers::job_notes);
+    install_triggers(db, optional_triggers::side_rows);
     return finish_sql::save_checkpoint(db, {.id = fence.id,
                                             .worker = fence.worker_id,
                                             .attempt = fence.attempts,

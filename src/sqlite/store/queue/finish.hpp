@@ -55,6 +55,10 @@ bool release_job(session& db, const core::job_fence& fence, std::int64_t now);
 bool snooze_job(session& db, const core::job_fence& fence, core::exact_length delay,
                 core::exact_time now);
 
+/// Takes a job from its worker, without counting the attempt. The caller has checked the fence, and
+/// has stored the hold that says what the job waits for.
+void put_job_on_hold(session& db, std::int64_t id);
+
 bool save_job_checkpoint(session& db, const core::job_fence& fence, std::string_view checkpoint,
                          std::int64_t now);
 

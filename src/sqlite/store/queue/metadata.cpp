@@ -28,7 +28,7 @@ std::string with_error(session& db, const std::optional<std::string>& errors, st
 
 void set_errors(session& db, std::int64_t id, std::string_view errors)
 {
-    install_triggers(db, optional_triggers::job_notes);
+    install_triggers(db, optional_triggers::side_rows);
     metadata_sql::set_errors(db, {.id = id, .errors = errors});
 }
 
@@ -36,7 +36,7 @@ void set_errors(session& db, std::int64_t id, std::string_view errors)
 
 stored_metadata find_job_metadata(session& db, std::int64_t id)
 {
-    return metadata_sql::find(db, {.id = id}).value_or(stored_metadata());
+    return metadata_sql::find(db, {.id = id}).value();
 }
 
 stored_metadata find_dead_job_metadata(session& db,
@@ -68,7 +68,7 @@ void set_job_headers(session& db, std::int64_t id, std::optional<std::string_vie
         metadata_sql::clear_headers(db, {.id = id});
         return;
     }
-    install_triggers(db, optional_triggers::job_notes);
+    install_triggers(db, optional_triggers::side_rows);
     metadata_sql::set_headers(db, {.id = id, .headers = headers});
 }
 
@@ -89,13 +89,19 @@ void set_job_progress(session& db, std::int64_t id, double fraction, std::string
     if (!db.limits.keeps_details) {
         return;
     }
-    install_triggers(db, optional_triggers::job_notes);
+    install_triggers(db, optional_triggers::side_rows);
     metadata_sql::set_progress(db, {.id = id, .fraction = fraction, .text = text});
+}
+
+void clear_job_progress(session& db, std::int64_t id)
+{
+    metadata_sql::clear_progress(db, {.id = id});
+    metadata_sql::clear_checkpoint(db, {.id = id});
 }
 
 void restore_job_metadata(session& db, const sql::queue::dead_letters::dead_job_row& dead)
 {
-    metadata_sql::clear_shown_progress(db, {.id = dead.id});
+    metadata_sql::clear_progress(db, {.id = dead.id});
     if (!db.limits.keeps_details) {
         return;
     }

@@ -38,6 +38,9 @@ void add_job_error(session& db, std::int64_t id, std::string_view text, std::int
 
 void set_job_progress(session& db, std::int64_t id, double fraction, std::string_view text);
 
+/// Removes the progress and the checkpoint of a job that starts over.
+void clear_job_progress(session& db, std::int64_t id);
+
 /// Prepares the metadata of a dead job for its redrive: adds its last error, and removes its
 /// progress.
 void restore_job_metadata(session& db, const sql::queue::dead_letters::dead_job_row& dead);

@@ -27,7 +27,7 @@ void append_page(std::vector<finished_job>& jobs, cursor<results_sql::finished_j
     }
 }
 
-/// What `_skein_removed_jobs` says about a job that has neither a row nor a dead letter. `nullopt`
+/// What `_skein_job_ends` says about a job that has neither a row nor a dead letter. `nullopt`
 /// if that table does not reach back to the job.
 std::optional<stored_job_end> find_recorded_end(session& db, std::int64_t id)
 {

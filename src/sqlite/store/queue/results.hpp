@@ -63,7 +63,7 @@ struct stored_job_end {
 
 /// `nullopt` while the job is live and has no result. A result ends a job in any state.
 ///
-/// An ack leaves no record, so a job that is gone has finished unless `_skein_removed_jobs` says
+/// An ack leaves no record, so a job that is gone has finished unless `_skein_job_ends` says
 /// otherwise. That table covers about the newest 10,000 removed jobs, and `_skein_forgotten_jobs`
 /// the older ones. `_skein_dropped_jobs` does the same for drops.
 ///

@@ -22,20 +22,23 @@ std::optional<std::int64_t> find_key_holder(session& db, std::string_view queue,
 void acquire_unique_key(session& db, std::string_view queue, std::int64_t id,
                         const core::unique_key& unique, std::int64_t now)
 {
-    install_triggers(db, optional_triggers::unique_jobs);
+    install_triggers(db, optional_triggers::side_rows);
     std::optional<std::int64_t> ends_at;
     if (unique.period) {
         ends_at = core::saturating_add(now, *unique.period);
         prune_unique_keys(db, 2,
                           now); // two for each one added, so that ended periods do not pile up
     }
-    unique_keys_sql::remember_earlier_holder(db, {.queue = queue, .key = unique.key});
-    unique_keys_sql::acquire(db, {.queue = queue,
-                                  .key = unique.key,
-                                  .id = id,
-                                  .while_running = unique.while_running,
-                                  .now = now,
-                                  .ends_at = ends_at});
+    const unique_keys_sql::add_parameters holder{.queue = queue,
+                                                 .key = unique.key,
+                                                 .id = id,
+                                                 .while_running = unique.while_running,
+                                                 .now = now,
+                                                 .ends_at = ends_at};
+    if (unique_keys_sql::add(db, holder) == 0) {
+        unique_keys_sql::remember_earlier_holder(db, {.queue = queue, .key = unique.key});
+        unique_keys_sql::take_over(db, holder);
+    }
 }
 
 void restore_unique_key(session& db, std::string_view queue, std::int64_t id, std::int64_t now)

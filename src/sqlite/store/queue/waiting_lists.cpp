@@ -3,6 +3,7 @@
 #include "sqlite/sql/queue/finish.hpp"
 #include "sqlite/sql/queue/held_jobs.hpp"
 #include "sqlite/sql/queue/waiting_lists.hpp"
+#include "sqlite/store/queue/finish.hpp"
 #include "sqlite/store/schema/upgrade.hpp"
 #include "sqlite/store/slices.hpp"
 
@@ -67,8 +68,7 @@ bool hold_job_in_list(session& db, const core::job_fence& fence, const core::per
                               .until_permit = wait.until_permit});
     lists_sql::add_job(
         db, {.queue = *queue, .list = wait.list, .id = fence.id, .time = now.microseconds()});
-    sql::queue::finish::hold(db, {.id = fence.id});
-    lists_sql::give_up_slot(db, {.id = fence.id});
+    put_job_on_hold(db, fence.id);
     return true;
 }
 

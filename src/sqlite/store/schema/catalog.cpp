@@ -187,6 +187,15 @@ std::string catalog::advise_on_rc_1() const
     return rows.step() ? std::string(rows.text(0)) : "";
 }
 
+bool catalog::has_side_tables_of_rc_1() const
+{
+    if (has("_skein_jobs") || !has("_skein_uncounted_attempts")) {
+        return false;
+    }
+    sqlite::statement query(db_->connection(), sql::upgrade::has_side_tables_of_rc_1);
+    return query.start().step();
+}
+
 std::int64_t catalog::version_of(const std::string& name) const
 {
     const auto row = versions_.find(name);

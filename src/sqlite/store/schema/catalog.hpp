@@ -71,6 +71,9 @@ public:
     /// is of another version.
     [[nodiscard]] std::string advise_on_rc_1() const;
 
+    /// Whether 1.0.0-rc.1 has used the tables that become the side rows of jobs.
+    [[nodiscard]] bool has_side_tables_of_rc_1() const;
+
     /// The version that `_skein_meta` records under this name, or 0.
     [[nodiscard]] std::int64_t version_of(const std::string& name) const;
 

@@ -2,11 +2,8 @@
 
 #include "core/immortal.hpp"
 #include "core/message.hpp"
-#include "sqlite/sql/tables/begun_jobs.hpp"
 #include "sqlite/sql/tables/capacities.hpp"
-#include "sqlite/sql/tables/children.hpp"
 #include "sqlite/sql/tables/dependencies.hpp"
-#include "sqlite/sql/tables/due_times.hpp"
 #include "sqlite/sql/tables/event_headers.hpp"
 #include "sqlite/sql/tables/finished_jobs.hpp"
 #include "sqlite/sql/tables/from_rc_1/main.hpp"
@@ -19,13 +16,11 @@
 #include "sqlite/sql/tables/held_jobs/slots.hpp"
 #include "sqlite/sql/tables/held_jobs/turns.hpp"
 #include "sqlite/sql/tables/holds.hpp"
-#include "sqlite/sql/tables/job_attempts.hpp"
 #include "sqlite/sql/tables/job_ends.hpp"
-#include "sqlite/sql/tables/job_notes.hpp"
+#include "sqlite/sql/tables/job_keys.hpp"
 #include "sqlite/sql/tables/jobs.hpp"
 #include "sqlite/sql/tables/lease_graces.hpp"
 #include "sqlite/sql/tables/locks.hpp"
-#include "sqlite/sql/tables/message_letters.hpp"
 #include "sqlite/sql/tables/message_notes.hpp"
 #include "sqlite/sql/tables/notification_headers.hpp"
 #include "sqlite/sql/tables/notifications.hpp"
@@ -33,11 +28,10 @@
 #include "sqlite/sql/tables/queues.hpp"
 #include "sqlite/sql/tables/rate_limits.hpp"
 #include "sqlite/sql/tables/schedules.hpp"
+#include "sqlite/sql/tables/side_rows.hpp"
 #include "sqlite/sql/tables/steps.hpp"
-#include "sqlite/sql/tables/stop_requests.hpp"
 #include "sqlite/sql/tables/streams.hpp"
 #include "sqlite/sql/tables/transport.hpp"
-#include "sqlite/sql/tables/unique_jobs.hpp"
 #include "sqlite/sql/tables/versions.hpp"
 #include "sqlite/sql/tables/workers.hpp"
 
@@ -59,16 +53,12 @@ constexpr auto concatenated(const std::array<std::string_view, sizes>&... files)
     return statements;
 }
 
-/// Each of these lists of files is one script, because its triggers work only together.
+/// These files are one script, because their triggers work only together.
 constexpr auto held_jobs_statements =
     concatenated(table_sql::held_jobs::statements, table_sql::held_jobs::pauses::statements,
                  table_sql::held_jobs::changes::statements, table_sql::held_jobs::slots::statements,
                  table_sql::held_jobs::turns::statements, table_sql::held_jobs::ends::statements,
                  table_sql::held_jobs::repair::statements);
-constexpr auto steps_statements =
-    concatenated(table_sql::steps::statements, table_sql::begun_jobs::statements);
-constexpr auto dependencies_statements =
-    concatenated(table_sql::dependencies::statements, table_sql::children::statements);
 
 // Several schemas include these scripts, and must agree on their revisions.
 
@@ -107,17 +97,13 @@ const schema& main_schema()
                .scripts = {versions_script(),
                            {"jobs", table_sql::jobs::statements},
                            {"older_honker", table_sql::older_honker::statements},
-                           {"job_attempts", table_sql::job_attempts::statements},
                            {"job_ends", table_sql::job_ends::statements},
                            {"finished_jobs", table_sql::finished_jobs::statements},
-                           {"message_letters", table_sql::message_letters::statements},
                            {"queues", table_sql::queues::statements},
-                           script_of(unique_jobs),
-                           script_of(holds), // held_jobs reads its table
+                           {"job_keys", table_sql::job_keys::statements},
+                           script_of(side_rows),
+                           script_of(holds),
                            script_of(held_jobs),
-                           script_of(stop_requests),
-                           script_of(job_notes),
-                           script_of(due_times),
                            script_of(steps),
                            script_of(dependencies),
                            script_of(capacities),
@@ -165,23 +151,16 @@ const schema& notification_schema()
 script script_of(optional_triggers triggers, std::string_view table_prefix)
 {
     switch (triggers) {
-    case optional_triggers::unique_jobs:
-        return {"unique_jobs", table_sql::unique_jobs::statements, version_row{"unique_jobs"}};
+    case optional_triggers::side_rows:
+        return {"side_rows", table_sql::side_rows::statements, version_row{"side_rows"}};
     case optional_triggers::held_jobs:
         return {"held_jobs", held_jobs_statements, version_row{"held_jobs", 3}};
     case optional_triggers::holds:
         return {"holds", table_sql::holds::statements, version_row{"holds"}};
-    case optional_triggers::stop_requests:
-        return {"stop_requests", table_sql::stop_requests::statements,
-                version_row{"stop_requests"}};
-    case optional_triggers::job_notes:
-        return {"job_notes", table_sql::job_notes::statements, version_row{"job_notes"}};
-    case optional_triggers::due_times:
-        return {"due_times", table_sql::due_times::statements, version_row{"due_times"}};
     case optional_triggers::steps:
-        return {"steps", steps_statements, version_row{"steps"}};
+        return {"steps", table_sql::steps::statements, version_row{"steps"}};
     case optional_triggers::dependencies:
-        return {"dependencies", dependencies_statements, version_row{"dependencies"}};
+        return {"dependencies", table_sql::dependencies::statements, version_row{"dependencies"}};
     case optional_triggers::capacities:
         return {"capacities", table_sql::capacities::statements, version_row{"capacities"}};
     case optional_triggers::event_headers:

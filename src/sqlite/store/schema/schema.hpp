@@ -70,12 +70,9 @@ struct schema {
 /// Tables whose triggers would slow down every job, message or event. The tables always exist, but
 /// the triggers are installed only before the first row is written; see `install_triggers`.
 enum class optional_triggers {
-    unique_jobs,
+    side_rows, ///< the next four need these, and install them too
     held_jobs,
     holds,
-    stop_requests,
-    job_notes,
-    due_times,
     steps,
     dependencies,
     capacities,

@@ -127,7 +127,8 @@ bool has_installed(const catalog& file, const version_row& record,
     const auto is_installed = [&](const declaration& object) {
         return object.type == declared::trigger && file.has(object.name);
     };
-    return file.version_of(record.name) != 0 || std::ranges::any_of(declarations, is_installed);
+    return file.version_of(record.name) != 0 || std::ranges::any_of(declarations, is_installed) ||
+           (record.name == "side_rows" && file.has_side_tables_of_rc_1());
 }
 
 /// Plans the tables, indexes, conversions and removals of a script. Returns whether there are any.
@@ -290,6 +291,11 @@ void install_triggers(session& db, optional_triggers triggers)
     const script source = script_of(triggers, table_prefix);
     if (sql::catalog::has_version(db, {.name = source.triggers->name})) {
         return;
+    }
+    using enum optional_triggers;
+    if (triggers == held_jobs || triggers == holds || triggers == steps ||
+        triggers == dependencies) {
+        install_triggers(db, side_rows);
     }
     const std::vector<declaration> declarations = declarations_of(source, table_prefix);
     // An older file may have rows that were written without the triggers. The repairs need the

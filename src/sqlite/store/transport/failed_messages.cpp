@@ -5,6 +5,7 @@
 #include "sqlite/store/queue/capacity.hpp"
 #include "sqlite/store/queue/dead_letters.hpp"
 #include "sqlite/store/queue/enqueue.hpp"
+#include "sqlite/store/schema/upgrade.hpp"
 #include "sqlite/store/transport/messages.hpp"
 
 namespace skein::sqlite::store {
@@ -47,6 +48,7 @@ std::optional<std::int64_t> dead_letter_message(session& db, const core::message
         return job;
     });
     const std::string_view payload = failed->payload;
+    install_triggers(db, optional_triggers::side_rows);
     sql::queue::dead_letters::add_message(
         db, {.id = id,
              .transport = queue.origin,

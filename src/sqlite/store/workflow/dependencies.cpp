@@ -1,7 +1,5 @@
 #include "sqlite/store/workflow/dependencies.hpp"
 
-#include "sqlite/sql/queue/finish.hpp"
-#include "sqlite/sql/queue/waiting_lists.hpp"
 #include "sqlite/sql/workflow/dependencies.hpp"
 #include "sqlite/store/queue/finish.hpp"
 #include "sqlite/store/queue/results.hpp"
@@ -85,6 +83,7 @@ void add_dependencies(session& db, std::int64_t job_id, std::span<const dependen
 {
     install_triggers(db, optional_triggers::holds);
     install_triggers(db, optional_triggers::dependencies);
+    dependencies_sql::add_side_row(db, {.job_id = job_id});
     for (const dependency& job : jobs) {
         dependencies_sql::add(db, {.job_id = job_id,
                                    .dependency_id = job.id,
@@ -122,8 +121,7 @@ void hold_claimed_job(session& db, const core::job_fence& fence, std::int64_t be
     }
     dependencies_sql::add_hold(db,
                                {.job_id = fence.id, .began_at = began_at, .run_at = std::nullopt});
-    sql::queue::finish::hold(db, {.id = fence.id});
-    sql::queue::waiting_lists::give_up_slot(db, {.id = fence.id});
+    put_job_on_hold(db, fence.id);
 }
 
 bool has_dependents(session& db, std::int64_t id)

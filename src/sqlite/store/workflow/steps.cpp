@@ -1,5 +1,6 @@
 #include "sqlite/store/workflow/steps.hpp"
 
+#include "sqlite/sql/queue/capacity.hpp"
 #include "sqlite/sql/workflow/dependencies.hpp"
 #include "sqlite/sql/workflow/signals.hpp"
 #include "sqlite/sql/workflow/steps.hpp"
@@ -211,6 +212,7 @@ bool remove_steps(session& db, std::int64_t job_id, std::int64_t first_number)
         dependencies_sql::await_only_after(db, {.job_id = job_id});
     } else {
         steps_sql::forget_beginning(db, {.job_id = job_id});
+        sql::queue::capacity::allow_drop(db, {.id = job_id});
         dependencies_sql::remove_unless_after(db, {.job_id = job_id});
         dependencies_sql::disown_children(db, {.job_id = job_id});
     }

@@ -46,22 +46,49 @@ SELECT id, j.queue, payload,
     CASE WHEN is_doomed THEN 0 ELSE expires_at END, claimed_at
 FROM skein_shown_jobs j JOIN ({{live_jobs}}) AS live USING (id) ORDER BY id;
 
--- text: due_times
--- The exact times of delayed jobs, and the jobs that a file would not know to be due.
-SELECT id, queue, run_at, CASE WHEN is_delayed THEN due_at END
-FROM ({{live_jobs}}) AS live
-WHERE CASE WHEN is_delayed THEN due_at IS NOT NULL ELSE run_at > created_at END
-ORDER BY id;
-
 -- text: dead_letters
 SELECT id, queue, payload, priority, run_at, attempts, max_attempts, last_error,
     created_at, ended_at
 FROM skein_jobs WHERE state = _skein_dead() ORDER BY id;
 
--- text: message_letters
-SELECT id, origin_transport, origin_group, origin_priority, origin_routing_key, origin_payload,
-    origin_headers
-FROM skein_jobs WHERE origin_transport IS NOT NULL ORDER BY id;
+-- text: side_rows
+-- A file needs the exact time of a delayed job, and a mark on a job that it would not know to be
+-- due. Its triggers find out which live jobs have begun. The holds follow later.
+SELECT id, queue, uncounted, lapses, has_begun, parent_id, root_id, progress, progress_text,
+    due_run_at, due_at, earlier_unique_key, unique_key, is_unique_running, limit_key, slot_count
+FROM (
+    SELECT id, j.queue, j.uncounted, j.lapses, (j.has_begun AND is_dead)::int AS has_begun,
+        j.is_in_workflow, parent_id, root_id, shown.progress, shown.progress_text,
+        due.run_at AS due_run_at, CASE WHEN due.is_delayed THEN due.due_at END AS due_at,
+        CASE WHEN NOT is_dead AND NOT EXISTS (
+            SELECT FROM skein_job_keys k
+            WHERE k.queue = j.queue AND k.key = j.unique_key AND k.id = j.id)
+            THEN j.unique_key END AS earlier_unique_key,
+        CASE WHEN is_dead THEN j.unique_key END AS unique_key,
+        (j.is_unique_running AND is_dead)::int AS is_unique_running,
+        CASE WHEN is_dead THEN j.limit_key END AS limit_key,
+        CASE WHEN is_dead AND j.limit_key IS NOT NULL THEN coalesce((
+            SELECT slot_count FROM skein_job_limits l
+            WHERE l.queue = j.queue AND l.key = j.limit_key), 1) END AS slot_count
+    FROM (SELECT *, state = _skein_dead() AS is_dead FROM skein_jobs
+        WHERE state <> _skein_finished()) AS j
+    JOIN skein_shown_jobs shown USING (id)
+    LEFT JOIN skein_children USING (id)
+    LEFT JOIN (
+        SELECT * FROM ({{live_jobs}}) AS live
+        WHERE CASE WHEN is_delayed THEN due_at IS NOT NULL ELSE run_at > created_at END) AS due
+        USING (id)) AS facts
+WHERE uncounted + lapses > 0 OR is_in_workflow
+    OR num_nonnulls(parent_id, progress, due_run_at, earlier_unique_key, unique_key, limit_key) > 0
+ORDER BY id;
+
+-- text: job_contents
+SELECT id, headers, nullif(errors, '[]'), checkpoint, origin_transport, origin_group,
+    origin_priority, origin_routing_key, origin_payload, origin_headers
+FROM skein_jobs
+WHERE state <> _skein_finished()
+    AND (errors <> '[]' OR num_nonnulls(headers, checkpoint, origin_transport) > 0)
+ORDER BY id;
 
 -- text: finished_jobs
 SELECT id, queue, payload, priority, run_at, attempts, max_attempts, created_at,
@@ -81,20 +108,6 @@ SELECT block, bits FROM skein_forgotten_jobs ORDER BY block;
 -- text: dropped_jobs
 SELECT id >> 6, bit_or(1::bigint << (id & 63)::int) FROM skein_dropped_jobs GROUP BY 1 ORDER BY 1;
 
--- text: uncounted_attempts
-SELECT id, uncounted FROM skein_jobs WHERE state <> _skein_finished() AND uncounted + lapses > 0
-ORDER BY id;
-
--- text: lapses
-SELECT id, lapses FROM skein_jobs WHERE state <> _skein_finished() AND lapses > 0 ORDER BY id;
-
--- text: job_metadata
-SELECT id, headers, nullif(errors, '[]'), progress, progress_text, checkpoint
-FROM skein_shown_jobs
-WHERE state <> _skein_finished()
-    AND (headers IS NOT NULL OR errors <> '[]' OR progress IS NOT NULL OR checkpoint IS NOT NULL)
-ORDER BY id;
-
 -- text: unique_keys
 -- The keys that a live job holds, or that have a period.
 SELECT k.key, k.queue, k.id, k.requested_at, k.taken_at,
@@ -103,18 +116,6 @@ FROM skein_job_keys k
 LEFT JOIN skein_jobs j ON j.id = k.id AND j.state < _skein_finished() AND j.unique_key = k.key
 WHERE j.id IS NOT NULL OR k.ends_at IS NOT NULL
 ORDER BY k.queue, k.key;
-
--- text: earlier_unique_jobs
--- Live jobs whose key has passed to a later job.
-SELECT j.id, j.queue, j.unique_key
-FROM skein_jobs j
-WHERE j.state < _skein_finished() AND j.unique_key IS NOT NULL AND NOT EXISTS (
-    SELECT FROM skein_job_keys k WHERE k.queue = j.queue AND k.key = j.unique_key AND k.id = j.id)
-ORDER BY j.id;
-
--- text: unique_dead_letters
-SELECT id, unique_key, is_unique_running::int
-FROM skein_jobs WHERE state = _skein_dead() AND unique_key IS NOT NULL ORDER BY id;
 
 -- text: queue_settings
 -- A row without settings only records that keys still await a change. In the file, none does.
@@ -182,9 +183,6 @@ SELECT job_id, dependency_id, is_child::int, is_after::int, is_required::int, is
 FROM skein_dependencies LEFT JOIN skein_dependency_ends e USING (job_id, dependency_id)
 ORDER BY job_id, dependency_id;
 
--- text: children
-SELECT id, parent_id, root_id FROM skein_children ORDER BY id;
-
 -- text: signals
 SELECT name, sent_at, expires_at, value FROM skein_signals ORDER BY name;
 
@@ -208,12 +206,6 @@ ORDER BY l.queue, l.key;
 SELECT id, limit_key
 FROM skein_jobs WHERE state < _skein_finished() AND limit_key IS NOT NULL
 ORDER BY worker IS NULL, priority DESC, run_at, id;
-
--- text: limited_dead_letters
-SELECT j.id, j.limit_key, coalesce(l.slot_count, 1)
-FROM skein_jobs j LEFT JOIN skein_job_limits l ON l.queue = j.queue AND l.key = j.limit_key
-WHERE j.state = _skein_dead() AND j.limit_key IS NOT NULL
-ORDER BY j.id;
 
 -- text: paused_queues
 SELECT queue FROM skein_paused_queues ORDER BY queue;

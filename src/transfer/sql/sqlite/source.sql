@@ -24,58 +24,51 @@ SELECT id, queue,
         ELSE {{pending}} END,
     payload, priority, {{due_at}}, attempts, max_attempts, {{created_at}},
     iif(is_doomed, NULL, {{expires_at}}),
-    worker_id, {{claim_expires_at}}, {{claimed_at}}, uncounted, lapses, unique_key, while_running,
-    limit_key, exact_due_at, headers, {{errors}}, checkpoint, progress, progress_text,
-    hold_reason, hold_subject, hold_place, hold_attempt, {{is_in_workflow}}, {{has_begun}}
+    worker_id, {{claim_expires_at}}, {{claimed_at}}, uncounted, lapses, unique_key,
+    is_unique_running, limit_key, exact_due_at, headers, {{errors}}, checkpoint, progress,
+    progress_text, hold_reason, hold_subject, hold_place, hold_attempt, {{is_in_workflow}},
+    {{has_begun}}
 FROM (
     SELECT live.*, limited.slot_state AS slot, limited.key AS limit_key,
         CASE WHEN live.state NOT IN ('pending', 'scheduled', 'processing') THEN :MAX_INTEGER
             WHEN limited.slot_state = :SLOT_BLOCKED OR limited.turn IS NOT NULL THEN limited.run_at
-            ELSE coalesce(hold.run_at, wait.run_at, paused.run_at, live.run_at) END AS due_at,
-        iif(wait.id IS NULL, hold.reason, 'other_jobs') AS hold_reason,
-        wait.reason = 'failed_dependency' AS is_doomed,
-        hold.subject AS hold_subject, hold.place AS hold_place,
-        hold.attempt AS hold_attempt,
+            ELSE coalesce(hold.hold_run_at, wait.hold_run_at, paused.run_at, live.run_at) END
+            AS due_at,
+        iif(wait.id IS NULL, hold.hold_reason, 'other_jobs') AS hold_reason,
+        wait.hold_reason = 'failed_dependency' AS is_doomed,
+        hold.hold_subject, hold.hold_place, hold.hold_attempt,
         iif(coalesce(paused.state, live.state) = 'scheduled', exact.due_at, NULL) AS exact_due_at,
         coalesce(paused.state, live.state) = 'pending'
             AND (coalesce(paused.run_at, live.run_at) = live.created_at
                 OR (exact.id IS NOT NULL AND exact.due_at IS NULL)) AS has_no_delay,
-        coalesce(latest.key, earlier.key) AS unique_key,
-        coalesce(latest.while_running, 0) AS while_running,
-        min(coalesce(uncounted.attempts, 0), max(live.attempts, 0)) AS uncounted,
-        coalesce(lapsed.lapses, 0) AS lapses,
-        notes.headers, notes.errors, notes.checkpoint, notes.progress, notes.progress_text
+        coalesce(latest.key, side.earlier_unique_key) AS unique_key,
+        coalesce(latest.is_unique_running, 0) AS is_unique_running,
+        min(coalesce(side.uncounted, 0), max(live.attempts, 0)) AS uncounted,
+        coalesce(side.lapses, 0) AS lapses,
+        headers, errors, checkpoint, side.progress, side.progress_text
     FROM _honker_live live
+    LEFT JOIN _skein_jobs side ON side.id = live.id
+    LEFT JOIN _skein_job_contents contents ON contents.id = live.id
+    LEFT JOIN _skein_job_keys latest ON latest.id = live.id
     LEFT JOIN _skein_paused_jobs paused ON paused.id = live.id
-    LEFT JOIN _skein_holds hold ON hold.id = live.id AND hold.reason = 'rate_limit'
-        AND NOT hold.is_released
-    LEFT JOIN _skein_holds wait ON wait.id = live.id
-        AND (wait.reason = 'failed_dependency' OR (wait.reason = 'jobs' AND NOT wait.is_released))
-    LEFT JOIN _skein_due_times exact
-        ON exact.id = live.id AND exact.run_at = coalesce(wait.run_at, paused.run_at, live.run_at)
     LEFT JOIN _skein_limited_jobs limited ON limited.id = live.id
-    LEFT JOIN _skein_unique_jobs latest ON latest.id = live.id
-    LEFT JOIN _skein_earlier_unique_jobs earlier ON earlier.id = live.id
-    LEFT JOIN _skein_uncounted_attempts uncounted ON uncounted.id = live.id
-    LEFT JOIN _skein_job_lapses lapsed ON lapsed.job_id = live.id
-    LEFT JOIN _skein_job_notes notes ON notes.id = live.id) AS job
+    LEFT JOIN _skein_jobs hold
+        ON hold.id = live.id AND hold.is_on_hold AND hold.hold_reason = 'rate_limit'
+    LEFT JOIN _skein_jobs wait ON wait.id = live.id AND (wait.hold_reason = 'failed_dependency'
+        OR (wait.is_on_hold AND wait.hold_reason = 'jobs'))
+    LEFT JOIN _skein_jobs exact ON exact.id = live.id
+        AND exact.due_run_at = coalesce(wait.hold_run_at, paused.run_at, live.run_at)) AS job
 ORDER BY id;
 
 -- text: dead_letters
-SELECT job.id, job.queue, {{dead}}, job.payload, job.priority, {{run_at}}, job.attempts,
-    min(coalesce(uncounted.attempts, 0), max(job.attempts, 0)), coalesce(lapsed.lapses, 0),
-    job.max_attempts, {{created_at}}, keyed.key, coalesce(keyed.while_running, 0), limited.key,
-    notes.headers, {{errors}}, notes.checkpoint, notes.progress, notes.progress_text, {{died_at}},
-    job.last_error, message.transport, message.group_id, message.priority, message.routing_key,
-    message.payload, message.headers, {{is_in_workflow}}, {{has_begun}}
-FROM _honker_dead job
-LEFT JOIN _skein_uncounted_attempts uncounted ON uncounted.id = job.id
-LEFT JOIN _skein_job_lapses lapsed ON lapsed.job_id = job.id
-LEFT JOIN _skein_message_letters message ON message.id = job.id
-LEFT JOIN _skein_unique_letters keyed ON keyed.id = job.id
-LEFT JOIN _skein_limited_letters limited ON limited.id = job.id
-LEFT JOIN _skein_job_notes notes ON notes.id = job.id
-ORDER BY job.id;
+SELECT id, job.queue, {{dead}}, payload, priority, {{run_at}}, attempts,
+    min(coalesce(uncounted, 0), max(attempts, 0)), coalesce(lapses, 0), max_attempts,
+    {{created_at}}, unique_key, coalesce(is_unique_running, 0), limit_key, headers, {{errors}},
+    checkpoint, progress, progress_text, {{died_at}}, last_error, origin_transport, origin_group,
+    origin_priority, origin_routing_key, origin_payload, origin_headers, {{is_in_workflow}},
+    {{has_begun}}
+FROM _honker_dead job LEFT JOIN _skein_jobs USING (id) LEFT JOIN _skein_job_contents USING (id)
+ORDER BY id;
 
 -- text: finished_jobs
 -- Skips those that another program has enqueued again under the same id.
@@ -93,13 +86,13 @@ FROM _honker_results WHERE value IS NOT NULL ORDER BY job_id;
 
 -- text: removed_jobs
 SELECT id, iif(outcome = 'dead', coalesce(died_at, 0), NULL)
-FROM _skein_removed_jobs WHERE outcome IS NOT NULL ORDER BY id;
+FROM _skein_job_ends WHERE outcome IS NOT NULL ORDER BY id;
 
 -- text: forgotten_jobs
--- Until the first job is forgotten, only `_skein_removed_jobs` says where the record begins.
+-- Until the first job is forgotten, only `_skein_job_ends` says where the record begins.
 SELECT block, bits FROM _skein_forgotten_jobs
 UNION ALL
-SELECT id >> 6, ~(-2 << (id & 63)) FROM (SELECT min(id) AS id FROM _skein_removed_jobs)
+SELECT id >> 6, ~(-2 << (id & 63)) FROM (SELECT min(id) AS id FROM _skein_job_ends)
 WHERE id > 0 AND NOT EXISTS (SELECT 1 FROM _skein_forgotten_jobs)
 ORDER BY 1;
 
@@ -112,7 +105,7 @@ WHERE bits & (1 << bit) ORDER BY block, bit;
 -- text: unique_keys
 -- The last column is when the server next checks whether the key is still in use.
 SELECT key, queue, id, requested_at, taken_at, ends_at, max(unixepoch() + 60, ifnull(ends_at, 0))
-FROM _skein_unique_jobs
+FROM _skein_job_keys
 WHERE skein_is_short_name(queue) AND skein_is_short_name(key)
 ORDER BY queue, key;
 
@@ -124,12 +117,11 @@ FROM (
     FROM _skein_concurrency_keys limits
     WHERE EXISTS (SELECT 1 FROM _skein_limited_jobs WHERE queue = limits.queue AND key = limits.key)
     UNION ALL
-    SELECT dead.queue, limited.key, max(limited.requested_limit)
-    FROM _skein_limited_letters limited JOIN _honker_dead dead ON dead.id = limited.id
-    WHERE NOT EXISTS (
-        SELECT 1 FROM _skein_limited_jobs live
-        WHERE live.queue = dead.queue AND live.key = limited.key)
-    GROUP BY dead.queue, limited.key)
+    SELECT dead.queue, limit_key, max(requested_limit)
+    FROM _honker_dead dead JOIN _skein_jobs USING (id)
+    WHERE limit_key IS NOT NULL AND NOT EXISTS (
+        SELECT 1 FROM _skein_limited_jobs WHERE queue = dead.queue AND key = limit_key)
+    GROUP BY dead.queue, limit_key)
 WHERE skein_is_short_name(queue) AND skein_is_short_name(key)
 ORDER BY queue, key;
 
@@ -183,18 +175,18 @@ SELECT job_id, dependency_id,
 FROM _skein_dependencies WHERE outcome IS NOT NULL ORDER BY job_id, dependency_id;
 
 -- text: children
-SELECT id, parent_id, root_id FROM _skein_children ORDER BY id;
+SELECT id, parent_id, root_id FROM _skein_jobs WHERE parent_id IS NOT NULL ORDER BY id;
 
 -- text: review_requests
 -- The other held jobs have a live dependency, whose end asks for their review.
-SELECT id, queue FROM _skein_holds WHERE reason = 'failed_dependency' ORDER BY id;
+SELECT id, queue FROM _skein_jobs WHERE hold_reason = 'failed_dependency' ORDER BY id;
 
 -- text: slot_requests
 -- A job whose dependency has failed may have a slot in the file. It has none on the server, so the
 -- first claim passes that slot on.
 SELECT DISTINCT limited.key, limited.queue, 1
-FROM _skein_holds hold JOIN _skein_limited_jobs limited USING (id)
-WHERE hold.reason = 'failed_dependency' AND limited.slot_state = :SLOT_GRANTED
+FROM _skein_jobs JOIN _skein_limited_jobs limited USING (id)
+WHERE hold_reason = 'failed_dependency' AND limited.slot_state = :SLOT_GRANTED
 ORDER BY limited.queue, limited.key;
 
 -- text: signals
@@ -317,7 +309,8 @@ SELECT coalesce(max(seq), 0) FROM sqlite_sequence WHERE name = :table COLLATE NO
 EXISTS (SELECT 1 FROM _skein_steps WHERE job_id = job.id)
 
 -- fragment: is_in_workflow
-({{has_begun}} OR EXISTS (SELECT 1 FROM _skein_children WHERE id = job.id)
+({{has_begun}}
+    OR EXISTS (SELECT 1 FROM _skein_jobs WHERE id = job.id AND parent_id IS NOT NULL)
     OR EXISTS (SELECT 1 FROM _skein_dependencies WHERE job_id = job.id)
     OR EXISTS (SELECT 1 FROM _skein_dependencies WHERE dependency_id = job.id))
 

@@ -7,10 +7,6 @@ INSERT INTO _honker_live (id, queue, payload, state, priority, run_at, worker_id
 VALUES (:id, :queue, :payload, :state, :priority, :run_at, :worker_id, :claim_expires_at, :attempts,
     :max_attempts, :created_at, :expires_at, :claimed_at);
 
--- text: due_times(id, queue, run_at, due_at)
-INSERT INTO _skein_due_times (id, queue, run_at, due_at)
-VALUES (:id, :queue, :run_at, :due_at);
-
 -- text: dead_letters(id, queue, payload, priority, run_at, attempts, max_attempts, last_error,
 --     created_at, died_at)
 INSERT INTO _honker_dead (id, queue, payload, priority, run_at, attempts, max_attempts, last_error,
@@ -18,10 +14,22 @@ INSERT INTO _honker_dead (id, queue, payload, priority, run_at, attempts, max_at
 VALUES (:id, :queue, :payload, :priority, :run_at, :attempts, :max_attempts, :last_error,
     :created_at, :died_at);
 
--- text: message_letters(id, transport, group_id, priority, routing_key, payload, headers)
-INSERT INTO _skein_message_letters (id, transport, group_id, priority, routing_key,
-    payload, headers)
-VALUES (:id, :transport, :group_id, :priority, :routing_key, :payload, :headers);
+-- text: side_rows(id, queue, uncounted, lapses, has_begun, parent_id, root_id, progress,
+--     progress_text, due_run_at, due_at, earlier_unique_key, unique_key, is_unique_running,
+--     limit_key, requested_limit)
+INSERT INTO _skein_jobs (id, queue, uncounted, lapses, has_begun, parent_id, root_id, progress,
+    progress_text, due_run_at, due_at, earlier_unique_key, unique_key, is_unique_running,
+    limit_key, requested_limit)
+VALUES (:id, :queue, :uncounted, :lapses, :has_begun, :parent_id, :root_id, :progress,
+    :progress_text, :due_run_at, :due_at, :earlier_unique_key, :unique_key, :is_unique_running,
+    :limit_key, :requested_limit);
+
+-- text: job_contents(id, headers, errors, checkpoint, transport, group_id, priority, routing_key,
+--     payload, message_headers)
+INSERT INTO _skein_job_contents (id, headers, errors, checkpoint, origin_transport, origin_group,
+    origin_priority, origin_routing_key, origin_payload, origin_headers)
+VALUES (:id, :headers, :errors, :checkpoint, :transport, :group_id, :priority, :routing_key,
+    :payload, :message_headers);
 
 -- text: finished_jobs(id, queue, payload, priority, run_at, attempts, max_attempts, created_at,
 --     finished_at, kept_until, headers, errors, progress, progress_text, uncounted, lapses)
@@ -37,7 +45,7 @@ VALUES (:job_id, :value, :created_at, :expires_at);
 
 -- text: removed_jobs(id, died_at)
 -- Replaces, because this table is created with a row in it.
-INSERT OR REPLACE INTO _skein_removed_jobs (id, outcome, died_at)
+INSERT OR REPLACE INTO _skein_job_ends (id, outcome, died_at)
 VALUES (:id, iif(:died_at IS NULL, 'cancelled', 'dead'), :died_at);
 
 -- text: forgotten_jobs(block, bits)
@@ -46,25 +54,9 @@ INSERT INTO _skein_forgotten_jobs (block, bits) VALUES (:block, :bits);
 -- text: dropped_jobs(block, bits)
 INSERT INTO _skein_dropped_jobs (block, bits) VALUES (:block, :bits);
 
--- text: uncounted_attempts(id, attempts)
-INSERT INTO _skein_uncounted_attempts (id, attempts) VALUES (:id, :attempts);
-
--- text: lapses(id, lapses)
-INSERT INTO _skein_job_lapses (job_id, lapses) VALUES (:id, :lapses);
-
--- text: job_metadata(id, headers, errors, progress, progress_text, checkpoint)
-INSERT INTO _skein_job_notes (id, headers, errors, progress, progress_text, checkpoint)
-VALUES (:id, :headers, :errors, :progress, :progress_text, :checkpoint);
-
 -- text: unique_keys(key, queue, id, requested_at, taken_at, while_running, ends_at)
-INSERT INTO _skein_unique_jobs (key, queue, id, requested_at, taken_at, while_running, ends_at)
+INSERT INTO _skein_job_keys (key, queue, id, requested_at, taken_at, is_unique_running, ends_at)
 VALUES (:key, :queue, :id, :requested_at, :taken_at, :while_running, :ends_at);
-
--- text: earlier_unique_jobs(id, queue, key)
-INSERT INTO _skein_earlier_unique_jobs (id, queue, key) VALUES (:id, :queue, :key);
-
--- text: unique_dead_letters(id, key, while_running)
-INSERT INTO _skein_unique_letters (id, key, while_running) VALUES (:id, :key, :while_running);
 
 -- text: queue_settings(queue, concurrency, key_concurrency, permits, per, burst, arrival,
 --     keep_finished)
@@ -86,9 +78,9 @@ SET max_jobs = :max_jobs, max_bytes = :max_bytes, when_full = :when_full,
 
 -- text: count_bounded_jobs
 INSERT OR IGNORE INTO _skein_bounded_jobs (queue, priority, id, bytes)
-SELECT queue, iif(id IN (SELECT id FROM _skein_begun_jobs), 'begun', priority), id,
+SELECT queue, iif((SELECT has_begun FROM _skein_jobs WHERE id = live.id), 'begun', priority), id,
     length(CAST(payload AS BLOB))
-FROM _honker_live
+FROM _honker_live AS live
 WHERE queue IN (SELECT queue FROM _skein_queues WHERE when_full IS NOT NULL);
 
 -- text: key_settings(key, queue, concurrency)
@@ -105,8 +97,11 @@ INSERT INTO _skein_waiting_lists (name, queue, limit_name, spacing, batch, slack
 VALUES (:name, :queue, :limit_name, :spacing, :batch, :slack, :release_at, :set_at);
 
 -- text: holds(id, queue, reason, subject, place, run_at, attempt)
-INSERT INTO _skein_holds (id, queue, reason, subject, place, run_at, attempt)
-VALUES (:id, :queue, :reason, :subject, :place, :run_at, :attempt);
+INSERT INTO _skein_jobs (
+    id, queue, is_on_hold, hold_reason, hold_subject, hold_place, hold_run_at, hold_attempt)
+VALUES (:id, :queue, 1, :reason, :subject, :place, :run_at, :attempt)
+ON CONFLICT (id) DO UPDATE SET is_on_hold = 1, hold_reason = :reason, hold_subject = :subject,
+    hold_place = :place, hold_run_at = :run_at, hold_attempt = :attempt;
 
 -- text: waiting_jobs(id)
 UPDATE _honker_live SET state = 'scheduled', run_at = :HELD_UNTIL WHERE id = :id;
@@ -125,9 +120,6 @@ INSERT INTO _skein_dependencies (job_id, dependency_id, is_child, is_after, is_r
 VALUES (:job_id, :dependency_id, :is_child, :is_after, :is_required, :is_awaited, :outcome,
     :died_at, :error,
     coalesce(:result, (SELECT value FROM _honker_results WHERE job_id = :dependency_id)));
-
--- text: children(id, parent_id, root_id)
-INSERT INTO _skein_children (id, parent_id, root_id) VALUES (:id, :parent_id, :root_id);
 
 -- text: signals(name, sent_at, expires_at, value)
 INSERT INTO _skein_signals (name, sent_at, expires_at, value)
@@ -149,9 +141,6 @@ SELECT id, queue, :key,
         ELSE :SLOT_NONE END,
     priority, run_at
 FROM _honker_live WHERE id = :id;
-
--- text: limited_dead_letters(id, key, most)
-INSERT INTO _skein_limited_letters (id, key, requested_limit) VALUES (:id, :key, :most);
 
 -- text: paused_queues(queue)
 INSERT INTO _skein_queues (queue, is_paused) VALUES (:queue, 1)

@@ -41,8 +41,9 @@ BEFORE UPDATE OF state ON _honker_live
 WHEN NEW.state = 'processing'
     AND EXISTS (SELECT 1 FROM _skein_queues WHERE queue = NEW.queue AND is_paused)
 BEGIN
-    INSERT INTO _skein_job_lapses (job_id, lapses) SELECT OLD.id, 1 WHERE OLD.state = 'processing'
-    ON CONFLICT (job_id) DO UPDATE SET lapses = lapses + 1;
+    INSERT INTO _skein_jobs (id, queue, lapses)
+    SELECT OLD.id, OLD.queue, 1 WHERE OLD.state = 'processing'
+    ON CONFLICT (id) DO UPDATE SET lapses = lapses + 1;
 
     UPDATE _honker_live
     SET state = 'pending', worker_id = NULL, claim_expires_at = NULL, claimed_at = NULL

@@ -11,7 +11,7 @@ WHERE id NOT IN (SELECT id FROM _honker_live)
 UPDATE _honker_live SET state = 'pending', run_at = created_at
 WHERE state = 'scheduled' AND run_at = 253402300797 /* HELD_UNTIL */
     AND id NOT IN (SELECT id FROM _skein_paused_jobs)
-    AND id NOT IN (SELECT id FROM _skein_holds WHERE NOT is_released)
+    AND id NOT IN (SELECT id FROM _skein_jobs WHERE is_on_hold)
     AND id NOT IN (SELECT id FROM _skein_limited_jobs WHERE slot_state = 2 /* SLOT_BLOCKED */);
 
 UPDATE _honker_live SET state = 'pending', run_at = created_at
