@@ -254,18 +254,13 @@ void add_held_jobs(plan_builder steps)
 void add_events(plan_builder steps)
 {
     steps.copy("events", "_honker_stream", source::events, target::events);
-    steps.copy("", "_skein_event_headers", source::event_headers, target::event_headers,
-               installing(optional_triggers::event_headers));
     steps.copy("consumers", "_honker_stream_consumers", source::consumers, target::consumers);
-    steps.copy("", "_skein_removed_events", source::removed_events, target::removed_events);
     continue_ids(steps, "_honker_stream", steps.bind(source::last_of_sequence, "skein_event_ids"));
 
     steps.copy("notifications", "_honker_notifications", source::notifications,
                target::notifications);
-    steps.copy("", "_skein_notification_headers", source::notification_headers,
-               target::notification_headers, installing(optional_triggers::notification_headers));
-    steps.copy("", "_skein_removed_notifications", source::removed_notifications,
-               target::removed_notifications);
+    steps.copy("", "_skein_entry_headers", source::entry_headers, target::entry_headers);
+    steps.copy("", "_skein_removed_entries", source::removed_entries, target::removed_entries);
     continue_ids(steps, "_honker_notifications",
                  steps.bind(source::last_of_sequence, "skein_notification_ids"));
 }

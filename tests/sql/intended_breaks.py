@@ -11,6 +11,7 @@ LOST_FACTS = [
     r"an insert into _skein_(uncounted_attempts|checked_attempts|job_lapses|stop_requests|due_times|holds) ",
     r"an insert into _skein_(begun_jobs|children|job_notes|(limited|unique|message)_letters) ",
     r"an insert into _skein_(unique_jobs|earlier_unique_jobs|removed_jobs) ",
-    r"(unique_jobs|stop_requests|job_notes|due_times) has version ",
+    r"an insert into _skein_((event|notification)_headers|removed_(events|notifications)) ",
+    r"(unique_jobs|stop_requests|job_notes|due_times|event_headers|notification_headers) has version ",
     r"function skein_settings_of_key\(|column [123] of skein_settings_of_key ",  # a key has no rate
 ]

@@ -605,8 +605,8 @@ TEST_F(PostgresTransfer, SkipsLeftoversWithLongNames)
               " SELECT 'q', name, 10 + rowid, 0, 1 FROM names;"
               "INSERT INTO _skein_concurrency_keys (queue, key, slot_count) SELECT name, 'k', 1 "
               "FROM names;"
-              "INSERT INTO _skein_removed_events SELECT name, 1 FROM names;"
-              "INSERT INTO _skein_removed_notifications SELECT name, 1 FROM names");
+              "INSERT INTO _skein_removed_entries SELECT 'events', name, 1 FROM names;"
+              "INSERT INTO _skein_removed_entries SELECT 'notifications', name, 1 FROM names");
     const transfer_counts moved = sync_wait(with("app.db").to_server());
     EXPECT_EQ(moved.at("jobs"), 1U);
     EXPECT_EQ(moved.at("rate_limits"), 2U) << "those whose name has exactly 1,000 bytes";

@@ -12,23 +12,22 @@ VALUES (:name, :key, :created_at, :payload);
 INSERT INTO _honker_notifications (channel, created_at, payload)
 VALUES (:name, :created_at, :payload);
 
--- name: insert_event_headers(number: int, headers: text)
-INSERT OR REPLACE INTO _skein_event_headers (id, headers) VALUES (:number, :headers);
-
--- name: insert_notification_headers like insert_event_headers
-INSERT OR REPLACE INTO _skein_notification_headers (id, headers) VALUES (:number, :headers);
+-- name: insert_headers(log: text, number: int, headers: text)
+INSERT OR REPLACE INTO _skein_entry_headers (log, id, headers) VALUES (:log, :number, :headers);
 
 -- name: read_events(name: text, after: int, limit: int) -> many entry_row
 -- SQLite finds the last entry with headers only once, so later entries cost no lookup.
 SELECT offset AS number, key, payload, created_at,
-    iif(offset <= (SELECT max(id) FROM _skein_event_headers),
-        (SELECT headers FROM _skein_event_headers WHERE id = entry.offset), NULL) AS headers
+    iif(offset <= (SELECT max(id) FROM _skein_entry_headers WHERE log = 'events'),
+        (SELECT headers FROM _skein_entry_headers WHERE log = 'events' AND id = entry.offset),
+        NULL) AS headers
 FROM _honker_stream entry WHERE topic = :name AND offset > :after ORDER BY offset LIMIT :limit;
 
 -- name: read_notifications like read_events
 SELECT id AS number, NULL AS key, payload, created_at,
-    iif(id <= (SELECT max(id) FROM _skein_notification_headers),
-        (SELECT headers FROM _skein_notification_headers WHERE id = entry.id), NULL) AS headers
+    iif(id <= (SELECT max(id) FROM _skein_entry_headers WHERE log = 'notifications'),
+        (SELECT headers FROM _skein_entry_headers WHERE log = 'notifications' AND id = entry.id),
+        NULL) AS headers
 FROM _honker_notifications entry WHERE channel = :name AND id > :after ORDER BY id LIMIT :limit;
 
 -- name: last_event(name: text) -> one int
@@ -37,8 +36,5 @@ SELECT max(offset) FROM _honker_stream WHERE topic = :name;
 -- name: last_notification like last_event
 SELECT max(id) FROM _honker_notifications WHERE channel = :name;
 
--- name: last_removed_event like last_event
-SELECT max(last) FROM _skein_removed_events WHERE name = :name;
-
--- name: last_removed_notification like last_event
-SELECT max(last) FROM _skein_removed_notifications WHERE name = :name;
+-- name: last_removed(log: text, name: text) -> one int
+SELECT max(last) FROM _skein_removed_entries WHERE log = :log AND name = :name;

@@ -6,8 +6,9 @@
 -- An event that the filter rejects yields a row with only its offset, so that the caller can bound
 -- the scan. SQLite does not read the payload of such an event.
 SELECT scanned.offset, event.key, event.payload, event.created_at,
-    iif(event.offset <= (SELECT max(id) FROM _skein_event_headers),
-        (SELECT headers FROM _skein_event_headers WHERE id = event.offset), NULL) AS headers
+    iif(event.offset <= (SELECT max(id) FROM _skein_entry_headers WHERE log = 'events'),
+        (SELECT headers FROM _skein_entry_headers WHERE log = 'events' AND id = event.offset),
+        NULL) AS headers
 FROM _honker_stream scanned
 LEFT JOIN _honker_stream event ON event.offset = scanned.offset
     AND (:key IS NULL OR event.key = :key)

@@ -2,7 +2,6 @@
 
 #include "core/page_size.hpp"
 #include "sqlite/store/insert_rows.hpp"
-#include "sqlite/store/schema/upgrade.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -14,26 +13,18 @@ namespace {
 
 /// What differs between the two kinds of logs, apart from the columns of a new row.
 struct log_tables {
+    std::string_view log; ///< the name of the kind in the tables that both kinds share
     decltype(sql::log::read_events)& read;
     decltype(sql::log::last_event)& last_entry;
-    decltype(sql::log::last_removed_event)& last_removed;
-    decltype(sql::log::insert_event_headers)& insert_headers;
-    optional_triggers header_triggers;
 };
 
 const log_tables& tables_of_log(log_kind kind)
 {
-    static constexpr log_tables events{.read = sql::log::read_events,
-                                       .last_entry = sql::log::last_event,
-                                       .last_removed = sql::log::last_removed_event,
-                                       .insert_headers = sql::log::insert_event_headers,
-                                       .header_triggers = optional_triggers::event_headers};
-    static constexpr log_tables notifications{
-        .read = sql::log::read_notifications,
-        .last_entry = sql::log::last_notification,
-        .last_removed = sql::log::last_removed_notification,
-        .insert_headers = sql::log::insert_notification_headers,
-        .header_triggers = optional_triggers::notification_headers};
+    static constexpr log_tables events{
+        .log = "events", .read = sql::log::read_events, .last_entry = sql::log::last_event};
+    static constexpr log_tables notifications{.log = "notifications",
+                                              .read = sql::log::read_notifications,
+                                              .last_entry = sql::log::last_notification};
     return kind == log_kind::events ? events : notifications;
 }
 
@@ -56,15 +47,11 @@ auto with_insert_of(log_kind kind, std::int64_t now, const Insert& insert)
 void insert_entry_headers(session& db, log_kind kind, std::span<const new_entry> entries,
                           std::span<const std::int64_t> numbers)
 {
-    const auto has_headers = [](const new_entry& entry) { return entry.headers.has_value(); };
-    if (std::ranges::none_of(entries, has_headers)) {
-        return;
-    }
-    const log_tables& tables = tables_of_log(kind);
-    install_triggers(db, tables.header_triggers);
     for (std::size_t index = 0; index != entries.size(); ++index) {
         if (const std::optional<std::string_view>& headers = entries[index].headers) {
-            tables.insert_headers(db, {.number = numbers[index], .headers = *headers});
+            sql::log::insert_headers(
+                db,
+                {.log = tables_of_log(kind).log, .number = numbers[index], .headers = *headers});
         }
     }
 }
@@ -98,7 +85,8 @@ std::int64_t read_page(session& db, log_id log, std::int64_t after, std::int64_t
     const log_tables& tables = tables_of_log(log.kind);
     // Keep this statement running so that both statements see the same snapshot: an entry that is
     // removed concurrently is then either read or reported as removed.
-    cursor<std::int64_t> removed = tables.last_removed.open(db, {.name = log.name});
+    cursor<std::int64_t> removed =
+        sql::log::last_removed.open(db, {.log = tables.log, .name = log.name});
     const std::int64_t removed_through = removed.next().value_or(0);
 
     auto rows = tables.read.open(db, {.name = log.name, .after = after, .limit = limit});
@@ -118,13 +106,15 @@ std::int64_t end_of_log(session& db, log_id log)
     const log_tables& tables = tables_of_log(log.kind);
     // In this order, an entry that is removed between the two queries still counts.
     const std::optional<std::int64_t> existing = tables.last_entry(db, {.name = log.name});
-    const std::optional<std::int64_t> removed = tables.last_removed(db, {.name = log.name});
+    const std::optional<std::int64_t> removed =
+        sql::log::last_removed(db, {.log = tables.log, .name = log.name});
     return std::max(existing, removed).value_or(0);
 }
 
 std::int64_t last_removed(session& db, log_id log)
 {
-    return tables_of_log(log.kind).last_removed(db, {.name = log.name}).value_or(0);
+    return sql::log::last_removed(db, {.log = tables_of_log(log.kind).log, .name = log.name})
+        .value_or(0);
 }
 
 } // namespace skein::sqlite::store

@@ -115,7 +115,7 @@ TEST_F(StreamAcrossProcesses, AConsumerStillGetsWhatIsRemovedWhileItReads)
     other_process other(db_.path());
     bool is_removed = false;
     support::statement_counter statements(db_.handle());
-    statements.when_finished("_skein_removed_events", [&] {
+    statements.when_finished("_skein_removed_entries", [&] {
         if (!std::exchange(is_removed, true)) {
             other.sql("DELETE FROM _honker_stream WHERE offset <= 2");
         }

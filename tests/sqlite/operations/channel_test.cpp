@@ -158,15 +158,15 @@ TEST_F(NotificationHeaders, AreRemovedWithTheNotificationWhoeverRemovesIt)
         db_.run(orders_.notify("1", {.headers = &about_}));
     }
     prune({.keep = 2});
-    EXPECT_EQ(other_.value("SELECT count(*) FROM _skein_notification_headers"), "2");
+    EXPECT_EQ(other_.value("SELECT count(*) FROM _skein_entry_headers"), "2");
     other_.sql("DELETE FROM _honker_notifications");
-    EXPECT_EQ(other_.value("SELECT count(*) FROM _skein_notification_headers"), "0");
+    EXPECT_EQ(other_.value("SELECT count(*) FROM _skein_entry_headers"), "0");
 }
 
 TEST_F(NotificationHeaders, AreRefusedUntilTheOwnerCreatesTheirTable)
 {
     support::create(other_, {schema::tables::main});
-    other_.sql("DROP TABLE _skein_notification_headers");
+    other_.sql("DROP TABLE _skein_entry_headers");
     support::manual_database user_managed(db_.path(), support::manual_database::leaving_schema());
     const channel orders = user_managed.database().channel("orders");
     auto refused = user_managed.start(orders.notify("1", {.headers = &about_}));

@@ -138,7 +138,7 @@ protected:
 
     [[nodiscard]] std::string kept() const
     {
-        return value("SELECT count(*) FROM _skein_event_headers");
+        return value("SELECT count(*) FROM _skein_entry_headers");
     }
 
     const headers about_{{"traceparent", "00-1"}, {"tenant", "7"}};
@@ -178,9 +178,9 @@ TEST_F(StreamHeaders, ForeignHeadersAreReadAsFarAsTheyAreValid)
 {
     db_.run(stream_.publish("1", {.headers = &about_}));
     const support::plain_connection other(db_.path());
-    other.sql("UPDATE _skein_event_headers SET headers = '{\"a\":\"b\",\"n\":1}'");
+    other.sql("UPDATE _skein_entry_headers SET headers = '{\"a\":\"b\",\"n\":1}'");
     EXPECT_EQ(read().at(0).headers, (headers{{"a", "b"}}));
-    other.sql("UPDATE _skein_event_headers SET headers = 'nonsense'");
+    other.sql("UPDATE _skein_entry_headers SET headers = 'nonsense'");
     EXPECT_THAT(read().at(0).headers, IsEmpty());
 }
 
@@ -188,7 +188,7 @@ TEST_F(StreamHeaders, AreRefusedUntilTheOwnerCreatesTheirTable)
 {
     const support::plain_connection file(db_.path());
     support::create(file, {schema::tables::main});
-    file.sql("DROP TABLE _skein_event_headers");
+    file.sql("DROP TABLE _skein_entry_headers");
     manual_database owned(db_.path(), manual_database::leaving_schema());
     const skein::stream other_stream = owned.database().stream("orders");
     auto refused = owned.start(other_stream.publish("1", {.headers = &about_}));

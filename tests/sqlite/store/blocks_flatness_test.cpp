@@ -103,7 +103,7 @@ std::string crowd_name(const ::testing::TestParamInfo<crowd>& test_info)
 
 constexpr std::string_view all_notifications =
     "_honker_notifications (channel, payload, created_at)";
-constexpr std::string_view removed_notifications = "_skein_removed_notifications (name, last)";
+constexpr std::string_view removed_entries = "_skein_removed_entries (log, name, last)";
 
 constexpr crowd notification_crowds[] = {
     {"OnThisChannel", all_notifications, "'c', '0', 100000 + i"},
@@ -111,7 +111,7 @@ constexpr crowd notification_crowds[] = {
     {"OnManyChannels", all_notifications, "'another' || i, '0', 100000 + i"},
     {"OfOneMoment", all_notifications, "'c', '0', 100000"},
     {"Old", all_notifications, "'c', '0', i - 200000"},
-    {"Removed", removed_notifications, "'another' || i, i"},
+    {"Removed", removed_entries, "'notifications', 'another' || i, i"},
 };
 
 class NotificationFlatness : public ::testing::TestWithParam<crowd> {};
@@ -161,7 +161,7 @@ constexpr crowd stream_crowds[] = {
     {"OnAnotherTopic", all_events, "'another', '0', 100000 + i"},
     {"OnManyTopics", all_events, "'another' || i, '0', 100000 + i"},
     {"Old", all_events, "'t', '0', i - 200000"},
-    {"Removed", "_skein_removed_events (name, last)", "'another' || i, i"},
+    {"Removed", removed_entries, "'events', 'another' || i, i"},
     {"ConsumersOfThisTopic", all_consumers, "'c' || i, 't', 1000000 + i"},
     {"ConsumersOfAnotherTopic", all_consumers, "'c' || i, 'another', i"},
     {"TopicsOfThisConsumer", all_consumers, "'c', 'another' || i, i"},

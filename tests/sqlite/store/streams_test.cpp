@@ -255,7 +255,7 @@ TEST_F(Streams, HeadersBelongOnlyToTheirOwnEventInASet)
     EXPECT_EQ(events[1].headers, "{}");
     EXPECT_EQ(events[2].headers, std::nullopt);
     EXPECT_EQ(trim_through("t", 2), 2);
-    EXPECT_THAT(file().sql("SELECT id FROM _skein_event_headers"), IsEmpty());
+    EXPECT_THAT(file().sql("SELECT id FROM _skein_entry_headers"), IsEmpty());
 }
 
 } // namespace

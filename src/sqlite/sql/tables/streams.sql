@@ -1,6 +1,5 @@
 -- Streams: the shared tables of events and consumers, an index of each topic's consumers (slowest
--- first), and the highest offset removed from each topic. All topics share one sequence, so only
--- that offset tells a consumer that it has missed events.
+-- first), and the triggers that maintain the tables of logs.sql.
 
 CREATE TABLE IF NOT EXISTS _honker_stream (
     offset INTEGER PRIMARY KEY AUTOINCREMENT,
@@ -23,28 +22,23 @@ CREATE TABLE IF NOT EXISTS _honker_stream_consumers (
 CREATE INDEX IF NOT EXISTS _skein_consumers_by_topic
 ON _honker_stream_consumers (topic, offset, name);
 
-CREATE TABLE IF NOT EXISTS _skein_removed_events (
-    name TEXT PRIMARY KEY,
-    last INTEGER NOT NULL
-) WITHOUT ROWID;
-
--- A trigger inherits the conflict clause (OR IGNORE, OR REPLACE) of the statement that fired it, so
--- these triggers use two statements instead of an upsert.
 CREATE TRIGGER IF NOT EXISTS _skein_event_deleted
 AFTER DELETE ON _honker_stream
 BEGIN
-    INSERT INTO _skein_removed_events (name, last) SELECT OLD.topic, OLD.offset
-    WHERE NOT EXISTS (SELECT 1 FROM _skein_removed_events WHERE name = OLD.topic);
-    UPDATE _skein_removed_events SET last = OLD.offset
-    WHERE name = OLD.topic AND last < OLD.offset;
+    INSERT INTO _skein_removed_entries (log, name, last) VALUES ('events', OLD.topic, OLD.offset)
+    ON CONFLICT (log, name) DO UPDATE SET last = max(last, excluded.last);
+
+    DELETE FROM _skein_entry_headers WHERE log = 'events' AND id = OLD.offset;
 END;
 
 CREATE TRIGGER IF NOT EXISTS _skein_event_moved
 AFTER UPDATE OF topic, offset ON _honker_stream
 WHEN OLD.topic IS NOT NEW.topic OR OLD.offset IS NOT NEW.offset
 BEGIN
-    INSERT INTO _skein_removed_events (name, last) SELECT OLD.topic, OLD.offset
-    WHERE NOT EXISTS (SELECT 1 FROM _skein_removed_events WHERE name = OLD.topic);
-    UPDATE _skein_removed_events SET last = OLD.offset
-    WHERE name = OLD.topic AND last < OLD.offset;
+    INSERT INTO _skein_removed_entries (log, name, last) VALUES ('events', OLD.topic, OLD.offset)
+    ON CONFLICT (log, name) DO UPDATE SET last = max(last, excluded.last);
 END;
+
+-- Removes the headers of events that were deleted while the trigger was missing.
+DELETE FROM _skein_entry_headers
+WHERE log = 'events' AND id NOT IN (SELECT offset FROM _honker_stream);

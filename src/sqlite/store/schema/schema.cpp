@@ -4,8 +4,8 @@
 #include "core/message.hpp"
 #include "sqlite/sql/tables/capacities.hpp"
 #include "sqlite/sql/tables/dependencies.hpp"
-#include "sqlite/sql/tables/event_headers.hpp"
 #include "sqlite/sql/tables/finished_jobs.hpp"
+#include "sqlite/sql/tables/from_rc_1/logs.hpp"
 #include "sqlite/sql/tables/from_rc_1/main.hpp"
 #include "sqlite/sql/tables/from_rc_1/transport.hpp"
 #include "sqlite/sql/tables/held_jobs.hpp"
@@ -21,8 +21,8 @@
 #include "sqlite/sql/tables/jobs.hpp"
 #include "sqlite/sql/tables/lease_graces.hpp"
 #include "sqlite/sql/tables/locks.hpp"
+#include "sqlite/sql/tables/logs.hpp"
 #include "sqlite/sql/tables/message_notes.hpp"
-#include "sqlite/sql/tables/notification_headers.hpp"
 #include "sqlite/sql/tables/notifications.hpp"
 #include "sqlite/sql/tables/older_honker.hpp"
 #include "sqlite/sql/tables/queues.hpp"
@@ -60,6 +60,10 @@ constexpr auto held_jobs_statements =
                  table_sql::held_jobs::turns::statements, table_sql::held_jobs::ends::statements,
                  table_sql::held_jobs::repair::statements);
 
+/// Whichever schema creates these tables must also fill them.
+constexpr auto logs_statements =
+    concatenated(table_sql::logs::statements, table_sql::from_rc_1::logs::statements);
+
 // Several schemas include these scripts, and must agree on their revisions.
 
 script versions_script()
@@ -75,6 +79,11 @@ script workers_script()
 script lease_graces_script()
 {
     return {"lease_graces", table_sql::lease_graces::statements};
+}
+
+script logs_script()
+{
+    return {"logs", logs_statements};
 }
 
 script notifications_script()
@@ -107,10 +116,11 @@ const schema& main_schema()
                            script_of(steps),
                            script_of(dependencies),
                            script_of(capacities),
+                           logs_script(),
                            {"streams", table_sql::streams::statements},
-                           script_of(event_headers),
+
                            notifications_script(),
-                           script_of(notification_headers),
+
                            {"locks", table_sql::locks::statements},
                            lease_graces_script(),
                            {"rate_limits", table_sql::rate_limits::statements},
@@ -144,7 +154,8 @@ const schema& worker_schema()
 const schema& notification_schema()
 {
     static const core::immortal instance(
-        schema{.record = file_version(), .scripts = {versions_script(), notifications_script()}});
+        schema{.record = file_version(),
+               .scripts = {versions_script(), logs_script(), notifications_script()}});
     return *instance;
 }
 
@@ -163,12 +174,6 @@ script script_of(optional_triggers triggers, std::string_view table_prefix)
         return {"dependencies", table_sql::dependencies::statements, version_row{"dependencies"}};
     case optional_triggers::capacities:
         return {"capacities", table_sql::capacities::statements, version_row{"capacities"}};
-    case optional_triggers::event_headers:
-        return {"event_headers", table_sql::event_headers::statements,
-                version_row{"event_headers"}};
-    case optional_triggers::notification_headers:
-        return {"notification_headers", table_sql::notification_headers::statements,
-                version_row{"notification_headers"}};
     case optional_triggers::message_notes:
         break;
     }

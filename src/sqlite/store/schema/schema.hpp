@@ -67,7 +67,7 @@ struct schema {
 /// The part of the main schema that the extension creates when it is loaded.
 [[nodiscard]] const schema& notification_schema();
 
-/// Tables whose triggers would slow down every job, message or event. The tables always exist, but
+/// Tables whose triggers would slow down every job or message. The tables always exist, but
 /// the triggers are installed only before the first row is written; see `install_triggers`.
 enum class optional_triggers {
     side_rows, ///< the next four need these, and install them too
@@ -76,8 +76,6 @@ enum class optional_triggers {
     steps,
     dependencies,
     capacities,
-    event_headers,
-    notification_headers,
     message_notes,
 };
 

@@ -2,6 +2,7 @@
 
 #include "sqlite/sql/upgrade.hpp"
 
+#include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>
 
 #include <algorithm>
@@ -46,10 +47,14 @@ std::string stand_in_for_table(const catalog& file, const schema& target, const 
         file.has(target.with_prefix("harel_transport_messages"))) {
         return target.with_prefix(sql::upgrade::groups_of_messages);
     }
+    std::vector<std::string> selects;
     for (const declaration& object : declarations) {
         if (object.name == table.name && file.awaits(object)) {
-            return converted_rows(object, table);
+            selects.push_back(converted_rows(object, table));
         }
+    }
+    if (!selects.empty()) {
+        return absl::StrJoin(selects, " UNION ALL ");
     }
     std::string select = "SELECT NULL AS rowid";
     for (const column_definition& column : table.columns()) {

@@ -218,23 +218,23 @@ ORDER BY j.id;
 -- text: events
 SELECT id, topic, key, payload, created_at FROM skein_events ORDER BY id;
 
--- text: event_headers
-SELECT id, headers FROM skein_events WHERE headers IS NOT NULL ORDER BY id;
-
 -- text: consumers
 SELECT name, topic, saved FROM skein_consumers ORDER BY topic, name;
-
--- text: removed_events
-SELECT topic, last FROM skein_removed_events ORDER BY topic;
 
 -- text: notifications
 SELECT id, channel, payload, created_at FROM skein_notifications ORDER BY id;
 
--- text: notification_headers
-SELECT id, headers FROM skein_notifications WHERE headers IS NOT NULL ORDER BY id;
+-- text: entry_headers
+SELECT id, 'events', headers FROM skein_events WHERE headers IS NOT NULL
+UNION ALL
+SELECT id, 'notifications', headers FROM skein_notifications WHERE headers IS NOT NULL
+ORDER BY 2, 1;
 
--- text: removed_notifications
-SELECT channel, last FROM skein_removed_notifications ORDER BY channel;
+-- text: removed_entries
+SELECT topic, 'events', last FROM skein_removed_events
+UNION ALL
+SELECT channel, 'notifications', last FROM skein_removed_notifications
+ORDER BY 2, 1;
 
 -- fragment: is_shared
 -- Whether other programs understand the schedule, so that it belongs in the table shared with them.

@@ -194,22 +194,24 @@ SELECT name, value, sent_at, expires_at FROM _skein_signals ORDER BY name;
 
 -- text: events
 SELECT offset, topic, key, payload, headers, {{created_at}}
-FROM _honker_stream LEFT JOIN _skein_event_headers ON id = offset
+FROM _honker_stream LEFT JOIN _skein_entry_headers ON log = 'events' AND id = offset
 ORDER BY offset;
 
 -- text: consumers
 SELECT name, topic, offset FROM _honker_stream_consumers ORDER BY topic, name;
 
 -- text: removed_events
-SELECT name, last FROM _skein_removed_events WHERE skein_is_short_name(name) ORDER BY name;
+SELECT name, last FROM _skein_removed_entries
+WHERE log = 'events' AND skein_is_short_name(name) ORDER BY name;
 
 -- text: notifications
 SELECT n.id, channel, payload, headers, {{created_at}}
-FROM _honker_notifications n LEFT JOIN _skein_notification_headers h ON h.id = n.id
+FROM _honker_notifications n LEFT JOIN _skein_entry_headers h ON log = 'notifications' AND h.id = n.id
 ORDER BY n.id;
 
 -- text: removed_notifications
-SELECT name, last FROM _skein_removed_notifications WHERE skein_is_short_name(name) ORDER BY name;
+SELECT name, last FROM _skein_removed_entries
+WHERE log = 'notifications' AND skein_is_short_name(name) ORDER BY name;
 
 -- text: schedules
 -- A program that knows only the shared table may have taken over one of skein's schedules. It is

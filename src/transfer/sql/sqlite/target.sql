@@ -155,24 +155,18 @@ SELECT id, queue, state, run_at FROM _honker_live WHERE id = :id AND run_at < :H
 INSERT INTO _honker_stream (offset, topic, key, payload, created_at)
 VALUES (:offset, :topic, :key, :payload, :created_at);
 
--- text: event_headers(id, headers)
-INSERT INTO _skein_event_headers (id, headers) VALUES (:id, :headers);
-
 -- text: consumers(name, topic, offset)
 INSERT INTO _honker_stream_consumers (name, topic, offset) VALUES (:name, :topic, :offset);
-
--- text: removed_events(name, last)
-INSERT INTO _skein_removed_events (name, last) VALUES (:name, :last);
 
 -- text: notifications(id, channel, payload, created_at)
 INSERT INTO _honker_notifications (id, channel, payload, created_at)
 VALUES (:id, :channel, :payload, :created_at);
 
--- text: notification_headers(id, headers)
-INSERT INTO _skein_notification_headers (id, headers) VALUES (:id, :headers);
+-- text: entry_headers(id, log, headers)
+INSERT INTO _skein_entry_headers (id, log, headers) VALUES (:id, :log, :headers);
 
--- text: removed_notifications(name, last)
-INSERT INTO _skein_removed_notifications (name, last) VALUES (:name, :last);
+-- text: removed_entries(name, log, last)
+INSERT INTO _skein_removed_entries (name, log, last) VALUES (:name, :log, :last);
 
 -- text: shared_schedules(name, queue, cron_expr, payload, priority, expires_s, next_fire_at,
 --     enabled, max_attempts)
