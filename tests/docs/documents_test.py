@@ -85,6 +85,14 @@ class Documents(unittest.TestCase):
         central = {"ack", "attempt", "batch", "claim", "dead-letter", "fence", "lease", "slice", "slot"}
         self.assertEqual(central - set(terms), set())
 
+    def test_the_diagram_of_a_file_has_a_line_for_each_table(self):
+        scripts = [*ROOT.glob("src/sqlite/sql/**/*.sql"), *ROOT.glob("src/transfer/sql/sqlite/*.sql")]
+        tables = [name for script in scripts
+                  for name in re.findall(r"CREATE TABLE IF NOT EXISTS (\w+)", script.read_text("utf-8"))]
+        diagram = next(iter(blocks_of(ROOT / "examples/reference/sqlite.md")))["code"]
+        self.assertTrue(tables)
+        self.assertCountEqual(re.findall(r"(?m)^[ ├└─]*([a-z_]+) +\w", diagram), tables)
+
     def test_each_test_of_a_guarantee_is_in_the_linked_file(self):
         named = re.findall(r"`([A-Z]\w+)\.([A-Z]\w+)`(?:\]\((.*?)\))?", prose_of(GUARANTEES))
         self.assertTrue(named)

@@ -2,10 +2,7 @@
 
 #include "extension/contract_fixture.hpp"
 #include "support/older_queue_program.hpp"
-#include "support/paths.hpp"
-
-#include <fstream>
-#include <sstream>
+#include "support/released_file.hpp"
 
 namespace {
 
@@ -251,12 +248,8 @@ class ReleasedFile : public ::testing::Test {
 protected:
     ReleasedFile()
     {
-        std::ostringstream dump;
-        for (const char* const name : {"sqlite.sql", "sqlite_preparation.sql"}) {
-            dump << std::ifstream(std::string(paths::stored_databases) + "/1.0.0-rc.1/" + name)
-                        .rdbuf();
-        }
-        file_.sql(dump.str() + "DROP INDEX _skein_dead_by_time");
+        restore_released_file(file_);
+        file_.sql("DROP INDEX _skein_dead_by_time");
     }
 
     void expect_upgrade_by(const std::string& statement) const
@@ -285,6 +278,18 @@ TEST_F(ReleasedFile, IsUpgradedByACallInATrigger)
     file_.sql("CREATE TABLE own (v); CREATE TRIGGER own_trigger AFTER INSERT ON own BEGIN"
               " SELECT skein_publish_event('t', NEW.v); END");
     expect_upgrade_by("INSERT INTO own VALUES ('1'), ('2')");
+}
+
+/// Only `honker_bootstrap` can drop the old tables, which are out of date by then.
+TEST_F(ReleasedFile, IsConvertedOnlyOnce)
+{
+    expect_upgrade_by("SELECT * FROM skein_claim('empty', 'w')");
+    EXPECT_EQ(file_.value("SELECT queue FROM _skein_paused_queues"), "paused");
+    file_.sql("DELETE FROM _skein_queues");
+    expect_upgrade_by("SELECT honker_bootstrap()");
+    EXPECT_EQ(file_.value("SELECT count(*) FROM _skein_queues"), "0");
+    EXPECT_EQ(file_.value("SELECT count(*) FROM sqlite_schema WHERE name = '_skein_paused_queues'"),
+              "0");
 }
 
 TEST_F(ReleasedFile, IsUpgradedBesideAViewThatNeedsAnotherExtension)

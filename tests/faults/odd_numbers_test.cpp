@@ -2,10 +2,11 @@
 // release has every feature in use, so this test damages each of its numeric columns in turn. Only
 // UndefinedBehaviorSanitizer notices an overflow; every build notices a crash or an endless loop.
 
-#include "support/paths.hpp"
 #include "support/plain_connection.hpp"
+#include "support/released_file.hpp"
 #include "support/temporary_directory.hpp"
 
+#include <skein/schema.hpp>
 #include <skein/skein.hpp>
 #include <skein/testing/manual_clock.hpp>
 
@@ -18,9 +19,7 @@
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
 #include <memory>
-#include <sstream>
 #include <string>
 #include <vector>
 
@@ -84,11 +83,14 @@ class OddNumbersDeathTest : public ::testing::TestWithParam<const char*> {
 protected:
     OddNumbersDeathTest()
     {
-        const std::filesystem::path releases = skein::support::paths::stored_databases;
-        std::ostringstream dump;
-        dump << std::ifstream(releases / "1.0.0-rc.1" / "sqlite.sql").rdbuf()
-             << std::ifstream(releases / "1.0.0-rc.1" / "sqlite_preparation.sql").rdbuf();
-        query(dump.str());
+        const plain_connection file(sound_);
+        skein::support::restore_released_file(file);
+        std::string upgrade = "BEGIN;";
+        for (const std::string& statement :
+             skein::schema::upgrade(file.handle(), skein::schema::tables::main)) {
+            upgrade += statement + ';';
+        }
+        file.sql(upgrade + "COMMIT");
     }
 
     std::vector<std::string> query(const std::string& statement) const

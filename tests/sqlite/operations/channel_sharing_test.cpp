@@ -30,7 +30,7 @@ protected:
     std::string additions()
     {
         return other_.value("SELECT count(*) FROM sqlite_schema WHERE name GLOB '_skein_*notif*'"
-                            " AND name NOT GLOB '*headers'");
+                            " OR name = '_skein_removed_entries'");
     }
 
     void tell_in_sql(std::string_view payload)

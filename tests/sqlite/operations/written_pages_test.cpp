@@ -71,6 +71,19 @@ TEST_F(WrittenPages, HoldALargePayloadOnceForAClaimAndNotForAnAck)
     EXPECT_LT(take_count(), 10);
 }
 
+TEST_F(WrittenPages, HoldNoCheckpointWhenASmallFactOfTheJobChanges)
+{
+    const std::int64_t id = db_.run(queue_.enqueue("1")).id;
+    skein::job claimed = db_.run(queue_.claim());
+    EXPECT_TRUE(db_.run(claimed.save_checkpoint('"' + std::string(400'000, 'x') + '"')));
+    take_count();
+    claimed.set_progress(0.5, "half");
+    EXPECT_TRUE(db_.run(claimed.extend(1min)));
+    EXPECT_TRUE(db_.run(queue_.request_stop(id)));
+    EXPECT_TRUE(db_.run(claimed.snooze(1'500ms)));
+    EXPECT_LT(take_count(), 20) << "the checkpoint has 100 pages";
+}
+
 TEST_F(WrittenPages, OverwriteALargePayloadIfOnOpenAsksForThat)
 {
     skein::database_options options = skein::support::manual_database::quick();
