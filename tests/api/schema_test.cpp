@@ -198,7 +198,7 @@ TEST_F(Schema, PlainWorkInstallsNoOptionalTriggers)
     EXPECT_THAT(skeins_.sql("SELECT name FROM _skein_meta ORDER BY name"),
                 ElementsAre("main", "notifications", "revision of workers"));
 
-    const std::string of_keys = "type = 'trigger' AND name GLOB '*unique*'";
+    const std::string of_keys = "type = 'trigger' AND tbl_name = '_honker_live'";
     EXPECT_THAT(definitions(skeins_, of_keys), IsEmpty());
     manual_database other(by_skein_, manual_database::leaving_schema());
     other.run(other.database().queue("q").enqueue("2", {.unique = {.key = "u"}}));

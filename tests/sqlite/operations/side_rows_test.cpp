@@ -109,6 +109,22 @@ TEST_F(SideRows, ForgetARequestToStopWhenTheJobDies)
     EXPECT_FALSE(second.stop_requested());
 }
 
+TEST_F(SideRows, KeepAThrottledJobInItsListWhenAnotherProgramMovesIt)
+{
+    enqueue();
+    job begun = claim();
+    db_.run(begun.sleep("nap", 0s));
+    EXPECT_TRUE(db_.run(begun.release()));
+    other_.sql("UPDATE _honker_live SET state = 'scheduled', run_at = 253402300797;"
+               "UPDATE _skein_jobs SET is_on_hold = 1, hold_reason = 'rate_limit',"
+               " hold_subject = 'list', hold_place = 1, hold_run_at = 100, hold_attempt = 1;"
+               "INSERT INTO _skein_waiting_lists VALUES ('q', 'list', 'limit', 1, 1, 0, 0, 0);"
+               "INSERT INTO _skein_queues (queue, has_features) VALUES ('q', 1);"
+               "UPDATE _honker_live SET queue = 'another'");
+    EXPECT_FALSE(db_.run(queue_.try_claim()));
+    EXPECT_TRUE(db_.run(db_.database().queue("another").try_claim()));
+}
+
 TEST_F(SideRows, OfAQueueGoWithItsLastSetting)
 {
     db_.run(queue_.replace_settings({.max_jobs = 9, .keep_finished = 1h}));

@@ -1,5 +1,11 @@
 -- What a search through all queues reads. api/inspection/search.cpp decides which jobs match.
 
+-- fragment: headers
+(SELECT headers FROM _skein_job_contents WHERE id = job.id)
+
+-- fragment: errors
+(SELECT errors FROM _skein_job_contents WHERE id = job.id)
+
 -- name: read_texts(highest_id: int, limit: int)
 --     -> many (id: int, queue: text, payload: text, unique_key: text?, concurrency_key: text?,
 --     headers: text?, errors: text?, last_error: text?, ending: text?)
@@ -8,15 +14,13 @@ SELECT job.id AS id, job.queue AS queue, job.payload AS payload,
     coalesce((SELECT key FROM _skein_job_keys WHERE id = job.id),
         (SELECT earlier_unique_key FROM _skein_jobs WHERE id = job.id)) AS unique_key,
     (SELECT key FROM _skein_limited_jobs WHERE id = job.id) AS concurrency_key,
-    headers, errors, NULL AS last_error, NULL AS ending
-FROM _honker_live AS job LEFT JOIN _skein_job_contents USING (id)
-WHERE job.id <= :highest_id
+    {{headers}} AS headers, {{errors}} AS errors, NULL AS last_error, NULL AS ending
+FROM _honker_live AS job WHERE job.id <= :highest_id
 UNION ALL
 SELECT job.id, job.queue, job.payload, (SELECT unique_key FROM _skein_jobs WHERE id = job.id),
     (SELECT limit_key FROM _skein_jobs WHERE id = job.id),
-    headers, errors, job.last_error, 'dead'
-FROM _honker_dead AS job LEFT JOIN _skein_job_contents USING (id)
-WHERE job.id <= :highest_id
+    {{headers}}, {{errors}}, job.last_error, 'dead'
+FROM _honker_dead AS job WHERE job.id <= :highest_id
 UNION ALL
 SELECT id, queue, payload, NULL, NULL, headers, errors, NULL, 'finished'
 FROM _skein_finished_jobs WHERE id <= :highest_id

@@ -24,7 +24,8 @@ EXISTS (SELECT 1 FROM {{holds_for_jobs}} AND id = live.id)
 
 -- fragment: is_suspended
 -- For a job that is stored as scheduled, and is not due. A pause puts the due time aside.
-CASE WHEN live.id NOT IN (SELECT id FROM _skein_jobs) THEN 0
+CASE WHEN NOT EXISTS (SELECT 1 FROM _skein_jobs WHERE id = live.id AND (has_begun OR is_on_hold))
+        THEN 0
     WHEN {{awaits_jobs}} THEN 1
     WHEN NOT (SELECT has_begun FROM _skein_jobs WHERE id = live.id) THEN 0
     WHEN live.run_at = :HELD_UNTIL AND NOT EXISTS (SELECT 1 FROM _skein_paused_jobs

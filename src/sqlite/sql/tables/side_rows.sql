@@ -108,7 +108,8 @@ BEGIN
     ON CONFLICT (id) DO UPDATE SET uncounted = uncounted + 1;
 END;
 
--- A job has died. Most programs write the dead letter first, and then delete the job.
+-- A job has died. If a program deletes the job before it writes the dead letter, that looks like
+-- any other end, and the rows are gone by now.
 CREATE TRIGGER IF NOT EXISTS _skein_bury_job
 AFTER INSERT ON _honker_dead
 BEGIN

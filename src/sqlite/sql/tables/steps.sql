@@ -74,13 +74,15 @@ BEGIN
     UPDATE _honker_live SET expires_at = NULL WHERE id = NEW.id AND expires_at IS NOT NULL;
 END;
 
+-- A job on hold stays in the waiting list that it has joined, even if a program changes its queue.
 CREATE TRIGGER IF NOT EXISTS _skein_follow_begun_job
 AFTER UPDATE OF queue, state, run_at ON _honker_live
 WHEN (OLD.state = 'scheduled' OR NEW.state = 'scheduled')
     AND EXISTS (SELECT 1 FROM _skein_jobs WHERE id = NEW.id AND has_begun)
 BEGIN
     UPDATE _skein_jobs SET (queue, wakes_at) = (
-        SELECT queue, iif(state = 'scheduled', run_at, NULL) FROM _honker_live WHERE id = NEW.id)
+        SELECT iif(is_on_hold, _skein_jobs.queue, queue), iif(state = 'scheduled', run_at, NULL)
+        FROM _honker_live WHERE id = NEW.id)
     WHERE id = NEW.id;
 END;
 

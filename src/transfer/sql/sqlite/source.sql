@@ -206,7 +206,8 @@ WHERE log = 'events' AND skein_is_short_name(name) ORDER BY name;
 
 -- text: notifications
 SELECT n.id, channel, payload, headers, {{created_at}}
-FROM _honker_notifications n LEFT JOIN _skein_entry_headers h ON log = 'notifications' AND h.id = n.id
+FROM _honker_notifications n
+LEFT JOIN _skein_entry_headers h ON log = 'notifications' AND h.id = n.id
 ORDER BY n.id;
 
 -- text: removed_notifications

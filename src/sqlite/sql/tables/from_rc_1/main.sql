@@ -1,7 +1,8 @@
 -- Converts the tables of 1.0.0-rc.1, and removes what only that release had.
 --
 -- Each INSERT fills a table that the upgrade has just created, before any trigger is on it. Until
--- then, its SELECT stands in for that table; see store/schema/stand_ins.hpp.
+-- then, its SELECT stands in for that table; see store/schema/stand_ins.hpp. SQLite looks a
+-- single row up in a UNION ALL only if its parts have the same types, hence the casts of NULL.
 --
 -- The tables that stay keep their unused columns. DROP COLUMN would rewrite the quotes in the
 -- application's own definitions, and fails if one of its views or triggers needs a module that is
@@ -62,7 +63,8 @@ SELECT job.id, coalesce(hold.queue, job.queue), coalesce(uncounted.attempts, 0),
 FROM (
     SELECT id, queue, id AS live_id FROM _honker_live
     UNION ALL
-    SELECT id, queue, NULL FROM _honker_dead WHERE id NOT IN (SELECT id FROM _honker_live)) AS job
+    SELECT id, queue, CAST(NULL AS INTEGER) FROM _honker_dead
+    WHERE id NOT IN (SELECT id FROM _honker_live)) AS job
 LEFT JOIN _skein_uncounted_attempts AS uncounted ON uncounted.id = job.id
 LEFT JOIN _skein_job_lapses AS lapsed ON lapsed.job_id = job.id
 LEFT JOIN _skein_children AS child ON child.id = job.id
@@ -86,7 +88,8 @@ SELECT id, notes.headers, errors, checkpoint, transport, group_id, priority, rou
     message.headers
 FROM _skein_job_notes AS notes LEFT JOIN _skein_message_letters AS message USING (id)
 UNION ALL
-SELECT id, NULL, NULL, NULL, transport, group_id, priority, routing_key, payload, headers
+SELECT id, CAST(NULL AS TEXT), CAST(NULL AS TEXT), CAST(NULL AS TEXT), transport, group_id,
+    priority, routing_key, payload, headers
 FROM _skein_message_letters WHERE id NOT IN (SELECT id FROM _skein_job_notes);
 
 INSERT INTO _skein_job_keys (queue, key, id, is_unique_running, ends_at, taken_at, requested_at)
