@@ -73,8 +73,8 @@ void make_strict(CLI::Option& option)
         option.allow_extra_args(false);
     }
     option.transform([minimum = minimum_of(type_of(option)),
-                      may_be_empty = is_passed_on(option)](std::string value) {
-        value.erase(0, value.starts_with(value_mark) ? 1 : 0);
+                      may_be_empty = is_passed_on(option)](const std::string& marked) {
+        const std::string value = marked.substr(marked.starts_with(value_mark) ? 1 : 0);
         if (value.empty() && !may_be_empty) {
             throw CLI::ValidationError("the value must not be empty");
         }

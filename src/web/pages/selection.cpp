@@ -68,7 +68,7 @@ std::string answer_for(std::initializer_list<std::size_t> counts)
 {
     std::string answer;
     for (const std::size_t count : counts) {
-        answer += (answer.empty() ? "" : ",") + std::to_string(count);
+        answer.append(answer.empty() ? "" : ",").append(std::to_string(count));
     }
     return answer;
 }
