@@ -276,9 +276,9 @@ TEST_F(WorkflowInFile, TriggersAreInstalledAtFirstUse)
     EXPECT_TRUE(signal("unheard"));
     const std::int64_t first = enqueue_other();
     EXPECT_FALSE(has_trigger("_skein_end_job"));
-    EXPECT_FALSE(has_trigger("_skein_begin_job"));
+    EXPECT_FALSE(has_trigger("_skein_follow_begun_job"));
     suspend_for_signal();
-    EXPECT_TRUE(has_trigger("_skein_begin_job"));
+    EXPECT_TRUE(has_trigger("_skein_follow_begun_job"));
     EXPECT_FALSE(has_trigger("_skein_record_end"));
     enqueue_after(first);
     EXPECT_TRUE(has_trigger("_skein_record_end"));

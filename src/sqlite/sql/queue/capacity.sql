@@ -34,6 +34,11 @@ SET when_full = NULL, max_jobs = NULL, max_bytes = NULL, max_dead_letters = NULL
     has_unreported_drops = 0
 WHERE queue = :queue;
 
+-- name: forbid_drop(id: int)
+-- For a job that begins.
+UPDATE _skein_bounded_jobs SET priority = 'begun'
+WHERE (queue, priority, id) = (SELECT queue, priority, id FROM _honker_live WHERE id = :id);
+
 -- name: allow_drop(id: int)
 -- For a job that had begun, and starts over.
 UPDATE _skein_bounded_jobs SET priority = (SELECT priority FROM _honker_live WHERE id = :id)

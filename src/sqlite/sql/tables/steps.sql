@@ -44,25 +44,6 @@ ON _skein_signals (expires_at) WHERE expires_at IS NOT NULL;
 -- a job with a step is scheduled, its side row has a copy of its run_at, as wakes_at. The triggers
 -- read the job's row instead of NEW, which other triggers may have made obsolete.
 
--- With its first step, a job no longer expires, and a full queue no longer drops it.
-CREATE TRIGGER IF NOT EXISTS _skein_begin_job
-AFTER INSERT ON _skein_steps
-WHEN NOT EXISTS (SELECT 1 FROM _skein_jobs WHERE id = NEW.job_id AND has_begun)
-BEGIN
-    INSERT INTO _skein_jobs (id, queue, has_begun, wakes_at)
-    SELECT id, queue, 1, iif(state = 'scheduled', run_at, NULL)
-    FROM _honker_live WHERE id = NEW.job_id
-    ON CONFLICT (id) DO UPDATE SET has_begun = 1, wakes_at = excluded.wakes_at;
-
-    UPDATE _honker_live SET expires_at = NULL
-    WHERE id = NEW.job_id AND expires_at IS NOT NULL AND NOT EXISTS (
-        SELECT 1 FROM _skein_jobs WHERE id = NEW.job_id AND hold_reason = 'failed_dependency');
-
-    UPDATE _skein_bounded_jobs SET priority = 'begun'
-    WHERE (queue, priority, id) = (
-        SELECT queue, priority, id FROM _honker_live WHERE id = NEW.job_id);
-END;
-
 CREATE TRIGGER IF NOT EXISTS _skein_redrive_begun_job
 AFTER INSERT ON _honker_live
 WHEN EXISTS (SELECT 1 FROM _skein_jobs WHERE id = NEW.id AND has_begun)
@@ -90,9 +71,6 @@ END;
 
 DELETE FROM _skein_steps
 WHERE job_id NOT IN (SELECT id FROM _honker_live) AND job_id NOT IN (SELECT id FROM _honker_dead);
-
-UPDATE _skein_jobs SET has_begun = 0, wakes_at = NULL
-WHERE has_begun AND id NOT IN (SELECT job_id FROM _skein_steps);
 
 INSERT INTO _skein_jobs (id, queue, has_begun, wakes_at)
 SELECT job_id, coalesce(live.queue, dead.queue), 1, iif(state = 'scheduled', live.run_at, NULL)

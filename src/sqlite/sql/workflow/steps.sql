@@ -64,5 +64,16 @@ ORDER BY number DESC LIMIT 1;
 -- name: remove(job_id: int, first_number: int)
 DELETE FROM _skein_steps WHERE job_id = :job_id AND number >= :first_number;
 
+-- name: mark_begun(job_id: int)
+INSERT INTO _skein_jobs (id, queue, has_begun)
+SELECT id, queue, 1 FROM _honker_live WHERE id = :job_id
+ON CONFLICT (id) DO UPDATE SET has_begun = 1;
+
+-- name: remove_expiry(job_id: int)
+-- The expiry of a job whose dependency has failed is what makes it a dead letter.
+UPDATE _honker_live SET expires_at = NULL
+WHERE id = :job_id AND expires_at IS NOT NULL AND NOT EXISTS (
+    SELECT 1 FROM _skein_jobs WHERE id = :job_id AND hold_reason = 'failed_dependency');
+
 -- name: forget_beginning(job_id: int)
 UPDATE _skein_jobs SET has_begun = 0, wakes_at = NULL WHERE id = :job_id;

@@ -21,13 +21,24 @@ namespace steps_sql = sql::workflow::steps;
 
 namespace {
 
+/// With its first step, a job no longer expires, and a full queue no longer drops it.
+void begin_job(session& db, std::int64_t job_id)
+{
+    install_triggers(db, optional_triggers::steps);
+    steps_sql::mark_begun(db, {.job_id = job_id});
+    steps_sql::remove_expiry(db, {.job_id = job_id});
+    sql::queue::capacity::forbid_drop(db, {.id = job_id});
+}
+
 /// Call it before writing a step. A new step is progress, and so resets the job's attempts.
 void prepare_step(session& db, std::int64_t job_id, const core::step_key& key)
 {
-    if (!steps_sql::has_step(db, {.job_id = job_id, .number = key.number})) {
-        install_triggers(db, optional_triggers::steps);
-        make_claim_first_attempt(db, job_id);
+    if (!has_job_begun(db, job_id)) {
+        begin_job(db, job_id);
+    } else if (steps_sql::has_step(db, {.job_id = job_id, .number = key.number})) {
+        return;
     }
+    make_claim_first_attempt(db, job_id);
 }
 
 bool is_stored(session& db, std::int64_t job_id, const core::finished_step& step)

@@ -53,13 +53,17 @@ FROM skein_jobs WHERE state = _skein_dead() ORDER BY id;
 
 -- text: side_rows
 -- A file needs the exact time of a delayed job, and a mark on a job that it would not know to be
--- due. Its triggers find out which live jobs have begun. The holds follow later.
+-- due. The holds follow later.
 SELECT id, queue, uncounted, lapses, has_begun, parent_id, root_id, progress, progress_text,
-    due_run_at, due_at, earlier_unique_key, unique_key, is_unique_running, limit_key, slot_count
+    due_run_at, due_at, wakes_at, earlier_unique_key, unique_key, is_unique_running, limit_key,
+    slot_count
 FROM (
-    SELECT id, j.queue, j.uncounted, j.lapses, (j.has_begun AND is_dead)::int AS has_begun,
+    SELECT id, j.queue, j.uncounted, j.lapses, j.has_begun::int,
         j.is_in_workflow, parent_id, root_id, shown.progress, shown.progress_text,
-        due.run_at AS due_run_at, CASE WHEN due.is_delayed THEN due.due_at END AS due_at,
+        CASE WHEN is_delayed AND live.due_at IS NOT NULL
+            OR NOT is_delayed AND live.run_at > j.created_at THEN live.run_at END AS due_run_at,
+        CASE WHEN is_delayed THEN live.due_at END AS due_at,
+        CASE WHEN is_delayed AND j.has_begun THEN live.run_at END AS wakes_at,
         CASE WHEN NOT is_dead AND NOT EXISTS (
             SELECT FROM skein_job_keys k
             WHERE k.queue = j.queue AND k.key = j.unique_key AND k.id = j.id)
@@ -74,11 +78,8 @@ FROM (
         WHERE state <> _skein_finished()) AS j
     JOIN skein_shown_jobs shown USING (id)
     LEFT JOIN skein_children USING (id)
-    LEFT JOIN (
-        SELECT * FROM ({{live_jobs}}) AS live
-        WHERE CASE WHEN is_delayed THEN due_at IS NOT NULL ELSE run_at > created_at END) AS due
-        USING (id)) AS facts
-WHERE uncounted + lapses > 0 OR is_in_workflow
+    LEFT JOIN ({{live_jobs}}) AS live USING (id)) AS facts
+WHERE uncounted + lapses + has_begun > 0 OR is_in_workflow
     OR num_nonnulls(parent_id, progress, due_run_at, earlier_unique_key, unique_key, limit_key) > 0
 ORDER BY id;
 

@@ -15,14 +15,14 @@ VALUES (:id, :queue, :payload, :priority, :run_at, :attempts, :max_attempts, :la
     :created_at, :died_at);
 
 -- text: side_rows(id, queue, uncounted, lapses, has_begun, parent_id, root_id, progress,
---     progress_text, due_run_at, due_at, earlier_unique_key, unique_key, is_unique_running,
---     limit_key, requested_limit)
+--     progress_text, due_run_at, due_at, wakes_at, earlier_unique_key, unique_key,
+--     is_unique_running, limit_key, requested_limit)
 INSERT INTO _skein_jobs (id, queue, uncounted, lapses, has_begun, parent_id, root_id, progress,
-    progress_text, due_run_at, due_at, earlier_unique_key, unique_key, is_unique_running,
+    progress_text, due_run_at, due_at, wakes_at, earlier_unique_key, unique_key, is_unique_running,
     limit_key, requested_limit)
 VALUES (:id, :queue, :uncounted, :lapses, :has_begun, :parent_id, :root_id, :progress,
-    :progress_text, :due_run_at, :due_at, :earlier_unique_key, :unique_key, :is_unique_running,
-    :limit_key, :requested_limit);
+    :progress_text, :due_run_at, :due_at, :wakes_at, :earlier_unique_key, :unique_key,
+    :is_unique_running, :limit_key, :requested_limit);
 
 -- text: job_contents(id, headers, errors, checkpoint, transport, group_id, priority, routing_key,
 --     payload, message_headers)

@@ -128,6 +128,8 @@ DROP TABLE IF EXISTS _skein_unique_jobs;
 
 DROP TABLE IF EXISTS _skein_removed_jobs;
 
+DROP TRIGGER IF EXISTS _skein_begin_job;
+
 DROP TRIGGER IF EXISTS _skein_count_uncounted;
 
 DROP TRIGGER IF EXISTS _skein_forget_due_time;
