@@ -98,6 +98,7 @@ TEST_P(TransferOfWorkflows, KeepsStepsAndLetsASleepGoOn)
     ASSERT_EQ(moved.steps.size(), 3U);
     EXPECT_EQ(moved.steps[1].value, "");
     EXPECT_TRUE(moved.steps[2].is_awaited);
+    EXPECT_EQ(sync_wait(db.queue("q").list({.state = live_state::suspended})).size(), 1U);
     workflow_clock_->advance(23h);
     EXPECT_THAT(finish_due_jobs(db), IsEmpty());
     workflow_clock_->advance(1h);
