@@ -46,7 +46,7 @@ ON _skein_dependencies (job_id, outcome) WHERE is_awaited;
 
 -- ---- Recording the ends ------------------------------------------------------------------------
 
--- Most programs write the dead letter first, and then delete the job. The outcome must wait for
+-- A program may write the dead letter first, and then delete the job. The outcome must wait for
 -- that: their DELETE may repeat a condition, such as having expired, that a dependent job would
 -- then meet. The texts are those of `core::dependency_error`.
 CREATE TRIGGER IF NOT EXISTS _skein_record_death

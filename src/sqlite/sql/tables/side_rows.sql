@@ -160,10 +160,9 @@ BEGIN
     DELETE FROM _skein_jobs
     WHERE id = OLD.id AND NOT EXISTS (SELECT 1 FROM _honker_dead WHERE id = OLD.id);
 
-    -- With a range, SQLite opens the indexes only if it finds a row.
     UPDATE _skein_jobs SET due_run_at = NULL, due_at = NULL, wakes_at = NULL,
         stopping_attempt = NULL, earlier_unique_key = NULL, is_on_hold = 0, hold_reason = NULL
-    WHERE id BETWEEN OLD.id AND OLD.id;
+    WHERE id = OLD.id;
 END;
 
 -- A dead letter is removed. Its rows stay if it has been redriven.
