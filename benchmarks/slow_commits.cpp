@@ -76,7 +76,7 @@ double count_claims(const std::string& server)
     }
     std::this_thread::sleep_for(1s);
     return std::stod(query(server, "SELECT coalesce(sum(calls), 0) FROM pg_stat_user_functions"
-                                   " WHERE funcname = '_skein_claim_jobs'"));
+                                   " WHERE funcname ~ '^_skein_claim_(plain_)?jobs$'"));
 }
 
 void slow_commits(benchmark::State& state)

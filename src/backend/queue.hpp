@@ -353,6 +353,8 @@ struct job_lease final : lease {
     bool uses_checkpoint = false;
     /// Whether this attempt may have stored progress or a checkpoint. Only the strand uses it.
     bool has_stored_metadata = false;
+    /// Whether PostgreSQL has claimed it as a plain job, whose ack needs no other row.
+    bool is_plain = false;
     /// Whether a heartbeat found a request to stop.
     std::atomic<bool> is_stop_requested = false;
 };

@@ -7,6 +7,8 @@
 
 #include <skein/detail/defer_errors.hpp>
 
+#include <absl/cleanup/cleanup.h>
+
 #include <algorithm>
 #include <iterator>
 #include <new>
@@ -56,6 +58,22 @@ void submission_queue::schedule_work()
     }
 }
 
+void submission_queue::begin_group() noexcept
+{
+    const std::lock_guard lock(mutex_);
+    ++open_groups_;
+}
+
+void submission_queue::end_group() noexcept
+{
+    const std::lock_guard lock(mutex_);
+    --open_groups_;
+    if (std::exchange(is_wake_deferred_, false) && !is_finished_ &&
+        !std::exchange(is_wake_pending_, true)) {
+        wake_();
+    }
+}
+
 submission_queue::contents submission_queue::take()
 {
     const std::lock_guard lock(mutex_);
@@ -96,7 +114,9 @@ submission_queue::contents submission_queue::finish()
 
 void submission_queue::wake_once()
 {
-    if (!is_wake_pending_) {
+    if (open_groups_ != 0) {
+        is_wake_deferred_ = true;
+    } else if (!is_wake_pending_) {
         wake_();
         is_wake_pending_ = true;
     }
@@ -186,6 +206,17 @@ void engine::submit(std::shared_ptr<operation> op)
     } catch (const std::bad_alloc&) {
         op->complete(std::make_exception_ptr(std::bad_alloc()));
     }
+}
+
+void engine::submit_together(const std::function<void()>& submit_all)
+{
+    if (is_forked_child()) {
+        submit_all();
+        return;
+    }
+    submissions_.begin_group();
+    const absl::Cleanup end_group = [this] { submissions_.end_group(); };
+    submit_all();
 }
 
 void engine::cancel(const std::shared_ptr<operation>& op)

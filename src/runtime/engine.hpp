@@ -63,6 +63,11 @@ public:
     /// Wakes the strand, even if nothing has arrived.
     void schedule_work();
 
+    /// Between these two, nothing wakes the strand. Each `end_group` makes up for that, even while
+    /// the group of another thread is open.
+    void begin_group() noexcept;
+    void end_group() noexcept;
+
     [[nodiscard]] contents take();
 
     /// Takes only the operations, during a batch. Takes none if one of them cannot join a batch, or
@@ -85,6 +90,8 @@ private:
     bool is_closed_ = false;
     bool is_finished_ = false;
     bool is_wake_pending_ = false;
+    std::size_t open_groups_ = 0;
+    bool is_wake_deferred_ = false;
 };
 
 class io_thread;
@@ -124,6 +131,10 @@ public:
 
     void submit(std::shared_ptr<operation> op);
     void cancel(const std::shared_ptr<operation>& op);
+
+    /// Calls `submit_all`, and wakes the strand only afterwards, so that the operations that it
+    /// submits can share a commit. It must not wait for anything.
+    void submit_together(const std::function<void()>& submit_all);
 
     /// Closes the database, then completes `close_op`.
     void close(std::shared_ptr<operation> close_op);

@@ -375,12 +375,14 @@ void worker_run::request_update()
 void worker_run::update()
 {
     is_update_posted_ = false;
-    finisher_.flush();
-    start_due_tasks();
-    if (may_launch()) {
-        handlers_.launch();
-    }
-    claim_more();
+    engine().submit_together([this] {
+        finisher_.flush();
+        start_due_tasks();
+        if (may_launch()) {
+            handlers_.launch();
+        }
+        claim_more();
+    });
     if (reporter_) {
         reporter_->set_busy_slots(handlers_.size());
     }

@@ -143,6 +143,21 @@ TEST_F(PostgresFlatness, CostOfJobsIsConstantBesideALongWriterOfOtherTables)
     EXPECT_LT(growth_in_use(jobs_, job_claim), slack);
 }
 
+/// The clock stands still, so no sweep raises the watermark for them.
+TEST_F(PostgresFlatness, CostOfPlainClaimsIsConstantBesideAnOldSnapshot)
+{
+    enqueue(few + many + 100);
+    hold_snapshot();
+    const auto cost_after = [&](int count) {
+        for (int done = 0; done < count; done += 100) {
+            sync_wait(jobs_.ack_many(sync_wait(jobs_.claim_many(100))));
+        }
+        return pages_.of("_skein_claim_plain_jobs(" + now() + ", 'q', '{w}', '{300}')");
+    };
+    const int before = cost_after(few);
+    EXPECT_LT(cost_after(many) - before, slack);
+}
+
 TEST_F(PostgresFlatness, CostOfMessagesIsConstantBesideALongWriterOfOtherTables)
 {
     publish(few + many + 100);

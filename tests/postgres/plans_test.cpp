@@ -142,6 +142,7 @@ constexpr std::array other_calls{
     "_skein_claim_jobs(1000, '{f}', '{300}', '{1}', '{1}', '{w}')",
     "_skein_claim_jobs(1000, '{q,s,f}', '{300,300,300}', '{1,2,3}', '{1,1,1}', '{w,w,w}')",
     "_skein_claim_jobs(1000, '{swept,empty}', '{9,9}', '{1,2}', '{1,1}', '{w,w}', '{}', '{0,0}')",
+    "_skein_claim_plain_jobs(1000, 'swept', '{w,w}', '{300,300}')",
     "_skein_poll_wait(1000, 12, 'w', 1, 1, 'signal', 'go', NULL)",
     "_skein_await_jobs(1000, 12, 'w', 1, 1, 'j', NULL, '{15,16}')",
     "_skein_end_wait(1000, 11)",

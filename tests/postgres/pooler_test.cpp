@@ -8,6 +8,8 @@
 
 #include <atomic>
 #include <future>
+#include <stop_token>
+#include <vector>
 
 namespace {
 
@@ -44,6 +46,34 @@ TEST_F(PostgresPooler, ServesAWaiterWithoutAConnectionToListenOn)
         const auto finish = [&](transaction& tx) { return held.ack(tx); };
         EXPECT_TRUE(sync_wait(pooled.transaction(finish)));
     }
+}
+
+TEST_F(PostgresPooler, LetsAnAckAndTheNextClaimShareACommit)
+{
+    const support::own_server pooler(pooler_in("transaction"));
+    const auto clock = std::make_shared<skein::testing::manual_clock>();
+    const database pooled =
+        postgres::open(pooler.connection(), {.clock = clock, .postgres = {.schema = schema_}});
+    const queue jobs = pooled.queue("q");
+    sync_wait(jobs.enqueue_many(std::vector<new_job>(100, new_job{"1"})));
+    other_.sql("SET search_path TO \"" + schema_ + R"sql(";
+        CREATE TABLE writes (action TEXT, transaction XID8);
+        CREATE FUNCTION note() RETURNS TRIGGER LANGUAGE plpgsql AS $$ BEGIN
+            INSERT INTO writes VALUES (TG_OP, pg_current_xact_id()); RETURN NULL;
+        END $$;
+        CREATE TRIGGER note AFTER UPDATE OR DELETE ON skein_jobs
+        FOR EACH ROW EXECUTE FUNCTION note())sql");
+    std::stop_source stopper;
+    int left = 100;
+    const auto handle = [&](job& /*held*/) -> asio::awaitable<void> {
+        if (--left == 0) {
+            stopper.request_stop();
+        }
+        co_return;
+    };
+    sync_wait(run(jobs, handle, {}, stopper.get_token()));
+    EXPECT_EQ(other_.sql("SELECT count(*) FROM writes WHERE action = 'DELETE'"), "100");
+    EXPECT_EQ(other_.sql("SELECT count(DISTINCT transaction) < count(*) FROM writes"), "t");
 }
 
 TEST_F(PostgresPooler, LeavesNothingInTheSessionThatOtherClientsGet)

@@ -3,6 +3,7 @@
 #include "postgres/engine/migrator.hpp"
 #include "postgres/engine/op.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <deque>
 #include <map>
@@ -25,6 +26,11 @@ struct call_group {
         return !commands.empty() && commands.front()->only_reads();
     }
 
+    [[nodiscard]] bool has_only_plain_acks() const noexcept
+    {
+        return !commands.empty() && std::ranges::all_of(commands, &command::is_plain_ack);
+    }
+
     /// Calls `visit(op&)` for each of its operations.
     template <class Visit>
     void for_each(Visit visit) const
@@ -44,7 +50,8 @@ struct call_group {
     }
 };
 
-/// The calls that one connection sends together. Each is a transaction of its own.
+/// The calls that one connection sends together. Each is a transaction of its own, except that a
+/// plain poll may share that of plain acks; see `batch_run`.
 using batch = std::vector<call_group>;
 
 [[nodiscard]] std::size_t count_operations(const batch& groups) noexcept;

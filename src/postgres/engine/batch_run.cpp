@@ -115,14 +115,27 @@ asio::awaitable<void> batch_run::send()
             engine_.leases().put_first(groups);
         }
         const runtime::clock_reading sent_at = engine_.read_clocks();
+        const bool shares_commit = can_share_commit(sent_at.wall);
+        if (role() == batch_role::leases && !shares_commit) {
+            give_back_polls();
+        }
+        if (groups.empty()) {
+            break;
+        }
         set_polled_at(groups, sent_at);
         const call_plan plan(groups);
-        std::vector<call> calls = encode(plan);
+        std::vector<call> calls = encode(plan, shares_commit);
         const real_time really_sent_at = std::chrono::steady_clock::now();
 
         set_sent(groups, true);
         const std::vector<outcome> outcomes = co_await link_->run(std::move(calls));
         set_sent(groups, false);
+        if (shares_commit && outcomes.back().failure &&
+            !holds<unconfirmed_commit>(outcomes.back().failure)) {
+            give_back_polls();
+            engine_.outcomes().drop_cancelled(groups);
+            continue;
+        }
 
         engine_.leases().note_answers(groups, plan, outcomes, sent_at.steady, really_sent_at);
         const bool has_new_poll = settle_or_repeat(plan, outcomes, sent_at.steady);
@@ -147,6 +160,25 @@ batch_leftovers batch_run::end() noexcept
             .lock_failure = lock_failure_};
 }
 
+bool batch_run::can_share_commit(clock::wall_time now) const noexcept
+{
+    const auto is_plain = [now](const auto& member) { return member->is_plain_poll(now); };
+    return role() == batch_role::leases && groups().size() == 2 &&
+           groups().front().has_only_plain_acks() && !groups().back().waiters.empty() &&
+           std::ranges::all_of(groups().back().waiters, is_plain);
+}
+
+void batch_run::give_back_polls()
+{
+    const auto is_poll = [](const call_group& group) { return !group.waiters.empty(); };
+    for (const call_group& group : groups()) {
+        if (is_poll(group)) {
+            engine_.give_back(group.waiters);
+        }
+    }
+    std::erase_if(pending_.groups, is_poll);
+}
+
 /// While some operations are blocked, new ones probably want the same rows. They then wait only
 /// briefly, so that blocked operations keep no more than one connection busy.
 std::chrono::milliseconds batch_run::lock_timeout(std::size_t call_count) const
@@ -165,13 +197,17 @@ std::chrono::milliseconds batch_run::lock_timeout(std::size_t call_count) const
                                        : share_of_budget(call_count);
 }
 
-std::vector<call> batch_run::encode(const call_plan& plan) const
+std::vector<call> batch_run::encode(const call_plan& plan, bool shares_commit) const
 {
     std::vector<call> calls = plan.encode(groups());
     if (const auto limit = lock_timeout(calls.size()); limit < usual_lock_timeout) {
         for (call& next : calls) {
             next.lock_timeout = limit;
         }
+    }
+    if (shares_commit) {
+        calls.front().commits_with_next = true;
+        calls.front().lock_timeout = wary_lock_timeout; // the claim waits for as long as the acks
     }
     return calls;
 }

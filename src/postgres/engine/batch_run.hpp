@@ -35,6 +35,10 @@ struct batch_leftovers {
 ///     the server has become a standby        it is left over, for another server
 ///     a table or a function has disappeared  it is left over, until the schema is checked again
 ///     any other error                        its operation fails
+///
+/// A batch of leases has a poll only to share one commit: that of plain acks and a plain claim. If
+/// the two cannot share it after all, or if either fails, the poll returns to its wait queue, and
+/// the acks are sent alone.
 class batch_run {
 public:
     /// `engine` must outlive the coroutines.
@@ -62,8 +66,10 @@ public:
 private:
     void block_groups_without_tables();
     [[nodiscard]] asio::awaitable<void> complete_reads_without_tables();
+    [[nodiscard]] bool can_share_commit(clock::wall_time now) const noexcept;
+    void give_back_polls();
     [[nodiscard]] std::chrono::milliseconds lock_timeout(std::size_t call_count) const;
-    [[nodiscard]] std::vector<call> encode(const call_plan& plan) const;
+    [[nodiscard]] std::vector<call> encode(const call_plan& plan, bool shares_commit) const;
     bool settle_or_repeat(const call_plan& plan, const std::vector<outcome>& outcomes,
                           runtime::steady_time started_at) noexcept;
     [[nodiscard]] bool plan_repetition(const call_group& group, const std::exception_ptr& failure);

@@ -328,8 +328,7 @@ void server_engine::start_batches()
     looked_at_ = std::chrono::steady_clock::now();
     const auto has_room = [this](batch_role role) { return pool_.room_for(role) != 0; };
     while (has_room(batch_role::leases) && is_due(lease_commands_, batch_role::leases)) {
-        start_batch(
-            {lease_commands_.take_batch(options_.postgres.connections), batch_role::leases});
+        start_batch({next_lease_batch(), batch_role::leases});
     }
     // Retries come first, but blocked ones take turns with new work: they may never succeed.
     const auto is_its_turn = [&](batch_role role) {
@@ -351,6 +350,31 @@ void server_engine::start_batches()
     }
 }
 
+/// Plain acks take a plain poll along if one is due. They never wait for one.
+batch server_engine::next_lease_batch()
+{
+    batch groups = lease_commands_.take_batch(options_.postgres.connections);
+    if (groups.size() == 1 && groups.front().has_only_plain_acks()) {
+        if (wait_list::waiters due = waits_.take_plain(read_clocks()); !due.empty()) {
+            add_poll(groups, std::move(due));
+        }
+    }
+    return groups;
+}
+
+void server_engine::add_poll(batch& groups, wait_list::waiters polled) const
+{
+    groups.push_back({{}, std::move(polled)});
+    groups.back().for_each(
+        [deadline = connector_.new_deadline()](op& member) { member.gives_up_at = deadline; });
+}
+
+void server_engine::give_back(const wait_list::waiters& polled)
+{
+    waits_.give_back(polled);
+    schedule_work();
+}
+
 batch server_engine::next_batch()
 {
     batch groups = is_due(commands_, batch_role::general)
@@ -364,10 +388,7 @@ batch server_engine::next_batch()
     if (pool_.room_for(batch_role::general) == 1 ||
         count_operations(groups) <= commands_worth_a_call) {
         for (wait_list::waiters& due : waits_.take_due(steady_now())) {
-            groups.push_back({{}, std::move(due)});
-            groups.back().for_each([deadline = connector_.new_deadline()](op& member) {
-                member.gives_up_at = deadline;
-            });
+            add_poll(groups, std::move(due));
         }
     }
     outcomes_.add_notification(groups);
@@ -401,9 +422,7 @@ bool server_engine::pipeline_next_poll(const call_group& group, const shared_res
     if (followers.empty()) {
         return false;
     }
-    next.push_back({{}, std::move(followers)});
-    next.back().for_each(
-        [deadline = connector_.new_deadline()](op& member) { member.gives_up_at = deadline; });
+    add_poll(next, std::move(followers));
     asio::post(strand(), [this, self = shared_from_this(), served = group.waiters, result] {
         waits_.distribute(served, result_splitter(result), steady_now());
         schedule_work();

@@ -75,6 +75,9 @@ public:
     void add(std::shared_ptr<waiter> arrived);
     void add(std::shared_ptr<user_transaction> arrived) { transactions_.add(std::move(arrived)); }
 
+    /// For claims, on the strand.
+    [[nodiscard]] prepared_queues& prepared() noexcept { return waits_.prepared(); }
+
     // For `batch_run` and `lease_protection`, on the strand.
 
     using engine::grace;
@@ -92,6 +95,9 @@ public:
     {
         return retries_.count_blocked() != 0 || pool_.is_running(batch_role::blocked);
     }
+
+    /// Returns a poll that has had no effect to its wait queue, and so to another connection.
+    void give_back(const wait_list::waiters& polled);
 
     /// Lets a busy wait queue keep its connection, if another one is left for other work: adds its
     /// next poll to `next`, and returns true. `result` is then distributed after that poll has been
@@ -122,7 +128,9 @@ private:
                                           batch_role role) const noexcept;
     [[nodiscard]] bool is_due(const command_queue& waiting, batch_role role) const noexcept;
     void start_batches();
+    [[nodiscard]] batch next_lease_batch();
     [[nodiscard]] batch next_batch();
+    void add_poll(batch& groups, wait_list::waiters polled) const;
     void start_batch(pending_batch pending);
 
     // Ending batches.

@@ -93,6 +93,9 @@ public:
     /// one connection is reserved for them.
     [[nodiscard]] virtual bool is_about_leases() const noexcept { return false; }
 
+    /// Whether it only acknowledges plain jobs. A plain poll may then share its commit.
+    [[nodiscard]] virtual bool is_plain_ack() const noexcept { return false; }
+
     [[nodiscard]] virtual on_lock lock_policy() const noexcept { return on_lock::retry; }
 
     /// How many elements it adds to the arrays of the call.
@@ -162,6 +165,12 @@ public:
     /// Whether it fits into the call of `others`, which is not empty.
     [[nodiscard]] virtual bool
     can_join(std::span<const std::shared_ptr<waiter>> /*others*/) const noexcept
+    {
+        return false;
+    }
+
+    /// Whether a poll that is sent at `now` would be a plain claim, which waits for no lock.
+    [[nodiscard]] virtual bool is_plain_poll(clock::wall_time /*now*/) const noexcept
     {
         return false;
     }

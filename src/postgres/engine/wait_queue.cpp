@@ -92,8 +92,7 @@ std::vector<wait_list::waiters> wait_list::take_due(time_point now)
     });
     std::vector<wait_queue*> due;
     for (auto& [key, queue] : queues_) {
-        const bool is_due = queue.is_dirty || (queue.has_notice && queue.backoff_ends <= now);
-        if (is_due && !queue.is_polling && !queue.waiting.empty()) {
+        if (queue.is_due(now)) {
             due.push_back(&queue);
         }
     }
@@ -105,6 +104,26 @@ std::vector<wait_list::waiters> wait_list::take_due(time_point now)
         polls.push_back(take_first(*queue));
     }
     return polls;
+}
+
+wait_list::waiters wait_list::take_plain(const runtime::clock_reading& now)
+{
+    const auto is_plain = [&](const auto& member) { return member->is_plain_poll(now.wall); };
+    for (auto& [key, queue] : queues_) {
+        if (queue.is_due(now.steady) && std::ranges::all_of(queue.waiting, is_plain)) {
+            return take_first(queue);
+        }
+    }
+    return {};
+}
+
+void wait_list::give_back(const waiters& polled)
+{
+    put_back(queue_of(polled), polled);
+    drop_poll(*polled.front());
+    if (is_closed_) {
+        close();
+    }
 }
 
 wait_list::waiters wait_list::take_first(wait_queue& queue) const
@@ -265,6 +284,7 @@ void wait_list::drop_poll(const waiter& last)
 
 void wait_list::on_notice(const std::string& source)
 {
+    prepared_.forget(source);
     for (auto& [key, queue] : queues_) {
         queue.has_notice = queue.has_notice || std::ranges::count(queue.sources, source) != 0;
     }
@@ -272,6 +292,7 @@ void wait_list::on_notice(const std::string& source)
 
 void wait_list::notify_waiters(const std::string& source)
 {
+    prepared_.forget(source);
     for (auto& [key, queue] : queues_) {
         queue.is_dirty = queue.is_dirty || std::ranges::count(queue.sources, source) != 0;
     }
@@ -279,6 +300,7 @@ void wait_list::notify_waiters(const std::string& source)
 
 void wait_list::notify_all_waiters()
 {
+    prepared_.forget_all();
     for (auto& [key, queue] : queues_) {
         queue.is_dirty = !queue.sources.empty();
     }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "postgres/engine/op.hpp"
+#include "postgres/engine/prepared_queues.hpp"
 #include "postgres/wire/rows.hpp"
 
 #include <skein/clock.hpp>
@@ -48,6 +49,12 @@ public:
     /// Takes the first waiters of each dirty queue, to be polled. The longest waiting come first.
     [[nodiscard]] std::vector<waiters> take_due(time_point now);
 
+    /// Like `take_due`, but takes only one queue, whose poll is plain. Empty if there is none.
+    [[nodiscard]] waiters take_plain(const runtime::clock_reading& now);
+
+    /// Ends a poll that has had no effect. Its queue is dirty again.
+    void give_back(const waiters& polled);
+
     /// Ends a poll, and distributes its result. Waiters that got nothing return to the front of
     /// their queue, unless their deadline has passed.
     void settle(const waiters& polled, result_splitter splitter, time_point now);
@@ -78,6 +85,9 @@ public:
     /// Reports a committed operation to the observer.
     void announce(const op& committed);
 
+    /// A queue is forgotten whenever its waiters are woken, or would be if it had any.
+    [[nodiscard]] prepared_queues& prepared() noexcept { return prepared_; }
+
     [[nodiscard]] bool has_waiters() const noexcept;
 
     /// Whether nobody waited or polled at the last `take_due`, or has arrived since.
@@ -107,6 +117,12 @@ private:
         bool polls_for_notice = false;
         time_point::duration backoff{};
         time_point backoff_ends;
+
+        [[nodiscard]] bool is_due(time_point now) const noexcept
+        {
+            return (is_dirty || (has_notice && backoff_ends <= now)) && !is_polling &&
+                   !waiting.empty();
+        }
     };
 
     [[nodiscard]] waiters take_first(wait_queue& queue) const;
@@ -120,6 +136,7 @@ private:
     runtime::event_sink& sink_;
     const time_point::duration max_backoff_;
     std::map<std::string, wait_queue> queues_; ///< by `waiter::wait_key`
+    prepared_queues prepared_;
     std::uint64_t last_arrival_number_ = 0;
     std::multimap<time_point, std::weak_ptr<waiter>> deadlines_;
     time_point next_fallback_poll_;

@@ -33,6 +33,7 @@
 #include "postgres/sql/functions/queues/passed_jobs.hpp"
 #include "postgres/sql/functions/queues/permits.hpp"
 #include "postgres/sql/functions/queues/places.hpp"
+#include "postgres/sql/functions/queues/plain_claim.hpp"
 #include "postgres/sql/functions/queues/preparation.hpp"
 #include "postgres/sql/functions/queues/repair.hpp"
 #include "postgres/sql/functions/queues/results.hpp"
@@ -147,6 +148,7 @@ const shared_module& queue_schema()
                        functions::passed_jobs::statements,
                        functions::permits::statements,
                        functions::places::statements,
+                       functions::plain_claim::statements,
                        functions::preparation::statements,
                        functions::repair::statements,
                        functions::results::statements,

@@ -49,6 +49,8 @@ struct call {
     bool is_slow = false;
     /// Whether it may come before the settings of a transaction, whose statement takes a snapshot.
     bool precedes_settings = false;
+    /// Whether it shares its transaction with the next call. If either fails, both do.
+    bool commits_with_next = false;
     /// The sources that it changes without raising a notice; these are added to `outcome::sources`.
     std::vector<std::string> sources = {};
 

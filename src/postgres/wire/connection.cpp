@@ -325,7 +325,7 @@ try {
             return false;
         }
     }
-    return PQpipelineSync(handle) == 1;
+    return steps.back().request.commits_with_next || PQpipelineSync(handle) == 1;
 } catch (const std::bad_alloc&) {
     return false;
 }
@@ -343,7 +343,7 @@ asio::awaitable<std::vector<connection::sent_call>> connection::send(std::span<c
         const step& own = steps.back();
         sent.push_back({static_cast<int>(steps.size()) - (own.prepares ? 0 : 1),
                         own.prepares ? own.request.prepared->name : std::string(),
-                        own.request.sources});
+                        own.request.sources, own.request.commits_with_next});
         if (own.prepares) {
             prepared_.insert(own.request.prepared->name);
         }
@@ -360,16 +360,19 @@ asio::awaitable<std::vector<connection::sent_call>> connection::send(std::span<c
     co_return sent;
 }
 
-asio::awaitable<outcome> connection::receive(sent_call sent)
+/// `early_failure`: that of the previous call, if the two share a transaction.
+asio::awaitable<outcome> connection::receive(sent_call sent, std::exception_ptr early_failure)
 {
     // After a failure, the server skips the rest of the transaction.
-    std::exception_ptr early_failure;
     for (int left = sent.early_results; left != 0; --left) {
         const outcome early = co_await next_outcome();
         early_failure = early_failure ? early_failure : early.failure;
     }
     outcome answer = co_await next_outcome();
-    const std::exception_ptr failure = co_await next_sync();
+    std::exception_ptr failure;
+    if (!sent.commits_with_next) {
+        failure = co_await next_sync();
+    }
     const bool is_unconfirmed = std::exchange(has_unconfirmed_, false);
     answer.log_line = std::exchange(log_line_, {});
     answer.sources = std::exchange(sources_, {});
@@ -394,10 +397,16 @@ asio::awaitable<std::vector<outcome>> connection::exchange(std::vector<call> cal
     while (outcomes.size() != calls.size()) {
         // A pooler may give the session to another client as soon as one transaction has ended.
         const std::span<call> rest = std::span(calls).subspan(outcomes.size());
-        const std::span<call> next = is_pooled_ && !is_in_transaction() ? rest.first(1) : rest;
+        const std::span<call> first = rest.first(rest.front().commits_with_next ? 2 : 1);
+        const std::span<call> next = is_pooled_ && !is_in_transaction() ? first : rest;
         std::vector<sent_call> sent = co_await send(next);
-        for (sent_call& expected : sent) {
-            outcome answer = co_await receive(std::move(expected));
+        bool shares_commit = false; // with the previous call
+        for (const sent_call& expected : sent) {
+            const std::exception_ptr earlier = shares_commit ? outcomes.back().failure : nullptr;
+            outcome answer = co_await receive(expected, earlier);
+            if (std::exchange(shares_commit, expected.commits_with_next)) {
+                outcomes.back().failure = answer.failure;
+            }
             outcomes.push_back(std::move(answer));
         }
         // Lets libpq drop unsolicited messages, which it would otherwise attribute to the next

@@ -81,8 +81,8 @@ public:
     void close_if_ended() noexcept;
 
     /// Runs the calls one after the other, each in a transaction of its own unless one of them
-    /// begins a longer one. They are sent together, without waiting for answers, except
-    /// through a pooler.
+    /// begins a longer one or `commits_with_next`. They are sent together, without waiting for
+    /// answers, except through a pooler.
     ///
     /// The texts in the results are unescaped, except for SQL of the user; see `escaped_text.hpp`.
     ///
@@ -117,6 +117,7 @@ private:
         int early_results = 0;     ///< of what came before its own statement, in its transaction
         std::string prepared_name; ///< of the statement that it prepares, if any
         std::vector<std::string> sources;
+        bool commits_with_next = false;
     };
 
     static void on_notice(void* self, const PGresult* notice);
@@ -129,7 +130,8 @@ private:
     [[nodiscard]] std::vector<step> steps_of(call request);
     [[nodiscard]] asio::awaitable<std::vector<outcome>> exchange(std::vector<call> calls);
     [[nodiscard]] asio::awaitable<std::vector<sent_call>> send(std::span<call> calls);
-    [[nodiscard]] asio::awaitable<outcome> receive(sent_call sent);
+    [[nodiscard]] asio::awaitable<outcome> receive(sent_call sent,
+                                                   std::exception_ptr early_failure);
     [[nodiscard]] asio::awaitable<shared_result> next_result();
     [[nodiscard]] asio::awaitable<outcome> next_outcome();
     [[nodiscard]] asio::awaitable<std::exception_ptr> next_sync();

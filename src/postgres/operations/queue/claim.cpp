@@ -17,12 +17,17 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <chrono>
 #include <span>
 #include <utility>
 
 namespace skein::postgres {
 
 namespace {
+
+// After a plain claim without a job. Otherwise a queue that is nearly empty, or that has other jobs
+// among its plain ones, would often need two claims for one job.
+constexpr std::chrono::seconds pause_of_plain_claims{1};
 
 /// Waits until it has leased at least one job.
 class job_claim final : public claim_waiter {
@@ -54,26 +59,18 @@ public:
     }
     std::size_t size() const noexcept override { return request_.max_count; }
 
+    bool is_plain_poll(clock::wall_time now) const noexcept override
+    {
+        return may_be_plain() && prepared().contains(first_queue().source(), now);
+    }
+
     call encode(std::span<const std::shared_ptr<waiter>> waiters) const override
     {
-        sql::queue::claim::claim_parameters arguments{};
-        arguments.clock = first_queue().clock_argument();
-        arguments.is_observed = owner_->engine()->has_observer();
-        if (request_.prefetch) {
-            arguments.max_bytes = request_.prefetch->max_bytes;
-            arguments.spare_attempts = request_.prefetch->spare_attempts;
-        }
-        for (const std::shared_ptr<waiter>& member : waiters) {
-            const auto& request = static_cast<const job_claim&>(*member).request_;
-            for (std::size_t count = 0; count != request.max_count; ++count) {
-                arguments.workers.add(request.worker);
-                arguments.lease_lengths.add_optional(request.visibility);
-            }
-        }
-        for (const claim_share& share : shares_of(waiters)) {
-            share.leader->add_queues(arguments, share);
-        }
-        return sql::queue::claim::claim(arguments);
+        const auto is_plain = [this](const std::shared_ptr<waiter>& member) {
+            return member->wait_key() == wait_key() && member->is_plain_poll(polled_at.wall);
+        };
+        return std::ranges::all_of(waiters, is_plain) ? encode_plain(waiters)
+                                                      : encode_full(waiters);
     }
 
     bool can_share_call() const noexcept override { return targets_.queues.size() == 1; }
@@ -95,7 +92,12 @@ public:
     {
         const runtime::suspect_gate::pass pass = take_pass();
         swept_.clear();
-        for (auto& row : sql::queue::claim::claim.read(std::move(answer))) {
+        std::vector<sql::queue::claim::claim_row> found =
+            sql::queue::claim::claim.read(std::move(answer));
+        if (may_be_plain()) {
+            remember_preparation(found);
+        }
+        for (auto& row : found) {
             if (row.dead_letters) {
                 add_dead_letters(*row.dead_letters);
             }
@@ -133,6 +135,80 @@ private:
         std::int64_t first_number;
         std::int64_t last_number;
     };
+
+    /// A claim with a timeout might end after a plain claim, which cannot tell that the queue has
+    /// no job. And only while a claim waits does the engine hear that a queue is woken.
+    bool may_be_plain() const noexcept
+    {
+        return targets_.queues.size() == 1 && !request_.prefetch && !timeout().limit;
+    }
+
+    prepared_queues& prepared() const noexcept
+    {
+        return static_cast<server_engine&>(*owner_->engine()).prepared();
+    }
+
+    std::int64_t lease_length_in(const server_queue& queue) const noexcept
+    {
+        return request_.visibility.value_or(queue.settings().lease_length(request_.has_heartbeats));
+    }
+
+    call encode_plain(std::span<const std::shared_ptr<waiter>> waiters) const
+    {
+        sql::queue::claim::claim_plain_parameters arguments{};
+        arguments.clock = first_queue().clock_argument();
+        arguments.queue = first_queue().name();
+        for (const std::shared_ptr<waiter>& member : waiters) {
+            const auto& claim = static_cast<const job_claim&>(*member);
+            claim.period_.reset();
+            for (std::size_t count = 0; count != claim.size(); ++count) {
+                arguments.workers.add(claim.request_.worker);
+                arguments.lease_lengths.add(claim.lease_length_in(first_queue()));
+            }
+        }
+        return sql::queue::claim::claim_plain(arguments);
+    }
+
+    call encode_full(std::span<const std::shared_ptr<waiter>> waiters) const
+    {
+        sql::queue::claim::claim_parameters arguments{};
+        arguments.clock = first_queue().clock_argument();
+        arguments.is_observed = owner_->engine()->has_observer();
+        if (request_.prefetch) {
+            arguments.max_bytes = request_.prefetch->max_bytes;
+            arguments.spare_attempts = request_.prefetch->spare_attempts;
+        }
+        for (const std::shared_ptr<waiter>& member : waiters) {
+            const auto& claim = static_cast<const job_claim&>(*member);
+            if (claim.may_be_plain()) {
+                claim.period_ = prepared().watch(claim.first_queue().source());
+            }
+            for (std::size_t count = 0; count != claim.size(); ++count) {
+                arguments.workers.add(claim.request_.worker);
+                arguments.lease_lengths.add_optional(claim.request_.visibility);
+            }
+        }
+        for (const claim_share& share : shares_of(waiters)) {
+            share.leader->add_queues(arguments, share);
+        }
+        return sql::queue::claim::claim(arguments);
+    }
+
+    /// Plain claims go on only while each claim gets all the jobs that it asks for, and plain ones.
+    void remember_preparation(std::span<const sql::queue::claim::claim_row> found) const
+    {
+        const auto is_plain = [](const auto& row) { return row.id && row.plain_for; };
+        if (!found.empty() && !found.front().id && found.front().plain_for) {
+            prepared().exclude(first_queue().source(), polled_at.wall + pause_of_plain_claims);
+        }
+        if (found.size() != size() || !std::ranges::all_of(found, is_plain)) {
+            prepared().forget(first_queue().source());
+        } else if (const auto period = period_.lock()) {
+            const auto length = std::chrono::floor<clock::wall_time::duration>(
+                duration(found.front().plain_for.value_or(0)));
+            *period = {polled_at.wall, polled_at.wall + length};
+        }
+    }
 
     /// The shares are sorted by queue, which is the order in which calls lock concurrency keys.
     static std::vector<claim_share> shares_of(std::span<const std::shared_ptr<waiter>> waiters)
@@ -210,10 +286,10 @@ private:
                                   .had_lapsed = row.had_lapsed,
                                   .metadata = {std::move(row.headers), std::move(row.checkpoint)},
                                   .history = {row.uncounted, row.lapses}};
-        const std::int64_t length =
-            request_.visibility.value_or(queue.settings().lease_length(request_.has_heartbeats));
+        const std::int64_t length = lease_length_in(queue);
         auto lease = std::make_shared<backend::job_lease>(queue.self(), std::move(claimed), length);
         lease->note_grant(polled_at, duration(length));
+        lease->is_plain = row.plain_for.has_value();
         lease->held_since = queue.engine()->observed_now();
         if (lease->is_crash_suspect()) {
             lease->suspect_pass = pass;
@@ -228,6 +304,8 @@ private:
     /// call.
     const std::string worker_key_;
     swept_jobs swept_;
+    /// Where the answer of the full claim that is under way is remembered.
+    mutable std::weak_ptr<prepared_queues::period> period_;
 };
 
 /// Several queues of one database, in order of preference.

@@ -92,8 +92,12 @@ public:
         for (const auto& [lease, action] : updates_) {
             progress_.push_back(lease->progress.get());
             has_waits_ = has_waits_ || action.permit_wait != nullptr || action.wait != nullptr;
+            is_plain_ack_ = is_plain_ack_ && action.what == action_kind::ack && !action.result &&
+                            lease->is_plain && lease->steps == nullptr;
         }
     }
+
+    bool is_plain_ack() const noexcept override { return is_plain_ack_; }
 
     /// Extensions never share a call with other actions, as `_skein_finish` requires.
     const void* kind() const noexcept override
@@ -219,6 +223,7 @@ private:
 
     const server_engine& engine_; ///< used only by `encode`, which the engine itself calls
     bool has_waits_ = false;
+    bool is_plain_ack_ = true;
     // Both have one element for each update.
     runtime::small_vector<backend::pending_progress::value> progress_;
     runtime::small_vector<extension> extensions_;

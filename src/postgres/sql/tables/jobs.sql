@@ -181,6 +181,7 @@ BEGIN
         ranges skein_ranges, -- where in the index to search
         raises_watermark BOOLEAN,
         has_chores BOOLEAN,
+        plain_until BIGINT, -- see `_skein_chores`
         follows_chosen_jobs BOOLEAN, -- whether the call has chosen jobs of other queues
 
         -- What the chores have found.

@@ -92,6 +92,9 @@ BEGIN
             _skein_take_permits, _skein_lock_key_permit, _skein_narrow_search, _skein_update_limit,
             _skein_slots_by_settings, _skein_set_key_settings,
             skein_settings_of_key(TEXT, TEXT, REGCLASS);
+        DROP FUNCTION _skein_prepare_search, _skein_prepare_slots, _skein_serve_waits,
+            _skein_admit_jobs, _skein_choose_jobs, _skein_end_search, _skein_pause_of_search;
+        DROP TYPE skein_search;
         ALTER TABLE skein_job_limits DROP wakes_at;
         ALTER TABLE skein_key_settings
             DROP empty_second, DROP spacing, DROP permits, DROP per, DROP burst, DROP arrival;

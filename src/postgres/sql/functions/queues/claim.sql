@@ -1,4 +1,4 @@
--- Leases jobs to workers. A claim has three phases:
+-- The full claim, which can lease any job of any queue. It has three phases:
 --
 --     prepare   does what time and other transactions have left to claims; see preparation.sql
 --     choose    locks the first pending jobs that the stored settings admit; see admission.sql
@@ -6,6 +6,7 @@
 --
 -- For a queue that uses no feature, each phase is one statement. Starting a statement costs more
 -- than the lookups in it, so all claims of a call share the first statement and the last one.
+-- plain_claim.sql has a shorter way for the most common jobs.
 
 -- Whether the next claim of a pending job is that of a crash suspect; see core/attempts.hpp. A
 -- pending job that has a worker has a lapse that is not counted yet.
@@ -53,9 +54,8 @@ BEGIN
     END LOOP;
     search.ids := ids;
     search.last_position := job.position;
-    -- The jobs of one claim share its walk over deleted rows, so each of them counts for less.
-    search.raises_watermark := search.raises_watermark OR _skein_is_time_to_raise(job.position[3],
-        (cardinality(ids) + 3) / 4, _skein_jobs_per_watermark_step());
+    search.raises_watermark :=
+        search.raises_watermark OR _skein_is_time_to_raise_jobs(job.position[3], ids);
 END $$;
 
 -- Ends a search after its jobs have been leased: records the locked jobs that it has skipped, takes
@@ -114,6 +114,9 @@ END $$;
 -- row whose job is NULL. `pause` is the seconds after which the claim should ask again, and
 -- `dead_letters` is NULL in all rows but one; see `_skein_report_dead_letters`. The call keeps its
 -- locks until it ends, so after 50 ms of chores, the remaining claims with chores get no row.
+--
+-- `plain_for` is the seconds for which plain claims may follow. It is NULL unless the job is plain,
+-- and no queue of the call has had chores or has settings.
 CREATE OR REPLACE FUNCTION _skein_claim_jobs(clock DOUBLE PRECISION, queues TEXT[],
     visibilities BIGINT[], first_numbers BIGINT[], counts BIGINT[], workers TEXT[],
     lease_lengths BIGINT[] = '{}', max_suspects BIGINT[] = '{}', max_bytes BIGINT = NULL,
@@ -121,7 +124,7 @@ CREATE OR REPLACE FUNCTION _skein_claim_jobs(clock DOUBLE PRECISION, queues TEXT
 RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, dead_letters JSON, id BIGINT, queue TEXT,
     payload TEXT, attempts BIGINT, max_attempts BIGINT, leased_until BIGINT, run_at BIGINT,
     claimed_at BIGINT, headers TEXT, checkpoint TEXT, had_lapsed BOOLEAN, uncounted BIGINT,
-    lapses BIGINT)
+    lapses BIGINT, plain_for DOUBLE PRECISION)
 LANGUAGE plpgsql AS $$
 DECLARE
     exact_now CONSTANT BIGINT := _skein_exact_now(clock);
@@ -133,8 +136,10 @@ DECLARE
     chosen_ids BIGINT[] := '{NULL}'; -- the job for each request
     lapsed_ids BIGINT[];
     dead_ids BIGINT[];
+    plain_until BIGINT;
 BEGIN
-    FOR search IN SELECT q.*, max_bytes, watermark.*, chores.are_any
+    FOR search IN SELECT q.*, max_bytes, watermark.*, chores.are_any,
+            CASE WHEN NOT chores.are_any THEN chores.plain_until END
         FROM (SELECT unnest(queues) AS name, unnest(first_numbers), unnest(counts),
                 unnest(max_suspects)) AS q,
             _skein_ranges_to_scan('queue ' || q.name) AS watermark,
@@ -150,6 +155,7 @@ BEGIN
         END IF;
 
         -- Prepare.
+        plain_until := least(plain_until, coalesce(search.plain_until, exact_now));
         IF search.has_chores THEN
             deadline := coalesce(deadline, clock_timestamp() + INTERVAL '50 ms');
             search.follows_chosen_jobs := chosen_ids <> '{NULL}';
@@ -190,7 +196,8 @@ BEGIN
         RETURNING request.number::bigint, _skein_unfinished_pause()::float8,
             CASE WHEN request.number = first_numbers[1] THEN dead_letters END,
             j.id, j.queue, j.payload, j.attempts, j.max_attempts, j.leased_until, j.run_at, now,
-            j.headers, j.checkpoint, j.id = ANY (lapsed_ids), j.uncounted, j.lapses;
+            j.headers, j.checkpoint, j.id = ANY (lapsed_ids), j.uncounted, j.lapses,
+            CASE WHEN _skein_is_plain(j) THEN nullif(plain_until - exact_now, 0) / 1e6::float8 END;
     END IF;
     IF unended IS NOT NULL THEN
         PERFORM _skein_end_search(s, clock, now) FROM unnest(unended) AS s;

@@ -129,6 +129,14 @@ BEGIN
     RETURN seen;
 END $$;
 
+-- Whether the claim of the jobs `ids` should raise the watermark; see `_skein_is_time_to_raise`.
+-- The jobs of one claim share its walk over deleted rows, so each of them counts for less.
+CREATE OR REPLACE FUNCTION _skein_is_time_to_raise_jobs(number BIGINT, ids BIGINT[])
+RETURNS BOOLEAN LANGUAGE sql IMMUTABLE AS $$
+    SELECT _skein_is_time_to_raise(number, (cardinality(ids) + 3) / 4,
+        _skein_jobs_per_watermark_step())
+$$;
+
 -- Takes one step in raising the watermark of a queue, after a claim of jobs with the priorities
 -- from `high` to `low`. New jobs have higher ids than `claimed_id`, the id of a claimed job.
 -- If these three are NULL, it only carries on with the current proposal.

@@ -1,21 +1,22 @@
 -- The chores of a claim: what it does before it searches a queue. No background process runs, and
 -- users' transactions leave to claims whatever would make them lock rows that others share.
 
--- Which chores a queue has. `exact_now` is in microseconds. Each is one index lookup; OFFSET keeps
--- a plan from reading a whole table once, instead of looking up each queue.
+-- Which chores a queue has. Each is one index lookup; OFFSET keeps a plan from reading a whole
+-- table once, instead of looking up each queue. If a queue has no settings, `plain_until` says when
+-- time brings its next chore. That and `exact_now` are in microseconds.
 CREATE OR REPLACE FUNCTION _skein_chores(queue_name TEXT, now BIGINT, exact_now BIGINT)
-RETURNS TABLE (are_any BOOLEAN, needs_sweep BOOLEAN, has_due_jobs BOOLEAN, has_waits BOOLEAN,
-    is_paused BOOLEAN, has_lists BOOLEAN, has_slot_requests BOOLEAN, has_lapsed_slots BOOLEAN,
-    has_limits BOOLEAN)
+RETURNS TABLE (are_any BOOLEAN, plain_until BIGINT, needs_sweep BOOLEAN, has_due_jobs BOOLEAN,
+    has_waits BOOLEAN, is_paused BOOLEAN, has_lists BOOLEAN, has_slot_requests BOOLEAN,
+    has_lapsed_slots BOOLEAN, has_limits BOOLEAN)
 LANGUAGE sql STABLE AS $$
     SELECT needs_sweep OR has_due_jobs OR has_waits OR is_paused OR has_lists OR has_slot_requests
         OR has_lapsed_slots OR has_limits, *
     FROM (SELECT
+        CASE WHEN settings.queue IS NULL
+            AND NOT EXISTS (SELECT FROM skein_capacities c WHERE c.queue = queue_name OFFSET 0)
+            THEN least(first_due.at, (now + 1) * 1000000) END AS plain_until,
         sweep.swept_at IS DISTINCT FROM now AS needs_sweep,
-        EXISTS (SELECT FROM skein_jobs j
-            WHERE j.queue = queue_name AND (j.state = _skein_scheduled()) IS TRUE
-                AND j.due_at > exact_now - 1000000 AND j.due_at <= exact_now
-            OFFSET 0) AS has_due_jobs,
+        (first_due.at <= exact_now) IS TRUE AS has_due_jobs,
         EXISTS (SELECT FROM skein_review_requests r
             WHERE r.queue = queue_name AND r.transaction_id >= coalesce(sweep.horizon, 0) OFFSET 0)
             OR EXISTS (SELECT FROM skein_signal_deliveries d
@@ -28,10 +29,13 @@ LANGUAGE sql STABLE AS $$
                 AND r.transaction_id >= coalesce(sweep.horizon, 0) OFFSET 0) AS has_slot_requests,
         EXISTS (SELECT FROM _skein_lapsed_jobs(queue_name) AS j
             WHERE num_nonnulls(j.limit_key) = 1 OFFSET 0) AS has_lapsed_slots,
-        EXISTS (SELECT FROM _skein_find_settings(queue_name) AS s
-            WHERE num_nonnulls(s.concurrency, s.permits, s.next_key) > 0
-            OFFSET 0) AS has_limits
-        FROM (SELECT) AS one_row LEFT JOIN _skein_find_sweep(queue_name) AS sweep ON true
+        num_nonnulls(settings.concurrency, settings.permits, settings.next_key) > 0 AS has_limits
+        FROM (SELECT (SELECT j.due_at FROM skein_jobs j
+                WHERE j.queue = queue_name AND (j.state = _skein_scheduled()) IS TRUE
+                    AND j.due_at > exact_now - 1000000 AND j.due_at < exact_now + 1000000
+                ORDER BY j.due_at LIMIT 1) OFFSET 0) AS first_due (at)
+            LEFT JOIN _skein_find_sweep(queue_name) AS sweep ON true
+            LEFT JOIN _skein_find_settings(queue_name) AS settings ON true
         OFFSET 0) AS chores
 $$;
 

@@ -1,0 +1,245 @@
+// Plain claims skip the chores of their queue, and share a commit with the acks before them.
+
+#include "postgres/postgres_fixture.hpp"
+#include "support/operation.hpp"
+
+#include <skein/testing/manual_clock.hpp>
+
+#include <memory>
+#include <stop_token>
+#include <string>
+#include <vector>
+
+namespace {
+
+using namespace std::chrono_literals;
+using namespace skein;
+
+class PostgresPlainClaims : public support::postgres_fixture {
+protected:
+    /// Leaves the engine with one plain job in `held_`, after which plain claims can follow.
+    PostgresPlainClaims()
+    {
+        other_.sql("SET search_path TO \"" + schema_ + '"');
+        await(jobs_.enqueue_many(std::vector<new_job>(200, new_job{"1"})));
+        other_.sql(R"sql(
+            CREATE TABLE writes (id BIGINT, action TEXT, transaction XID8, query TEXT);
+            CREATE FUNCTION note() RETURNS TRIGGER LANGUAGE plpgsql AS $$ BEGIN
+                INSERT INTO writes VALUES (OLD.id, TG_OP, pg_current_xact_id(), current_query());
+                RETURN NULL;
+            END $$;
+            CREATE TRIGGER note AFTER UPDATE OR DELETE ON skein_jobs
+            FOR EACH ROW EXECUTE FUNCTION note())sql");
+        wait_for_listener();
+        await(await(jobs_.claim()).ack());
+        held_ = await(jobs_.claim());
+    }
+
+    template <class Result>
+    void finish(const support::operation<Result>& started)
+    {
+        while (!started.is_done()) {
+            io_.restart();
+            io_.run_one();
+        }
+    }
+
+    template <class Result>
+    Result await(asio::awaitable<Result> work)
+    {
+        support::operation started(io_, std::move(work));
+        finish(started);
+        return started.result();
+    }
+
+    /// A listener that starts wakes all queues. With a clock that stands still, only a listener
+    /// that has started can end this wait.
+    void wait_for_listener()
+    {
+        support::operation waiting(io_, hosted_.queue("other").claim());
+        static_cast<void>(await(hosted_.queue("other").try_claim()));
+        other_.sql("SELECT skein_enqueue('other', '1')");
+        finish(waiting);
+        await(waiting.result().ack());
+    }
+
+    [[nodiscard]] bool was_claim_plain(const job& claimed) const
+    {
+        return other_.sql("SELECT query ~ 'plain' FROM writes WHERE action = 'UPDATE' AND id = " +
+                          std::to_string(claimed.id())) == "t";
+    }
+
+    /// Acknowledges `held_` and claims the next job at once. Returns the commits that this takes.
+    int ack_and_claim()
+    {
+        other_.sql("DELETE FROM writes");
+        support::operation ack(io_, held_.ack());
+        support::operation claim(io_, jobs_.claim());
+        finish(ack);
+        finish(claim);
+        EXPECT_TRUE(ack.result());
+        held_ = claim.result();
+        return std::stoi(other_.sql("SELECT count(DISTINCT transaction) FROM writes"));
+    }
+
+    /// Like `ack_and_claim`, for a claim that may go on waiting.
+    std::string count_leases_after_shared_commit()
+    {
+        const support::operation ack(io_, held_.ack());
+        const support::operation claim(io_, jobs_.claim());
+        finish(ack);
+        return other_.sql("SELECT count(*) FROM skein_jobs WHERE queue = 'q' AND attempts > 0");
+    }
+
+    void refuse(const std::string& action, const std::string& timing = "") const
+    {
+        other_.sql("CREATE FUNCTION refuse() RETURNS TRIGGER LANGUAGE plpgsql AS $$ BEGIN"
+                   " RAISE 'refused'; END $$; CREATE CONSTRAINT TRIGGER refuse AFTER " +
+                   action + " ON skein_jobs " + timing + " FOR EACH ROW EXECUTE FUNCTION refuse()");
+    }
+
+    void expect_that_only_the_claim_fails()
+    {
+        support::operation ack(io_, held_.ack());
+        const support::operation claim(io_, jobs_.claim());
+        finish(ack);
+        finish(claim);
+        EXPECT_TRUE(ack.result());
+        EXPECT_TRUE(claim.has_failed());
+        EXPECT_EQ(await(jobs_.counts()).processing, 0U);
+    }
+
+    [[nodiscard]] database open_hosted()
+    {
+        database_options options{.clock = clock_, .postgres = {.schema = schema_}};
+        support::allow_slow_server(options);
+        return postgres::open(io_.get_executor(), server_, options);
+    }
+
+    asio::io_context io_;
+    const std::shared_ptr<skein::testing::manual_clock> clock_ =
+        std::make_shared<skein::testing::manual_clock>();
+    const database hosted_ = open_hosted();
+    const queue jobs_ = hosted_.queue("q");
+    job held_;
+};
+
+TEST_F(PostgresPlainClaims, ShareACommitWithTheAckBeforeThem)
+{
+    EXPECT_EQ(ack_and_claim(), 1);
+    EXPECT_TRUE(was_claim_plain(held_));
+}
+
+TEST_F(PostgresPlainClaims, GiveAWorkerWithOneSlotOneCommitForEachJob)
+{
+    await(held_.ack());
+    other_.sql("DELETE FROM writes");
+    std::stop_source stopper;
+    int left = 100;
+    const auto handle = [&](job& /*held*/) -> asio::awaitable<void> {
+        if (--left == 0) {
+            stopper.request_stop();
+        }
+        co_return;
+    };
+    // On a thread of its own, the engine could send an ack before the worker has asked for a job.
+    sync_wait(run(open({.clock = clock_}).queue("q"), handle, {}, stopper.get_token()));
+    EXPECT_LE(std::stoi(other_.sql("SELECT count(DISTINCT transaction) FROM writes")), 110);
+}
+
+TEST_F(PostgresPlainClaims, GiveWayToAFullClaimAfterAWakeUpAndInEachSecond)
+{
+    await(jobs_.enqueue("1"));
+    EXPECT_EQ(ack_and_claim(), 2);
+    EXPECT_EQ(ack_and_claim(), 1);
+    clock_->advance(1s);
+    EXPECT_EQ(ack_and_claim(), 2);
+    EXPECT_FALSE(was_claim_plain(held_));
+}
+
+TEST_F(PostgresPlainClaims, GiveWayToAFullClaimAfterAWakeUpByAnotherProgram)
+{
+    other_.sql("SELECT skein_enqueue('q', '1')");
+    while (ack_and_claim() == 1) {
+        other_.sql("SELECT pg_sleep(0.01)");
+    }
+    EXPECT_FALSE(was_claim_plain(held_));
+}
+
+TEST_F(PostgresPlainClaims, LeaveAJobWithAKeyToAFullClaimAndPauseForASecond)
+{
+    other_.sql(R"sql(SET skein.wakes = off;
+        SELECT skein_enqueue('q', '2', '{"concurrency_key": "k", "priority": 1}'))sql");
+    ack_and_claim();
+    EXPECT_EQ(held_.payload(), "2");
+    EXPECT_FALSE(was_claim_plain(held_));
+    for (int round = 0; round != 3; ++round) {
+        ack_and_claim();
+        EXPECT_FALSE(was_claim_plain(held_)) << "more such jobs may follow";
+    }
+    clock_->advance(1s);
+    for (int round = 0; round != 3; ++round) {
+        ack_and_claim();
+    }
+    EXPECT_TRUE(was_claim_plain(held_));
+}
+
+TEST_F(PostgresPlainClaims, ObeyAPauseThatNobodyHasAnnounced)
+{
+    other_.sql("INSERT INTO skein_paused_queues VALUES ('q')");
+    EXPECT_EQ(count_leases_after_shared_commit(), "0");
+}
+
+TEST_F(PostgresPlainClaims, ObeyALimitThatNobodyHasAnnounced)
+{
+    const job second = await(jobs_.claim());
+    other_.sql("INSERT INTO skein_queue_settings (queue, concurrency) VALUES ('q', 1)");
+    EXPECT_EQ(count_leases_after_shared_commit(), "1");
+}
+
+TEST_F(PostgresPlainClaims, AreNotUsedInAQueueWithSettings)
+{
+    for (const queue_settings& settings :
+         {queue_settings{.keep_finished = 1h}, queue_settings{.max_jobs = 1000}}) {
+        await(jobs_.replace_settings(settings));
+        ack_and_claim();
+        EXPECT_EQ(ack_and_claim(), 2);
+    }
+}
+
+TEST_F(PostgresPlainClaims, DoNotUndoTheAckIfTheyFail)
+{
+    refuse("UPDATE");
+    expect_that_only_the_claim_fails();
+}
+
+TEST_F(PostgresPlainClaims, DoNotUndoTheAckIfTheyMakeTheCommitFail)
+{
+    refuse("UPDATE", "INITIALLY DEFERRED");
+    expect_that_only_the_claim_fails();
+}
+
+TEST_F(PostgresPlainClaims, SucceedIfTheAckFails)
+{
+    refuse("DELETE");
+    const support::operation ack(io_, held_.ack());
+    support::operation claim(io_, jobs_.claim());
+    finish(ack);
+    finish(claim);
+    EXPECT_TRUE(ack.has_failed());
+    EXPECT_EQ(claim.result().attempt(), 1);
+}
+
+TEST_F(PostgresPlainClaims, DoNotWaitForATransactionThatBlocksTheAck)
+{
+    other_.sql("BEGIN; SELECT FROM skein_jobs WHERE worker IS NOT NULL FOR UPDATE");
+    support::operation ack(io_, held_.ack());
+    const job next = await(jobs_.claim());
+    EXPECT_EQ(next.attempt(), 1);
+    EXPECT_FALSE(ack.is_done());
+    other_.sql("COMMIT");
+    finish(ack);
+    EXPECT_TRUE(ack.result());
+}
+
+} // namespace
