@@ -5,6 +5,7 @@
 
 #include <skein/testing/manual_clock.hpp>
 
+#include <cstdint>
 #include <memory>
 #include <stop_token>
 #include <string>
@@ -228,6 +229,31 @@ TEST_F(PostgresPlainClaims, SucceedIfTheAckFails)
     finish(claim);
     EXPECT_TRUE(ack.has_failed());
     EXPECT_EQ(claim.result().attempt(), 1);
+}
+
+TEST_F(PostgresPlainClaims, LoseNeitherTheAckNorAJobWithTheirConnection)
+{
+    other_.sql(R"sql(
+        CREATE SEQUENCE calls;
+        CREATE FUNCTION hang_up() RETURNS TRIGGER LANGUAGE plpgsql AS $$ BEGIN
+            PERFORM pg_terminate_backend(pg_backend_pid()) WHERE nextval('calls') = 1;
+            RETURN NULL;
+        END $$;
+        CREATE TRIGGER hang_up AFTER UPDATE ON skein_jobs
+        FOR EACH ROW EXECUTE FUNCTION hang_up())sql");
+    const std::int64_t acked_id = held_.id();
+    support::operation ack(io_, held_.ack());
+    const job next = await(jobs_.claim());
+    EXPECT_EQ(next.id(), acked_id + 1);
+    EXPECT_EQ(next.attempt(), 1);
+    support::wait_until([&] {
+        clock_->advance(10ms); // ends the pause before the ack is tried again
+        io_.restart();
+        io_.poll();
+        return ack.is_done();
+    });
+    EXPECT_TRUE(ack.result());
+    EXPECT_FALSE(await(jobs_.find(acked_id)));
 }
 
 TEST_F(PostgresPlainClaims, DoNotWaitForATransactionThatBlocksTheAck)

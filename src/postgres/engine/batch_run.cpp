@@ -141,8 +141,9 @@ asio::awaitable<void> batch_run::send()
         const bool has_new_poll = settle_or_repeat(plan, outcomes, sent_at.steady);
         attempt_ = has_new_poll ? 1 : attempt_ + 1;
         engine_.outcomes().drop_cancelled(groups);
-        // The notification is sent before any caller goes on, and perhaps ends the process.
-        if ((groups.empty() || groups.front().needs_own_call) &&
+        // The notification is sent before any caller goes on, and perhaps ends the process. After
+        // a shared commit, another connection sends it, so that this one is free for the next job.
+        if ((groups.empty() || groups.front().needs_own_call) && !shares_commit &&
             !std::exchange(has_notified, true)) {
             const std::ptrdiff_t repeated = std::ssize(groups);
             engine_.outcomes().add_notification(groups);
