@@ -1,12 +1,11 @@
 // Plain claims skip the chores of their queue, and share a commit with the acks before them.
 
 #include "postgres/postgres_fixture.hpp"
+#include "support/manual_database.hpp"
 #include "support/operation.hpp"
 
-#include <skein/testing/manual_clock.hpp>
-
 #include <cstdint>
-#include <memory>
+#include <optional>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -33,7 +32,7 @@ protected:
             FOR EACH ROW EXECUTE FUNCTION note())sql");
         wait_for_listener();
         await(await(jobs_.claim()).ack());
-        held_ = await(jobs_.claim());
+        held_ = hosted_.run(jobs_.claim());
     }
 
     template <class Result>
@@ -57,8 +56,8 @@ protected:
     /// that has started can end this wait.
     void wait_for_listener()
     {
-        support::operation waiting(io_, hosted_.queue("other").claim());
-        static_cast<void>(await(hosted_.queue("other").try_claim()));
+        support::operation waiting(io_, hosted_.database().queue("other").claim());
+        static_cast<void>(await(hosted_.database().queue("other").try_claim()));
         other_.sql("SELECT skein_enqueue('other', '1')");
         finish(waiting);
         await(waiting.result().ack());
@@ -70,15 +69,33 @@ protected:
                           std::to_string(claimed.id())) == "t";
     }
 
+    asio::awaitable<job> ack_then_claim()
+    {
+        ack_.emplace(io_, held_.ack());
+        job next = co_await jobs_.claim();
+        co_return next;
+    }
+
+    /// Submits the ack of `held_` and a claim in one handler, so that the engine finds both.
+    support::operation<job> start_ack_and_claim()
+    {
+        ack_.reset();
+        support::operation claim(io_, ack_then_claim());
+        while (!ack_) {
+            io_.restart();
+            io_.run_one();
+        }
+        return claim;
+    }
+
     /// Acknowledges `held_` and claims the next job at once. Returns the commits that this takes.
     int ack_and_claim()
     {
         other_.sql("DELETE FROM writes");
-        support::operation ack(io_, held_.ack());
-        support::operation claim(io_, jobs_.claim());
-        finish(ack);
+        support::operation claim = start_ack_and_claim();
+        finish(*ack_);
         finish(claim);
-        EXPECT_TRUE(ack.result());
+        EXPECT_TRUE(ack_->result());
         held_ = claim.result();
         return std::stoi(other_.sql("SELECT count(DISTINCT transaction) FROM writes"));
     }
@@ -86,9 +103,8 @@ protected:
     /// Like `ack_and_claim`, for a claim that may go on waiting.
     std::string count_leases_after_shared_commit()
     {
-        const support::operation ack(io_, held_.ack());
-        const support::operation claim(io_, jobs_.claim());
-        finish(ack);
+        const support::operation claim = start_ack_and_claim();
+        finish(*ack_);
         return other_.sql("SELECT count(*) FROM skein_jobs WHERE queue = 'q' AND attempts > 0");
     }
 
@@ -101,28 +117,19 @@ protected:
 
     void expect_that_only_the_claim_fails()
     {
-        support::operation ack(io_, held_.ack());
-        const support::operation claim(io_, jobs_.claim());
-        finish(ack);
+        const support::operation claim = start_ack_and_claim();
+        finish(*ack_);
         finish(claim);
-        EXPECT_TRUE(ack.result());
+        EXPECT_TRUE(ack_->result());
         EXPECT_TRUE(claim.has_failed());
         EXPECT_EQ(await(jobs_.counts()).processing, 0U);
     }
 
-    [[nodiscard]] database open_hosted()
-    {
-        database_options options{.clock = clock_, .postgres = {.schema = schema_}};
-        support::allow_slow_server(options);
-        return postgres::open(io_.get_executor(), server_, options);
-    }
-
-    asio::io_context io_;
-    const std::shared_ptr<skein::testing::manual_clock> clock_ =
-        std::make_shared<skein::testing::manual_clock>();
-    const database hosted_ = open_hosted();
-    const queue jobs_ = hosted_.queue("q");
+    support::manual_database hosted_{support::postgres_storage_in(schema_)};
+    asio::io_context& io_ = hosted_.context();
+    const queue jobs_ = hosted_.database().queue("q");
     job held_;
+    std::optional<support::operation<bool>> ack_;
 };
 
 TEST_F(PostgresPlainClaims, ShareACommitWithTheAckBeforeThem)
@@ -144,7 +151,8 @@ TEST_F(PostgresPlainClaims, GiveAWorkerWithOneSlotOneCommitForEachJob)
         co_return;
     };
     // On a thread of its own, the engine could send an ack before the worker has asked for a job.
-    sync_wait(run(open({.clock = clock_}).queue("q"), handle, {}, stopper.get_token()));
+    sync_wait(
+        run(open({.clock = hosted_.clock_to_share()}).queue("q"), handle, {}, stopper.get_token()));
     EXPECT_LE(std::stoi(other_.sql("SELECT count(DISTINCT transaction) FROM writes")), 110);
 }
 
@@ -153,7 +161,7 @@ TEST_F(PostgresPlainClaims, GiveWayToAFullClaimAfterAWakeUpAndInEachSecond)
     await(jobs_.enqueue("1"));
     EXPECT_EQ(ack_and_claim(), 2);
     EXPECT_EQ(ack_and_claim(), 1);
-    clock_->advance(1s);
+    hosted_.clock().advance(1s);
     EXPECT_EQ(ack_and_claim(), 2);
     EXPECT_FALSE(was_claim_plain(held_));
 }
@@ -178,7 +186,7 @@ TEST_F(PostgresPlainClaims, LeaveAJobWithAKeyToAFullClaimAndPauseForASecond)
         ack_and_claim();
         EXPECT_FALSE(was_claim_plain(held_)) << "more such jobs may follow";
     }
-    clock_->advance(1s);
+    hosted_.clock().advance(1s);
     for (int round = 0; round != 3; ++round) {
         ack_and_claim();
     }
@@ -223,11 +231,10 @@ TEST_F(PostgresPlainClaims, DoNotUndoTheAckIfTheyMakeTheCommitFail)
 TEST_F(PostgresPlainClaims, SucceedIfTheAckFails)
 {
     refuse("DELETE");
-    const support::operation ack(io_, held_.ack());
-    support::operation claim(io_, jobs_.claim());
-    finish(ack);
+    support::operation claim = start_ack_and_claim();
+    finish(*ack_);
     finish(claim);
-    EXPECT_TRUE(ack.has_failed());
+    EXPECT_TRUE(ack_->has_failed());
     EXPECT_EQ(claim.result().attempt(), 1);
 }
 
@@ -242,30 +249,32 @@ TEST_F(PostgresPlainClaims, LoseNeitherTheAckNorAJobWithTheirConnection)
         CREATE TRIGGER hang_up AFTER UPDATE ON skein_jobs
         FOR EACH ROW EXECUTE FUNCTION hang_up())sql");
     const std::int64_t acked_id = held_.id();
-    support::operation ack(io_, held_.ack());
-    const job next = await(jobs_.claim());
+    support::operation claim = start_ack_and_claim();
+    finish(claim);
+    const job next = claim.result();
     EXPECT_EQ(next.id(), acked_id + 1);
     EXPECT_EQ(next.attempt(), 1);
     support::wait_until([&] {
-        clock_->advance(10ms); // ends the pause before the ack is tried again
+        hosted_.clock().advance(10ms); // ends the pause before the ack is tried again
         io_.restart();
         io_.poll();
-        return ack.is_done();
+        return ack_->is_done();
     });
-    EXPECT_TRUE(ack.result());
+    EXPECT_TRUE(ack_->result());
     EXPECT_FALSE(await(jobs_.find(acked_id)));
 }
 
 TEST_F(PostgresPlainClaims, DoNotWaitForATransactionThatBlocksTheAck)
 {
     other_.sql("BEGIN; SELECT FROM skein_jobs WHERE worker IS NOT NULL FOR UPDATE");
-    support::operation ack(io_, held_.ack());
-    const job next = await(jobs_.claim());
+    support::operation claim = start_ack_and_claim();
+    finish(claim);
+    const job next = claim.result();
     EXPECT_EQ(next.attempt(), 1);
-    EXPECT_FALSE(ack.is_done());
+    EXPECT_FALSE(ack_->is_done());
     other_.sql("COMMIT");
-    finish(ack);
-    EXPECT_TRUE(ack.result());
+    finish(*ack_);
+    EXPECT_TRUE(ack_->result());
 }
 
 } // namespace
