@@ -123,12 +123,16 @@ TEST_F(PostgresCapacity, ForgetsOldDroppedJobsWithoutReportingThemAsFinished)
     EXPECT_EQ(other_.sql("SELECT outcome FROM skein_result(1)"), "gone");
 }
 
-TEST_F(PostgresCapacity, DropsWithoutReadingTheBacklog)
+using PostgresCapacityPages = support::page_count_fixture;
+
+TEST_F(PostgresCapacityPages, DropsWithoutReadingTheBacklog)
 {
-    const support::page_counter pages(server_, schema_);
+    const queue jobs = db_.queue("q");
+    const support::page_counter pages(server(), schema_);
     const auto cost_with = [&](std::size_t backlog) {
-        bound(static_cast<std::int64_t>(backlog), overflow_policy::drop_oldest);
-        sync_wait(jobs_.enqueue_many(std::vector<new_job>(backlog, new_job{"1"})));
+        sync_wait(jobs.replace_settings({.max_jobs = static_cast<std::int64_t>(backlog),
+                                         .when_full = overflow_policy::drop_oldest}));
+        sync_wait(jobs.enqueue_many(std::vector<new_job>(backlog, new_job{"1"})));
         return pages.of("skein_enqueue('q', '1')");
     };
     const int beside_few = cost_with(10);

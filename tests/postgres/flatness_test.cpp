@@ -1,4 +1,3 @@
-#include "postgres/own_server.hpp"
 #include "postgres/page_counter.hpp"
 #include "postgres/postgres_fixture.hpp"
 
@@ -45,17 +44,9 @@ int growth(claim_cost before, claim_cost after)
                     after.in_next_second - before.in_next_second);
 }
 
-/// On a server and a clock of its own, since the transactions of other tests and the time of day
-/// would change the counts.
-class PostgresFlatness : protected support::own_server, public support::postgres_fixture {
+/// On a clock of its own, since the time of day would change the counts.
+class PostgresFlatness : public support::page_count_fixture {
 protected:
-    PostgresFlatness() : postgres_fixture(connection())
-    {
-        // On a slow machine, an automatic vacuum would change plans and pages between two counts.
-        other_.sql("ALTER SYSTEM SET autovacuum = off");
-        other_.sql("SELECT pg_reload_conf()");
-    }
-
     /// Keeps the server from removing rows that are deleted from now on, as a backup does.
     void hold_snapshot() const { other_.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1"); }
 
@@ -132,7 +123,7 @@ protected:
     const database timed_ = open({.clock = clock_});
     const queue jobs_ = timed_.queue("q");
     const transport orders_ = timed_.transport();
-    support::page_counter pages_{server_, schema_};
+    support::page_counter pages_{server(), schema_};
     int last_group_ = 100'000; ///< so that names, which order the table, sort as turns do
 };
 
@@ -249,7 +240,7 @@ TEST_F(PostgresFlatness, CostOfJobsIsConstantAfterTransactionIdsHaveWrapped)
     wrap_transaction_ids();
     const support::plain_server_connection backup(server_);
     backup.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
-    pages_ = support::page_counter(server_, schema_); // the restart has ended its session
+    pages_ = support::page_counter(server(), schema_); // the restart has ended its session
     EXPECT_LT(growth_in_use(jobs_, job_claim), slack);
 }
 

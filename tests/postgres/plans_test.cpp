@@ -1,7 +1,6 @@
 // A session keeps its plans while the tables grow, and those of a queue are often empty. So a call
 // must not depend on what the planner believed about their size.
 
-#include "postgres/own_server.hpp"
 #include "postgres/page_counter.hpp"
 #include "postgres/postgres_fixture.hpp"
 
@@ -166,17 +165,13 @@ struct belief {
     const char* statement; ///< for each table, whose name replaces %s
 };
 
-/// On a server of its own, since every session forgets its plans whenever another test creates or
-/// drops a schema, and planning reads pages, too.
-class PostgresPlans : protected support::own_server,
-                      public support::postgres_fixture,
+class PostgresPlans : public support::page_count_fixture,
                       public ::testing::WithParamInterface<belief> {
 protected:
-    PostgresPlans() : postgres_fixture(connection())
+    PostgresPlans()
     {
         other_.sql("CREATE SCHEMA \"" + schema_ + "\"; SET search_path TO \"" + schema_ + "\";" +
                    postgres::schema_text());
-        for_each_table("ALTER TABLE %s SET (autovacuum_enabled = false)");
         other_.sql(few_rows);
     }
 
@@ -191,8 +186,8 @@ protected:
 TEST_P(PostgresPlans, PageReadsStayBoundedWhenTheTablesGrow)
 {
     for_each_table(GetParam().statement);
-    const support::page_counter of_skein(server_, schema_);
-    const support::page_counter of_user(server_, schema_, "");
+    const support::page_counter of_skein(server(), schema_);
+    const support::page_counter of_user(server(), schema_, "");
     std::vector<std::tuple<const support::page_counter*, const char*, int>> before;
     for (const char* const calls_in_transaction : calls_in_transactions) {
         before.emplace_back(&of_user, calls_in_transaction, of_user.of(calls_in_transaction));
