@@ -222,6 +222,12 @@ asio::awaitable<void> warn_if_unknown(skein::database db, std::string queue)
     } catch (const error&) {
         co_return; // the command may still work, for example after it has upgraded the schema
     }
+    if (queue.find('*') != std::string::npos) {
+        throw failure(
+            exit_code::misuse,
+            "there is no queue '" + queue +
+                "', and a name is not a pattern. Name one of the queues that `skein ls` lists");
+    }
     print_error("warning: the queue '" + queue +
                 "' has no jobs, and may never have been used. `skein ls` lists the queues");
 }

@@ -96,6 +96,8 @@ private:
 
 /// Warns if the database has no trace of a queue. Queues need not be created, so a mistyped name
 /// would go unnoticed.
+///
+/// Throws: `failure` if such a name contains `*`, because its user has meant several queues.
 [[nodiscard]] asio::awaitable<void> warn_if_unknown(skein::database db, std::string queue);
 
 /// Asks a question such as "Remove 3 dead letters of 'mail'?".

@@ -219,6 +219,7 @@ struct job_standing {
     std::int64_t claimed_of_key = 0; ///< the jobs of that key that are processing
     /// Whether its due time decides when it is ready. Otherwise it is due whatever the clock says.
     bool is_delayed = false;
+    bool has_been_claimed = false;     ///< including claims that have used no attempt
     bool may_have_more_ahead = false;  ///< whether counting has stopped early
     std::int64_t claimed_of_queue = 0; ///< the jobs of its queue that are processing
     /// The first jobs that have a slot of its key, the processing ones first.

@@ -54,6 +54,19 @@ TEST_F(CommandSafety, WarnsOfAQueueThatIsNotInUse)
     EXPECT_EQ(run("skein group repair --transport hrael").code, 1);
 }
 
+TEST_F(CommandSafety, RefusesAPatternUnlessAQueueHasThatName)
+{
+    EXPECT_EQ(output_of("skein enqueue mail 1"), "1\n");
+    for (const std::string command : {"pause '*'", "resume '*'", "configure 'm*' --concurrency 1",
+                                      "cancel --queue '*' --yes"}) {
+        EXPECT_THAT(output_of("skein " + command + "; echo $?"),
+                    ::testing::AllOf(HasSubstr("not a pattern"), ::testing::EndsWith("\n2\n")))
+            << command;
+    }
+    EXPECT_THAT(output_of("skein ls"), ::testing::Not(HasSubstr("*")));
+    EXPECT_EQ(output_of("skein enqueue '*' 2 && skein pause '*' && skein resume '*'"), "2\n");
+}
+
 TEST_F(CommandSafety, ChangesNothingInAFileThatItLooksAt)
 {
     EXPECT_EQ(output_of(R"sh(

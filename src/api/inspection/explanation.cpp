@@ -167,6 +167,11 @@ job_reason reason_for_delay(const job_info& job, const job_surroundings& facts)
     std::string what = "it is not due for another " + wait;
     if (!job.errors.empty() && job.errors.back().attempt == job.attempts) {
         what += ", and " + attempt_of(job) + " has failed: " + excerpt_of(job.errors.back().text);
+    } else if (facts.standing.has_been_claimed) {
+        // The cause is not stored, and an earlier claim would only meet the same obstacle.
+        return {reason_kind::not_due, what + ", after a worker has given it back",
+                "wait; if this repeats, either its handler snoozes it, or its step needs room in "
+                "a full queue or on the disk, which a check reports"};
     }
     return {reason_kind::not_due, what, "wait, or make it due now"};
 }

@@ -88,6 +88,18 @@ TEST_F(WorkflowAttempts, AreNotUsedByAFullQueue)
     EXPECT_EQ(db_.run(others_.counts()).pending, 5U);
 }
 
+TEST_F(WorkflowAttempts, ParentOfChildrenWithoutRoomIsExplainedByTheFullQueue)
+{
+    db_.run(others_.replace_settings({.max_jobs = 2}));
+    enqueue_other();
+    workflow_ = [&](job& held) { return fan_out(&held); };
+    const std::int64_t id = enqueue();
+    EXPECT_EQ(work().snoozed, 1U);
+    const job_reason reason = db_.run(db_.database().explain_job(id)).reasons.at(0);
+    EXPECT_THAT(reason.what, HasSubstr("a worker has given it back"));
+    EXPECT_THAT(reason.advice, HasSubstr("room in a full queue"));
+}
+
 TEST_F(WorkflowAttempts, ChildrenThatCanNeverFitMakeADeadLetter)
 {
     others_ = queue_;

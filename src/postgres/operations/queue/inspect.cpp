@@ -177,6 +177,7 @@ core::job_standing to_standing(const std::vector<sql::queue::counts::standing_ro
                                 .key_slots = first.slots.value_or(0),
                                 .claimed_of_key = first.claimed_of_key,
                                 .is_delayed = first.is_delayed,
+                                .has_been_claimed = first.has_been_claimed,
                                 .may_have_more_ahead = first.may_have_more_ahead,
                                 .claimed_of_queue = first.claimed_of_queue};
     for (const auto& row : found) {

@@ -50,7 +50,7 @@ SELECT c.*, {{exact_times}} FROM (
 
 -- fragment: subject
 -- The job that was asked about. `place` sorts in the order of claims.
-SELECT j.queue, j.state, j.limit_key,
+SELECT j.queue, j.state, j.limit_key, j.attempts,
     j.queue IN (SELECT queue FROM skein_paused_queues) AS is_paused,
     CASE WHEN j.state = _skein_pending() THEN _skein_ready_position(j)
         ELSE _skein_key_position(j) END AS place
@@ -90,7 +90,8 @@ SELECT count(*) FROM skein_jobs j WHERE j.queue = s.queue
 
 -- name: standing(id: int, clock: real?, limit: int, holders: int)
 --     -> many (slots: int?, limit_key: text?, jobs_ahead: int, may_have_more_ahead: bool,
---     claimed_of_key: int, claimed_of_queue: int, is_delayed: bool, key_holder: int?)
+--     claimed_of_key: int, claimed_of_queue: int, is_delayed: bool, has_been_claimed: bool,
+--     key_holder: int?)
 -- There is a row for each holder of the job's concurrency key, and at least one.
 SELECT {{slots_of_key}} AS slots, s.limit_key,
     least(pending.ahead + due.ahead, :limit::bigint) AS jobs_ahead,
@@ -100,7 +101,8 @@ SELECT {{slots_of_key}} AS slots, s.limit_key,
     ({{count_in_queue}} AND j.state = _skein_processing())
         + ({{count_in_queue}} AND (j.state = _skein_pending() AND j.worker IS NOT NULL) IS TRUE)
         AS claimed_of_queue,
-    s.state = _skein_scheduled() AS is_delayed, holder.id AS key_holder
+    s.state = _skein_scheduled() AS is_delayed, s.attempts > 0 AS has_been_claimed,
+    holder.id AS key_holder
 FROM ({{subject}}) AS s, LATERAL ({{pending_ahead}}) AS pending, LATERAL ({{due_ahead}}) AS due
     LEFT JOIN LATERAL ({{key_holders}}) AS holder ON true
 ORDER BY holder.is_pending, holder.id LIMIT :holders;

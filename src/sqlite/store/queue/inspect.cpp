@@ -156,6 +156,7 @@ core::job_standing find_job_standing(session& db, std::int64_t id, std::int64_t 
             inspect_sql::count_processing(db, {.queue = job->queue, .now = now}).value().count;
         result.is_delayed = job->held_run_at ? inspect_sql::is_paused_with_delay(db, {.id = id})
                                              : job->state == "scheduled";
+        result.has_been_claimed = job->attempts > 0;
         if (auto limit = inspect_sql::find_concurrency_key(db, {.id = id})) {
             result.claimed_of_key =
                 sql::queue::settings::count_running(db, {.queue = job->queue, .key = limit->key})
