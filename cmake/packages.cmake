@@ -93,7 +93,7 @@ have outgrown one host."
 skein_package(
     skein_web libskein-web${soname} libs
     "dashboard for durable queues"
-    "An HTTP handler for services that want to show their queues themselves."
+    "An HTTP server for services that want to show their queues themselves."
     "libskein${soname} ${same_version}, libskein-postgres${soname} ${same_version}"
 )
 skein_package(
@@ -108,7 +108,7 @@ skein_package(
     "dashboard for durable queues: development files"
     "Headers and the CMake target skein::web, for services that want to show their
 queues themselves."
-    "libskein-dev ${same_version}, libskein-web${soname} ${same_version}, librestinio-dev"
+    "libskein-dev ${same_version}, libskein-web${soname} ${same_version}"
 )
 skein_package(
     skein_extension skein-sqlite-extension database

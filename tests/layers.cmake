@@ -79,7 +79,6 @@ set(public_asio_header_may_include
     "^(asio/(any_io_executor|awaitable|execution_context|this_coro)|boost/system/system_error)\\.hpp$"
 )
 set(public_json_header_may_include "^nlohmann/.+$")
-set(public_web_header_may_include "^restinio/.+$")
 
 # Sets <result> to the violations in <tree>, one text for each.
 function(find_layer_violations tree result)
@@ -142,8 +141,6 @@ function(judge_include tree file mark header reason)
         elseif(file STREQUAL "include/skein/asio.hpp" AND header MATCHES "${public_asio_header_may_include}")
             return()
         elseif(file MATCHES "/asio_configuration.hpp$" AND header MATCHES "asio/(io_context|version).hpp$")
-            return()
-        elseif(file MATCHES "^include/skein/web/" AND header MATCHES "${public_web_header_may_include}")
             return()
         elseif(mark STREQUAL "\"" OR NOT header MATCHES "${public_headers_may_include}")
             set(${reason} "a public header may not" PARENT_SCOPE)

@@ -68,7 +68,7 @@ expect(forbidden src/worker/a.cpp "\"sqlite/engine/b.hpp\"")
 expect(allowed   src/web/a.cpp "\"web/b.hpp\"")
 expect(allowed   src/web/a.cpp <restinio/all.hpp>)
 expect(forbidden src/web/a.cpp "\"backend/b.hpp\"")
-expect(allowed   include/skein/web/a.hpp <restinio/request_handler.hpp>)
+expect(forbidden include/skein/web/a.hpp <restinio/request_handler.hpp>)
 expect(forbidden include/skein/a.hpp <restinio/request_handler.hpp>)
 
 expect(allowed   src/sqlite/c_api/a.cpp "\"sqlite/c_api/b.hpp\"")

@@ -111,6 +111,5 @@
 //   <skein/postgres/transfer.hpp>        moves a database between a file and a server
 //
 // The dashboard, with the CMake target skein::web
-//   <skein/web/dashboard.hpp>            a request handler for your own RESTinio server
 //   <skein/web/dashboard_options.hpp>    who may look, and who may make changes
 //   <skein/web/server.hpp>               serves the dashboard on its own port

@@ -25,13 +25,8 @@ target_include_directories(
     skein_web
     PRIVATE ${PROJECT_SOURCE_DIR}/src ${CMAKE_CURRENT_BINARY_DIR}/generated
 )
-target_include_directories(
-    skein_web SYSTEM PUBLIC $<BUILD_INTERFACE:${SKEIN_RESTINIO_INCLUDE_DIR}>
-)
-target_link_libraries(
-    skein_web
-    PUBLIC skein fmt::fmt $<BUILD_INTERFACE:${SKEIN_HTTP_PARSER}> $<INSTALL_INTERFACE:http_parser>
-)
+target_include_directories(skein_web SYSTEM PRIVATE ${skein_restinio_includes})
+target_link_libraries(skein_web PUBLIC skein PRIVATE ${skein_restinio_libraries})
 set_target_properties(
     skein_web
     PROPERTIES

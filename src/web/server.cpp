@@ -1,8 +1,7 @@
 #include <skein/web/server.hpp>
 
-#include "web/http/client_sockets.hpp"
-
-#include <skein/web/dashboard.hpp>
+#include "text/percent_codes.hpp"
+#include "web/exchange.hpp"
 
 #include <asio/detail/signal_blocker.hpp>
 #include <asio/io_context.hpp>
@@ -15,6 +14,7 @@
 #include <set>
 #include <thread>
 #include <utility>
+#include <variant>
 
 namespace skein::web {
 
@@ -140,9 +140,9 @@ public:
     void state_changed(const restinio::connection_state::notice_t& notice)
     {
         using namespace restinio::connection_state;
-        if (restinio::holds_alternative<accepted_t>(notice.cause())) {
+        if (std::holds_alternative<accepted_t>(notice.cause())) {
             open_.insert(notice.connection_id());
-        } else if (restinio::holds_alternative<closed_t>(notice.cause())) {
+        } else if (std::holds_alternative<closed_t>(notice.cause())) {
             open_.erase(notice.connection_id());
         }
     }
@@ -154,7 +154,6 @@ private:
 };
 
 struct traits : restinio::default_single_thread_traits_t {
-    using request_handler_t = dashboard;
     using stream_socket_t = evictable_socket;
     using ip_blocker_t = connection_gate;
     using connection_state_listener_t = connection_gate;
@@ -166,10 +165,12 @@ class server::running {
 public:
     running(skein::database db, const server_options& options, dashboard_options access_options)
         : address_(asio::ip::make_address(options.address)),
-          dashboard_(io_.get_executor(), std::move(db), std::move(access_options)),
+          monitor_(std::make_shared<monitor>(io_.get_executor(), std::move(db),
+                                             std::move(access_options))),
           http_(restinio::external_io_context(io_), settings(options))
     {
         http_.open_sync();
+        monitor_->start();
         const asio::detail::signal_blocker for_new_thread; // signals belong to the user's threads
         thread_ = std::thread([this] { io_.run(); });
     }
@@ -191,7 +192,8 @@ public:
                                        : asio::ip::address(asio::ip::address_v4::loopback());
         const std::string host =
             reachable.is_v6() ? '[' + reachable.to_string() + ']' : reachable.to_string();
-        return "http://" + host + ':' + std::to_string(port_) + '/' + dashboard_.query(rights);
+        return "http://" + host + ':' + std::to_string(port_) +
+               "/?token=" + text::percent_encoded(monitor_->guard.secret(rights));
     }
 
 private:
@@ -199,11 +201,16 @@ private:
     {
         using namespace std::chrono_literals;
         const auto gate = std::make_shared<connection_gate>(options.connections, io_);
+        asio::execution_context& context = io_;
+        const auto handle = [this, &context](const restinio::request_handle_t& incoming) {
+            begin_exchange(monitor_, asio::use_service<client_sockets>(context), incoming);
+            return restinio::request_accepted();
+        };
         restinio::server_settings_t<traits> result;
         result.address(address_)
             .port(options.port)
             .protocol(address_.is_v6() ? asio::ip::tcp::v6() : asio::ip::tcp::v4())
-            .request_handler(dashboard_)
+            .request_handler(handle)
             .ip_blocker(gate)
             .connection_state_listener(gate)
             .incoming_http_msg_limits(restinio::incoming_http_msg_limits_t{}
@@ -223,7 +230,7 @@ private:
     asio::ip::address address_;
     std::uint16_t port_ = 0;
     asio::io_context io_{1};
-    dashboard dashboard_;
+    std::shared_ptr<monitor> monitor_; ///< its coroutines are destroyed with the context
     restinio::http_server_t<traits> http_;
     std::thread thread_;
 };

@@ -29,7 +29,7 @@ struct dashboard_options {
 
     /// The secrets for `access::change` and `access::read`: at least 16 characters, and different
     /// from each other. Empty: a random secret for each dashboard. A browser passes the secret in
-    /// its link, see `dashboard::query`; a program sends `Authorization: Bearer` and the secret.
+    /// its link, see `server::link`; a program sends `Authorization: Bearer` and the secret.
     std::string token = {};
     std::string read_token = {};
 
@@ -47,11 +47,9 @@ struct dashboard_options {
     bool hides_payloads = false;
 
     /// The thresholds at which the dashboard shows a warning or an error.
-    ///
-    /// Stability: provisional.
     check_options thresholds = {};
 
-    /// Receives a line for each change, on the dashboard's executor:
+    /// Receives a line for each change, on the server's thread:
     /// `user="ann" from="10.0.0.7" action="redrive" target="queue mail: all state=dead" count=3`. A
     /// bulk action also logs a line when it starts. Wrong tokens are logged too: the first, the
     /// tenth, the hundredth and so on in each minute. Every page waits while this function runs.
@@ -59,7 +57,7 @@ struct dashboard_options {
     log_function audit_log = {};
 
     /// Opens the database again after its file was replaced, for example by a restore. The
-    /// dashboard closes the old database, and calls this on its executor until the new one can be
+    /// dashboard closes the old database, and calls this on its thread until the new one can be
     /// read. It may throw `skein::error`. Empty: all pages continue reporting
     /// `errc::file_replaced`.
     std::function<database()> reopen = {};

@@ -30,16 +30,24 @@ struct server_options {
 ///     const skein::web::server dashboard(db, {.port = 8080});
 ///     std::cout << dashboard.link(skein::web::access::change) << '\n';
 ///
-/// Link `skein::web` for it. To mount it in a RESTinio server that you have, use `dashboard`.
+/// Link `skein::web` for it. The path `/metrics` serves the metrics for Prometheus. `/healthz`
+/// needs no secret, and has the status 200 if the database answers, otherwise 503.
 ///
-/// It refuses URLs and headers above 64 kB, and bodies above 1 MB. It closes connections that take
-/// longer than 15 s to send a request or to receive a response.
+/// The dashboard refreshes its data after each commit of any process, at most once a second. Each
+/// refresh costs as much as `database::inspect`, and the dashboard spends at most a tenth of the
+/// time refreshing.
+///
+/// The server refuses URLs and headers above 64 kB, and bodies above 1 MB. It closes connections
+/// that take longer than 15 s to send a request or to receive a response.
+///
+/// Stability: provisional, like everything in `skein::web`.
 class SKEIN_EXPORT server {
 public:
     /// Starts to listen.
     ///
     /// `db`: stays open as long as this object exists.
-    /// Throws: `std::system_error` if it cannot listen there, and for an invalid address.
+    /// Throws: `std::system_error` if it cannot listen there, and for an invalid address;
+    /// `errc::invalid_argument` for invalid `dashboard_options`.
     explicit server(database db, const server_options& options = {},
                     dashboard_options dashboard = {});
 
@@ -49,7 +57,8 @@ public:
     server(const server&) = delete;
     server& operator=(const server&) = delete;
 
-    /// Returns the address for a browser, with the secret that lets it in. See `dashboard::query`.
+    /// Returns the address for a browser, with the secret that lets it in. The browser keeps
+    /// the secret in a cookie. See `dashboard_options::token`.
     ///
     /// `who`: `access::read`, or `access::change`.
     [[nodiscard]] std::string link(access who) const;

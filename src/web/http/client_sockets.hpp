@@ -7,8 +7,8 @@
 
 namespace skein::web {
 
-/// The sockets of skein's own server. RESTinio does not read while a request is being answered, so
-/// it does not notice that a client has left. Used on the only thread of that server.
+/// The sockets of the server's clients. RESTinio does not read while a request is being answered,
+/// so it does not notice that a client has left. Used on the only thread of the server.
 class client_sockets final : public asio::execution_context::service {
 public:
     using key_type = client_sockets;

@@ -47,13 +47,13 @@ public:
     /// Returns why a request is refused regardless of its sender; nothing if it is acceptable.
     [[nodiscard]] std::optional<std::string> refusal_reason(const request& incoming) const;
 
+private:
     /// Reduces an access to reading if the dashboard is read-only.
     [[nodiscard]] access limited(access rights) const noexcept
     {
         return options_.read_only && rights == access::change ? access::read : rights;
     }
 
-private:
     [[nodiscard]] bool is_known(std::string_view host) const;
 
     dashboard_options options_;

@@ -83,7 +83,7 @@ struct request {
     bool came_over_tls = false; ///< according to the headers of a proxy
 };
 
-/// Returns the page that a path names: its last part, since the dashboard can be anywhere.
+/// Returns the page that a path names: its last part, since a proxy may add a prefix.
 [[nodiscard]] inline std::string page_in(std::string_view path)
 {
     return text::percent_decoded(path.substr(path.rfind('/') + 1));

@@ -5,7 +5,6 @@
 #include <asio/bind_cancellation_slot.hpp>
 #include <asio/co_spawn.hpp>
 #include <asio/detached.hpp>
-#include <asio/post.hpp>
 #include <asio/redirect_error.hpp>
 #include <asio/this_coro.hpp>
 #include <asio/use_awaitable.hpp>
@@ -88,36 +87,18 @@ asio::awaitable<void> work_on_all(std::shared_ptr<monitor> state, std::shared_pt
 
 } // namespace
 
-monitor::monitor(const asio::any_io_executor& executor, skein::database database,
+monitor::monitor(asio::any_io_executor executor, skein::database database,
                  dashboard_options options)
-    : db(std::move(database)), guard(std::move(options)), strand_(asio::make_strand(executor))
+    : db(std::move(database)), guard(std::move(options)), executor_(std::move(executor))
 {
     work_findings = diagnose(inventory(), guard.options().thresholds); // refuses invalid ones
 }
 
 void monitor::start()
 {
-    spawn(commit_loop(shared_from_this()));
-    spawn(refresh_loop(shared_from_this()));
-    spawn(check_loop(shared_from_this()));
-}
-
-void monitor::spawn(asio::awaitable<void> task)
-{
-    asio::cancellation_signal& stop = watchers_.emplace_back();
-    asio::co_spawn(strand_, std::move(task),
-                   asio::bind_cancellation_slot(stop.slot(), asio::detached));
-}
-
-void monitor::stop()
-{
-    asio::post(strand_, [self = shared_from_this()] {
-        self->is_stopped = true;
-        for (asio::cancellation_signal& watcher : self->watchers_) {
-            watcher.emit(asio::cancellation_type::terminal);
-        }
-        self->updates.notify();
-    });
+    asio::co_spawn(executor_, commit_loop(shared_from_this()), asio::detached);
+    asio::co_spawn(executor_, refresh_loop(shared_from_this()), asio::detached);
+    asio::co_spawn(executor_, check_loop(shared_from_this()), asio::detached);
 }
 
 asio::awaitable<void> monitor::commit_loop(pointer self)
@@ -154,7 +135,7 @@ asio::awaitable<void> monitor::refresh()
 {
     const pointer self = shared_from_this();
     // Refresh one at a time: an older inventory must not replace a newer one.
-    while (is_refreshing_ && !is_stopped) {
+    while (is_refreshing_) {
         co_await updates.wait(updates.count(), 10s);
     }
     is_refreshing_ = true;
@@ -206,11 +187,11 @@ asio::awaitable<void> monitor::check_loop(pointer self)
 asio::awaitable<void> monitor::ready()
 {
     const pointer self = shared_from_this();
-    while (!latest && last_error.empty() && !is_stopped) {
+    while (!latest && last_error.empty()) {
         co_await updates.wait(updates.count(), 10s);
     }
-    if (!last_error.empty() || !latest) {
-        throw error(errc::unavailable, last_error.empty() ? "the dashboard has ended" : last_error);
+    if (!last_error.empty()) {
+        throw error(errc::unavailable, last_error);
     }
 }
 
@@ -229,7 +210,7 @@ std::int64_t monitor::begin(std::unique_ptr<bulk_task> task, bulk_task_actions a
     keep_newest(tasks_);
     // The handler keeps the task alive, because its cancellation signal must outlive the work.
     const auto ended = [shared_task](const std::exception_ptr&) {};
-    asio::co_spawn(strand_, run(shared_from_this(), shared_task, std::move(actions)),
+    asio::co_spawn(executor_, run(shared_from_this(), shared_task, std::move(actions)),
                    asio::bind_cancellation_slot(shared_task->stop.slot(), ended));
     return shared_task->id;
 }

@@ -10,7 +10,6 @@
 #include <asio/any_io_executor.hpp>
 #include <asio/awaitable.hpp>
 #include <asio/steady_timer.hpp>
-#include <asio/strand.hpp>
 
 #include <chrono>
 #include <cstdint>
@@ -25,7 +24,7 @@
 
 namespace skein::web {
 
-/// A counter whose increments wake waiting coroutines on one strand. It must outlive its waiters.
+/// A counter whose increments wake waiting coroutines on one thread. It must outlive its waiters.
 class event_count {
 public:
     /// Increments the counter, and wakes all waiters.
@@ -49,17 +48,15 @@ private:
 [[nodiscard]] asio::awaitable<void> sleep_for(std::chrono::steady_clock::duration length);
 
 /// The shared state of a dashboard, and the coroutines that keep it current. Except for
-/// `guard`, it is used only on its strand.
+/// `guard`, it is used only on the thread of its executor.
 class monitor : public std::enable_shared_from_this<monitor> {
 public:
-    monitor(const asio::any_io_executor& executor, skein::database database,
-            dashboard_options options);
+    monitor(asio::any_io_executor executor, skein::database database, dashboard_options options);
 
-    [[nodiscard]] const asio::any_io_executor& strand() const noexcept { return strand_; }
+    [[nodiscard]] const asio::any_io_executor& executor() const noexcept { return executor_; }
 
-    /// Start and stop monitoring. `stop` may be called on any thread.
+    /// Starts the coroutines, which run for as long as the executor's context.
     void start();
-    void stop();
 
     /// Waits for the first inventory.
     ///
@@ -99,7 +96,6 @@ public:
     event_count updates;                   ///< notified when there is something new to show
     wrong_token_log wrong_tokens;
     std::map<access, std::size_t> open_streams; ///< of server-sent events
-    bool is_stopped = false;
 
 private:
     using pointer = std::shared_ptr<monitor>;
@@ -110,13 +106,11 @@ private:
     static asio::awaitable<void> check_loop(pointer self);
     static asio::awaitable<void> run(pointer self, std::shared_ptr<bulk_task> task,
                                      bulk_task_actions actions);
-    void spawn(asio::awaitable<void> task);
 
-    asio::any_io_executor strand_;
+    asio::any_io_executor executor_;
     event_count commits_;
     bool must_reopen_ = false;
     bool is_refreshing_ = false;
-    std::deque<asio::cancellation_signal> watchers_; ///< cancel the three loops
     std::map<std::int64_t, std::shared_ptr<bulk_task>> tasks_;
     std::map<std::int64_t, std::string> notices_;
     std::deque<open_question> questions_; ///< the oldest first

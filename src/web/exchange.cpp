@@ -1,7 +1,6 @@
-#include <skein/web/dashboard.hpp>
+#include "web/exchange.hpp"
 
 #include "web/assets.hpp"
-#include "web/http/client_sockets.hpp"
 #include "web/http/routes.hpp"
 #include "web/pages/job_actions.hpp"
 
@@ -10,7 +9,6 @@
 #include <asio/detached.hpp>
 
 #include <algorithm>
-#include <atomic>
 #include <cctype>
 #include <chrono>
 #include <string_view>
@@ -18,26 +16,9 @@
 
 namespace skein::web {
 
-/// Stops the monitor when the last handle is destroyed. Requests in progress keep the monitor
-/// alive.
-class dashboard_owner {
-public:
-    explicit dashboard_owner(std::shared_ptr<monitor> owned) : state(std::move(owned))
-    {
-        state->start();
-    }
-    ~dashboard_owner() { state->stop(); }
-    dashboard_owner(const dashboard_owner&) = delete;
-    dashboard_owner& operator=(const dashboard_owner&) = delete;
-
-    const std::shared_ptr<monitor> state;
-};
-
 namespace {
 
 using request_handle = restinio::request_handle_t;
-
-constexpr std::size_t largest_body = std::size_t{1024} * 1024;
 
 request read_request(const request_handle& incoming, const std::string& user_header)
 {
@@ -47,12 +28,10 @@ request read_request(const request_handle& incoming, const std::string& user_hea
     };
     request result;
     result.method = header.method().c_str();
-    result.page = page_in({header.path().data(), header.path().size()});
-    result.folder = folder_in({header.path().data(), header.path().size()});
-    result.query = form::parse({header.query().data(), header.query().size()});
-    if (incoming->body().size() <= largest_body) {
-        result.body = form::parse(incoming->body());
-    }
+    result.page = page_in(header.path());
+    result.folder = folder_in(header.path());
+    result.query = form::parse(header.query());
+    result.body = form::parse(incoming->body());
     result.host = field(restinio::http_field::host);
     result.origin = field(restinio::http_field::origin);
     result.cookies = field(restinio::http_field::cookie);
@@ -115,8 +94,8 @@ constexpr std::size_t max_streams = 25;
 
 /// The state of a connection for server-sent events.
 struct event_reader {
-    std::atomic<bool> is_busy = false; ///< the last event is still being written
-    std::atomic<bool> is_gone = false;
+    bool is_busy = false; ///< the last event is still being written
+    bool is_gone = false;
 };
 
 class counted_stream {
@@ -139,8 +118,8 @@ asio::awaitable<void> send_events(std::shared_ptr<monitor> state, request_handle
     response.append_header("X-Accel-Buffering", "no"); // or nginx holds the events back
     const auto reader = std::make_shared<event_reader>();
     std::uint64_t seen = state->updates.count();
-    while (!reader->is_gone && !state->is_stopped) {
-        if (!reader->is_busy.exchange(true)) {
+    while (!reader->is_gone) {
+        if (!std::exchange(reader->is_busy, true)) {
             response.append_chunk("data: " + std::to_string(seen) + "\n\n");
             response.flush([reader](const auto& failure) {
                 reader->is_gone = static_cast<bool>(failure);
@@ -180,32 +159,16 @@ asio::awaitable<void> cancel_if_abandoned(const client_sockets* clients,
     }
 }
 
-/// An application's own server does not show its sockets, so there a page is always completed.
-void watch_client(const monitor& state, const request_handle& incoming,
-                  const std::shared_ptr<page_work>& work)
-{
-    asio::execution_context& context = asio::query(state.strand(), asio::execution::context);
-    if (asio::has_service<client_sockets>(context)) {
-        asio::co_spawn(state.strand(),
-                       cancel_if_abandoned(&asio::use_service<client_sockets>(context),
-                                           incoming->remote_endpoint(), work),
-                       asio::detached);
-    }
-}
-
-asio::awaitable<void> serve(std::shared_ptr<monitor> state, request_handle incoming,
-                            std::optional<access> granted, std::string user,
-                            std::shared_ptr<page_work> work)
+asio::awaitable<void> serve(std::shared_ptr<monitor> state, const client_sockets* clients,
+                            request_handle incoming, std::shared_ptr<page_work> work)
 {
     auto ctx = std::make_shared<page_context>();
     ctx->monitor = state;
     ctx->request = read_request(incoming, state->guard.options().user_header);
-    if (granted) {
-        ctx->request.user = std::move(user);
-    } else if (state->guard.has_wrong_token(ctx->request)) {
+    if (state->guard.has_wrong_token(ctx->request)) {
         state->wrong_tokens.add(state->guard.options().audit_log, ctx->request.sender);
     }
-    ctx->rights = granted ? state->guard.limited(*granted) : state->guard.access_of(ctx->request);
+    ctx->rights = state->guard.access_of(ctx->request);
     std::optional<reply> asset = find_asset(ctx->request.page);
     const bool wants_events = ctx->request.page == "events" && ctx->rights != access::none &&
                               !state->guard.refusal_reason(ctx->request);
@@ -218,49 +181,24 @@ asio::awaitable<void> serve(std::shared_ptr<monitor> state, request_handle incom
         co_await send_events(state, incoming);
     } else {
         if (only_looks(ctx->request)) {
-            watch_client(*state, incoming, work);
+            asio::co_spawn(state->executor(),
+                           cancel_if_abandoned(clients, incoming->remote_endpoint(), work),
+                           asio::detached);
         }
         reply response = co_await answer(ctx);
         respond(incoming, std::move(response));
     }
 }
 
-restinio::request_handling_status_t begin(const std::shared_ptr<monitor>& state,
-                                          const request_handle& incoming,
-                                          std::optional<access> granted, std::string user)
+} // namespace
+
+void begin_exchange(const std::shared_ptr<monitor>& state, const client_sockets& clients,
+                    const restinio::request_handle_t& incoming)
 {
     const auto work = std::make_shared<page_work>();
     const auto ended = [work](const std::exception_ptr& /*failure*/) { work->is_done = true; };
-    asio::co_spawn(state->strand(), serve(state, incoming, granted, std::move(user), work),
+    asio::co_spawn(state->executor(), serve(state, &clients, incoming, work),
                    asio::bind_cancellation_slot(work->stop.slot(), ended));
-    return restinio::request_accepted();
-}
-
-} // namespace
-
-dashboard::dashboard(const asio::any_io_executor& executor, skein::database db,
-                     dashboard_options options)
-    : owner_(std::make_shared<const dashboard_owner>(
-          std::make_shared<monitor>(executor, std::move(db), std::move(options))))
-{
-}
-
-restinio::request_handling_status_t
-dashboard::operator()(const restinio::request_handle_t& incoming) const
-{
-    return begin(owner_->state, incoming, std::nullopt, {});
-}
-
-restinio::request_handling_status_t
-dashboard::operator()(const restinio::request_handle_t& incoming, access rights,
-                      std::string_view user) const
-{
-    return begin(owner_->state, incoming, rights, std::string(user));
-}
-
-std::string dashboard::query(access rights) const
-{
-    return "?token=" + text::percent_encoded(owner_->state->guard.secret(rights));
 }
 
 } // namespace skein::web
