@@ -53,6 +53,10 @@ elseif(PROJECT_IS_TOP_LEVEL AND NOT SKEIN_BUILD_COMMAND AND NOT CLI11_FOUND)
     message(STATUS "The program skein is left out. It needs CLI11 2.1 or newer (libcli11-dev).")
 endif()
 
+if(NOT PROJECT_IS_TOP_LEVEL)
+    include(cmake/declared_by_parent.cmake) # before skein's own settings, which must not reach them
+endif()
+
 # skein has no modules. A project around it may have turned on the search for them, which is slow.
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 
@@ -192,14 +196,7 @@ if(SKEIN_BUILD_COMMAND)
     add_subdirectory(src/command)
 endif()
 
-if(SKEIN_INSTALL AND skein_fetched_names)
-    set(refusal
-        "This build of skein cannot be installed, since programs would not find the libraries that \
-it has fetched: ${skein_fetched_names}. To install skein, install them first and use a new build folder."
-    )
-    message(NOTICE "${refusal}")
-    install(CODE "message(FATAL_ERROR \"${refusal}\")" ALL_COMPONENTS)
-elseif(SKEIN_INSTALL)
+if(SKEIN_INSTALL)
     include(cmake/install.cmake)
 endif()
 if(SKEIN_DEBIAN_PACKAGES)

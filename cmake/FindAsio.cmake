@@ -5,7 +5,7 @@
 # skeinConfig.cmake.
 
 find_package(Threads QUIET)
-if(NOT TARGET asio::asio AND NOT TARGET asio)
+if(NOT TARGET asio::asio AND NOT TARGET asio AND NOT Asio_INCLUDE_DIR)
     find_package(asio CONFIG QUIET)
 endif()
 

@@ -143,11 +143,11 @@ if(SKEIN_BUILD_COMMAND AND NOT TARGET CLI11::CLI11)
     skein_find_package(CLI11 2.1)
 endif()
 
-# Sets `skein_web_lacks` to what keeps skein::web from being built, or to nothing. RESTinio's own
-# target is not used: it defines macros that change Asio, which skein was built without.
+# Sets `skein_web_lacks` to what keeps skein::web from being built, or else `skein_restinio_includes`
+# and `skein_restinio_libraries`. RESTinio's own target is not used: it may bring another Asio, or
+# define macros that change the Asio which skein was built with.
 function(skein_find_restinio)
     find_path(SKEIN_RESTINIO_INCLUDE_DIR restinio/version.hpp)
-    find_library(SKEIN_HTTP_PARSER http_parser)
     find_package(fmt QUIET)
     set(version "")
     if(EXISTS ${SKEIN_RESTINIO_INCLUDE_DIR}/restinio/version.hpp)
@@ -155,14 +155,28 @@ function(skein_find_restinio)
     endif()
 
     set(skein_web_lacks "")
-    if(NOT version MATCHES "VERSION_MAJOR 0u.*VERSION_MINOR 6u")
-        set(skein_web_lacks "RESTinio 0.6, and not 0.7 (Debian: librestinio-dev)")
-    elseif(NOT SKEIN_HTTP_PARSER OR NOT TARGET fmt::fmt)
-        set(skein_web_lacks "http-parser and fmt (Debian: libhttp-parser-dev libfmt-dev)")
-    elseif(Asio_FOUND AND Asio_VERSION VERSION_GREATER_EQUAL 1.33)
-        set(skein_web_lacks "an Asio older than 1.33, which removed functions that RESTinio calls")
+    set(skein_restinio_includes ${SKEIN_RESTINIO_INCLUDE_DIR})
+    if(version MATCHES "VERSION_MAJOR 0u.*VERSION_MINOR 7u")
+        find_library(SKEIN_LLHTTP llhttp)
+        find_path(SKEIN_LLHTTP_INCLUDE_DIR llhttp.h)
+        find_path(SKEIN_EXPECTED_INCLUDE_DIR nonstd/expected.hpp)
+        list(APPEND skein_restinio_includes ${SKEIN_LLHTTP_INCLUDE_DIR} ${SKEIN_EXPECTED_INCLUDE_DIR})
+        set(skein_restinio_libraries fmt::fmt ${SKEIN_LLHTTP})
+        if(NOT (SKEIN_LLHTTP AND SKEIN_LLHTTP_INCLUDE_DIR AND SKEIN_EXPECTED_INCLUDE_DIR AND fmt_FOUND))
+            set(skein_web_lacks "llhttp, expected-lite and fmt, which RESTinio 0.7 uses")
+        endif()
+    elseif(version MATCHES "VERSION_MAJOR 0u.*VERSION_MINOR 6u")
+        find_library(SKEIN_HTTP_PARSER http_parser)
+        set(skein_restinio_libraries fmt::fmt ${SKEIN_HTTP_PARSER})
+        if(NOT (SKEIN_HTTP_PARSER AND fmt_FOUND))
+            set(skein_web_lacks "http-parser and fmt (Debian: libhttp-parser-dev libfmt-dev)")
+        elseif(Asio_VERSION VERSION_GREATER_EQUAL 1.33)
+            set(skein_web_lacks "RESTinio 0.7, because 0.6 calls functions that Asio 1.33 removed")
+        endif()
+    else()
+        set(skein_web_lacks "RESTinio 0.6 or 0.7 (Debian: librestinio-dev)")
     endif()
-    return(PROPAGATE skein_web_lacks)
+    return(PROPAGATE skein_web_lacks skein_restinio_includes skein_restinio_libraries)
 endfunction()
 
 set(skein_can_build_web OFF)
@@ -178,8 +192,8 @@ if(SKEIN_BUILD_WEB OR (PROJECT_IS_TOP_LEVEL AND NOT SKEIN_USE_BOOST_ASIO))
 endif()
 option(SKEIN_BUILD_WEB "Build skein::web, which needs RESTinio" ${skein_can_build_web})
 
-# These keep skein from being installed. GoogleTest does not, since no program of a user needs it.
-list(JOIN skein_fetched ", " skein_fetched_names)
+# These are installed with skein. GoogleTest is not, since no program of a user needs it.
+set(skein_bundled ${skein_fetched})
 
 set(skein_missing_tools "")
 if(PROJECT_IS_TOP_LEVEL AND SKEIN_BUILD_TESTS)

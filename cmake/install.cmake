@@ -13,6 +13,9 @@ install(
     FILE_SET HEADERS COMPONENT skein_development
     FILE_SET generated_headers COMPONENT skein_development
 )
+if(skein_bundled)
+    include(${CMAKE_CURRENT_LIST_DIR}/fetched/install.cmake)
+endif()
 install(
     EXPORT skeinTargets
     NAMESPACE skein::
@@ -103,6 +106,7 @@ endif()
 configure_package_config_file(
     cmake/skeinConfig.cmake.in skeinConfig.cmake
     INSTALL_DESTINATION ${skein_package_dir}
+    PATH_VARS CMAKE_INSTALL_INCLUDEDIR
 )
 write_basic_package_version_file(skeinConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(
@@ -118,6 +122,9 @@ install(
 # Whoever has no pkg-config needs no file for it.
 find_package(PkgConfig QUIET)
 if(NOT PkgConfig_FOUND)
+    return()
+elseif(skein_bundled)
+    message(STATUS "skein.pc is left out, because it cannot describe fetched libraries.")
     return()
 endif()
 

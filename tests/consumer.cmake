@@ -8,7 +8,7 @@ file(
     RELATIVE ${PROJECT_SOURCE_DIR}/include
     CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/include/*.hpp
 )
-list(FILTER public_headers EXCLUDE REGEX "/web/") # has a consumer of its own, with RESTinio
+list(FILTER public_headers EXCLUDE REGEX "/web/") # has a consumer of its own
 list(TRANSFORM public_headers REPLACE "(.+)" "#include <\\1>\n")
 string(JOIN "" public_headers ${public_headers})
 file(CONFIGURE OUTPUT consumer/every_header.cpp CONTENT "${public_headers}")
@@ -63,7 +63,8 @@ endif()
 # These only configure.
 foreach(
     case installed_first parents_first parents_sqlite parents_static_sqlite each_alone
-    nothing_installed fetching_off skein_from_archive other_restinio no_network no_gmock
+    declared_by_parent nothing_installed fetching_off skein_from_archive other_restinio no_network
+    no_gmock
 )
     skein_test(
         consumer.dependencies.${case} EXTENDED NEEDS installed_libraries

@@ -63,7 +63,7 @@ find_package(Protobuf QUIET)
 
 skein_tool(cli11 extended libcli11-dev CLI11_FOUND)
 skein_tool(restinio extended librestinio-dev skein_can_build_web OR SKEIN_USE_BOOST_ASIO)
-skein_tool(installed_libraries quick "those that were fetched" NOT skein_fetched_names)
+skein_tool(installed_libraries quick "those that were fetched" NOT skein_bundled)
 skein_tool(python quick python3 SKEIN_PYTHON)
 skein_tool(sqlite3 quick sqlite3 SKEIN_SQLITE_SHELL)
 skein_tool(static_sqlite quick libsqlite3-dev SKEIN_STATIC_SQLITE)

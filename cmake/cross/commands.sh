@@ -135,7 +135,8 @@ cross_boost() {
     fi
 }
 
-# A user's project on a system that has none of the libraries.
+# A user's project on a system that has none of the libraries. It builds and installs skein, and
+# then builds again with that installation.
 cross_fetch() {
     need $build_tools g++ tzdata
     copy_sources
@@ -145,10 +146,18 @@ cross_fetch() {
         set -- "$@" -D "FETCHCONTENT_SOURCE_DIR_$name=$copy"
     done
     cmake -S tests/consumer -B build/fetch -G Ninja --no-warn-unused-cli "$@" \
-        -D SKEIN_SOURCE_DIR="$root" -D FETCHCONTENT_TRY_FIND_PACKAGE_MODE=NEVER
+        -D SKEIN_SOURCE_DIR="$root" -D SKEIN_INSTALL=ON -D FETCHCONTENT_TRY_FIND_PACKAGE_MODE=NEVER
     cmake --build build/fetch --parallel "$cores"
-    rm -f build/fetch/app.db*
-    [ -n "$builds_only" ] || (cd build/fetch && ./consumer)
+    rm -rf build/fetch/app.db* build/fetch/prefix build/fetch/installed
+    cmake --install build/fetch --prefix build/fetch/prefix >/dev/null
+    cmake -S tests/consumer -B build/fetch/installed -G Ninja -D CMAKE_PREFIX_PATH="$root/build/fetch/prefix"
+    cmake --build build/fetch/installed --parallel "$cores"
+    if { ninja -C build/fetch/installed -t deps && ninja -C build/fetch/installed -t commands; } |
+        grep -iE '(/usr|/cross/sources)/[^ ]*(absl|asio|nlohmann|sqlite)'; then
+        echo "The consumer has used these files instead of the installed ones." >&2
+        exit 1
+    fi
+    [ -n "$builds_only" ] || (cd build/fetch && ./consumer && cd installed && ./consumer)
 }
 
 # run_in <root of a system> <command>: the mounts are private, and end with the command.

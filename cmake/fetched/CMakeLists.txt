@@ -59,7 +59,7 @@ if(SQLite3 IN_LIST skein_fetched AND NOT TARGET SQLite::SQLite3)
     # It is shared if skein is. Two copies of SQLite in one process break each other's file locks.
     add_library(skein_sqlite3 ${sqlite3_SOURCE_DIR}/sqlite3.c)
     add_library(SQLite::SQLite3 ALIAS skein_sqlite3)
-    target_include_directories(skein_sqlite3 SYSTEM INTERFACE ${sqlite3_SOURCE_DIR})
+    target_include_directories(skein_sqlite3 SYSTEM INTERFACE $<BUILD_INTERFACE:${sqlite3_SOURCE_DIR}>)
     target_compile_definitions(
         skein_sqlite3 PRIVATE SQLITE_ENABLE_COLUMN_METADATA SQLITE_ENABLE_DBSTAT_VTAB
     )
@@ -81,7 +81,7 @@ if(SQLiteCpp IN_LIST skein_fetched AND NOT TARGET SQLiteCpp)
     # Its own project would build a second SQLite, or insist on an installed one.
     file(GLOB sources ${sqlitecpp_SOURCE_DIR}/src/*.cpp)
     add_library(SQLiteCpp ${sources})
-    target_include_directories(SQLiteCpp SYSTEM PUBLIC ${sqlitecpp_SOURCE_DIR}/include)
+    target_include_directories(SQLiteCpp SYSTEM PUBLIC $<BUILD_INTERFACE:${sqlitecpp_SOURCE_DIR}/include>)
     target_link_libraries(SQLiteCpp PUBLIC SQLite::SQLite3)
 endif()
 
@@ -92,8 +92,8 @@ if(Asio IN_LIST skein_fetched)
     )
     set(Asio_INCLUDE_DIR ${asio_SOURCE_DIR}/asio/include)
     set(CMAKE_DISABLE_FIND_PACKAGE_Asio OFF)
-    set(CMAKE_DISABLE_FIND_PACKAGE_asio ON)
     find_package(Asio MODULE REQUIRED QUIET)
+    set(Asio_VERSION ${Asio_VERSION} PARENT_SCOPE)
 endif()
 
 # skein_add_project(<name> <target>), unless the declaration of a parent project has added it.
@@ -108,7 +108,12 @@ if(nlohmann_json IN_LIST skein_fetched)
         nlohmann_json https://github.com/nlohmann/json/releases/download/v3.11.3/json.tar.xz
         d6c65aca6b1ed68e7a182f4757257b107ae403032760ed6ef121c9d55e81757d
     )
-    skein_add_project(nlohmann_json nlohmann_json::nlohmann_json)
+    # Its own target cannot be installed without the rest of its package.
+    add_library(nlohmann_json INTERFACE)
+    add_library(nlohmann_json::nlohmann_json ALIAS nlohmann_json)
+    target_include_directories(
+        nlohmann_json SYSTEM INTERFACE $<BUILD_INTERFACE:${nlohmann_json_SOURCE_DIR}/include>
+    )
 endif()
 
 if(absl IN_LIST skein_fetched)

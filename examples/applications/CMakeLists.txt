@@ -7,11 +7,10 @@ if(LINUX)
 endif()
 
 if(TARGET skein::web AND SKEIN_PROMETHEUS_CPP)
-    # RESTinio's own target defines macros that change Asio, which the library was built without.
-    find_package(fmt REQUIRED)
     file(GLOB sources CONFIGURE_DEPENDS server/*.cpp)
     add_executable(server ../operations/prometheus_observer.cpp ${sources})
-    target_link_libraries(server PRIVATE fmt::fmt ${SKEIN_HTTP_PARSER} ${SKEIN_PROMETHEUS_CPP})
+    target_include_directories(server SYSTEM PRIVATE ${skein_restinio_includes})
+    target_link_libraries(server PRIVATE ${skein_restinio_libraries} ${SKEIN_PROMETHEUS_CPP})
 else()
     message(STATUS "The example server is left out. It needs skein::web and prometheus-cpp-dev.")
 endif()

@@ -19,6 +19,9 @@ endforeach()
 
 include(FetchContent)
 FetchContent_Declare(skein SOURCE_DIR ${PROJECT_SOURCE_DIR}/../../..)
-FetchContent_MakeAvailable(skein)
+if(DECLARED)
+    FetchContent_Declare(${DECLARED} URL https://example.org/${DECLARED}.tar.gz)
+endif()
+FetchContent_MakeAvailable(skein ${DECLARED})
 
 file(GENERATE OUTPUT includes.txt CONTENT "$<TARGET_PROPERTY:skein,INCLUDE_DIRECTORIES>")

@@ -18,8 +18,11 @@ function(write_skeletons folder)
         file(
             WRITE ${folder}/${name}/CMakeLists.txt
             "foreach(target ${${name}_targets})
-                add_library(${name}::\${target} INTERFACE IMPORTED GLOBAL)
-                target_include_directories(${name}::\${target} INTERFACE ${folder}/${name})
+                add_library(${name}_\${target} INTERFACE)
+                add_library(${name}::\${target} ALIAS ${name}_\${target})
+                target_include_directories(
+                    ${name}_\${target} INTERFACE $<BUILD_INTERFACE:${folder}/${name}>
+                )
             endforeach()"
         )
     endforeach()
@@ -119,7 +122,7 @@ elseif(CASE STREQUAL parents_static_sqlite)
 
 elseif(CASE STREQUAL each_alone)
     foreach(package Asio SQLiteCpp nlohmann_json absl)
-        configure(HIDDEN ${package})
+        configure(HIDDEN ${package} OPTIONS -DSKEIN_INSTALL=ON)
         string(TOLOWER ${package} name)
         require_includes(fetched ${name})
     endforeach()
@@ -129,14 +132,19 @@ elseif(CASE STREQUAL each_alone)
 elseif(CASE STREQUAL nothing_installed)
     configure(HIDDEN ${packages} OPTIONS -DSKEIN_INSTALL=ON)
     require_includes(fetched absl asio nlohmann_json sqlite3 sqlitecpp)
-    if(NOT errors MATCHES "libasio-dev.*cannot be installed")
-        message(FATAL_ERROR "Configuring should say what an installation needs:\n${errors}")
-    endif()
-    execute_process(
-        COMMAND ${CMAKE_COMMAND} --install ${WORK}/build --prefix ${WORK}/prefix
-        ERROR_VARIABLE errors
-    )
-    require_error("cannot be installed" ${packages})
+
+elseif(CASE STREQUAL declared_by_parent)
+    # The parent lists these after skein, and other releases of them are installed.
+    foreach(name nlohmann_json json)
+        file(REMOVE_RECURSE ${WORK}/build)
+        configure(
+            OPTIONS -DDECLARED=${name} -DFETCHCONTENT_SOURCE_DIR_JSON=${WORK}/fetched/nlohmann_json
+        )
+        require_includes(fetched nlohmann_json)
+    endforeach()
+    file(REMOVE_RECURSE ${WORK}/build)
+    configure(OPTIONS -DDECLARED=absl)
+    require_includes(fetched absl)
 
 elseif(CASE STREQUAL fetching_off)
     configure(HIDDEN ${packages} OPTIONS -DSKEIN_FETCH_DEPENDENCIES=OFF)
@@ -154,16 +162,15 @@ elseif(CASE STREQUAL no_gmock)
     require_error("Cannot download" libgmock-dev)
 
 elseif(CASE STREQUAL other_restinio)
-    file(
-        WRITE ${WORK}/include/restinio/version.hpp
-        "#define RESTINIO_VERSION_MAJOR 0ull\n#define RESTINIO_VERSION_MINOR 7ull\n"
-    )
+    set(header ${WORK}/include/restinio/version.hpp)
+    file(WRITE ${header} "#define RESTINIO_VERSION_MAJOR 0ull\n#define RESTINIO_VERSION_MINOR 8ull\n")
     configure_alone(-DCMAKE_PREFIX_PATH=${WORK})
-    if(NOT status EQUAL 0 OR NOT output MATCHES "skein::web is left out. It needs RESTinio 0.6")
+    if(NOT status EQUAL 0 OR NOT output MATCHES "skein::web is left out. It needs RESTinio 0.6 or")
         message(FATAL_ERROR "skein::web should be left out:\n${output}${errors}")
     endif()
-    configure_alone(-DSKEIN_BUILD_WEB=ON)
-    require_error("RESTinio 0.6")
+    file(WRITE ${header} "#define RESTINIO_VERSION_MAJOR 0ull\n#define RESTINIO_VERSION_MINOR 7ull\n")
+    configure_alone(-DSKEIN_BUILD_WEB=ON -DCMAKE_DISABLE_FIND_PACKAGE_fmt=ON)
+    require_error("llhttp, expected-lite and fmt")
 
 elseif(CASE STREQUAL skein_from_archive)
     # The project that examples/reference/building.md shows.
