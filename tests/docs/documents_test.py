@@ -106,7 +106,6 @@ class Documents(unittest.TestCase):
     def test_each_guarantee_links_to_a_test(self):
         _introduction, *sections, tables = prose_of(GUARANTEES).split("\n## ")
         tests = {section.partition("\n")[0]: section.partition("\nTests:")[2] for section in sections}
-        del tests["What skein declines"]
         rows = dict(re.findall(r"(?m)^\| (?!guarantee |-)(.*?)\|(.*)\|$", tables))
         self.assertTrue(tests and rows)
         self.assertEqual([guarantee for guarantee, links in (tests | rows).items()

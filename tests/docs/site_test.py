@@ -4,6 +4,7 @@
 import html
 import json
 import re
+import sqlite3
 import subprocess
 import sys
 import tempfile
@@ -147,16 +148,21 @@ class Site(unittest.TestCase):
                  and re.search(r"\b(Returns|Throws): |\\(param|return|ref|code)\b", page)]
         self.assertFalse(plain)
 
-    def test_the_first_program_compiles_and_runs(self):
+    def test_the_first_program_compiles_and_runs_with_the_transaction(self):
         program, *others = code_of(self.pages["index.html"])
         [cmake] = (code for code in others if "add_executable" in code)
+        [transaction] = (code for code in others if "place_order" in code)
+        loop = "    skein::sync_wait(consume("
         with tempfile.TemporaryDirectory() as folder:
-            Path(folder, "main.cpp").write_text(program)
+            Path(folder, "main.cpp").write_text(program.replace(loop, f"{transaction}\n{loop}"))
             Path(folder, "CMakeLists.txt").write_text(cmake)
             subprocess.run("cmake -B build && cmake --build build", shell=True, cwd=folder, check=True)
             output = subprocess.check_output(
                 [ROOT / "tests/example/stop_after_output.py", "2", "build/program"], cwd=folder, text=True)
-        self.assertIn("and wool for it", output)
+            [[tables]] = sqlite3.connect(Path(folder, "app.db")).execute(
+                "SELECT count(*) FROM sqlite_schema WHERE type = 'table' AND name GLOB '_*'")
+        self.assertRegex(output, "a spinning wheel.*\n.*wool")
+        self.assertIn(f">{tables} tables<", self.pages["index.html"])
 
 
 unittest.main()

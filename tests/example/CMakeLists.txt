@@ -52,7 +52,7 @@ skein_example_test(
     example_first_program NEEDS python
     COMMAND
         ${here}/output_test.py first_program
-        ${here}/stop_after_output.py 2 $<TARGET_FILE:example_first_program>
+        ${here}/stop_after_output.py 1 $<TARGET_FILE:example_first_program>
 )
 skein_example_test(
     example_postgres EXTENDED NEEDS postgres python
@@ -62,7 +62,7 @@ skein_example_test(
 )
 skein_example_test(
     example_dashboard EXTENDED NEEDS python
-    COMMAND ${here}/../web/mounted_test.py $<TARGET_FILE:example_dashboard>
+    COMMAND ${here}/../web/embedded_test.py $<TARGET_FILE:example_dashboard>
 )
 skein_example_test(
     example_protobuf EXTENDED NEEDS python

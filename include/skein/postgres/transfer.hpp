@@ -78,6 +78,7 @@ using transfer_counts = std::map<std::string, std::size_t>;
 ///
 /// Cancellation: possible between two slices.
 /// Threads: each call works on a thread of its own.
+/// Stability: provisional.
 class SKEIN_EXPORT transfer {
 public:
     /// Names the file and the server, without opening either.
