@@ -58,7 +58,7 @@ TEST_F(CommandSafety, RefusesAPatternUnlessAQueueHasThatName)
 {
     EXPECT_EQ(output_of("skein enqueue mail 1"), "1\n");
     for (const std::string command : {"pause '*'", "resume '*'", "configure 'm*' --concurrency 1",
-                                      "cancel --queue '*' --yes"}) {
+                                      "cancel --queue '*' --all --yes"}) {
         EXPECT_THAT(output_of("skein " + command + "; echo $?"),
                     ::testing::AllOf(HasSubstr("not a pattern"), ::testing::EndsWith("\n2\n")))
             << command;
