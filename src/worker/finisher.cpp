@@ -114,7 +114,7 @@ void finisher::on_write_failed(std::vector<ended_task> tasks, bool is_retry,
         }
         ++unlogged_.tasks;
         unlogged_.reason = runtime::one_line_of(failure);
-        if (is_last_try_ && runtime::is_busy(failure)) {
+        if (is_last_try && runtime::is_busy(failure)) {
             run_.stop_extending(*task.claimed);
             submit_detached(std::move(task));
         } else if (is_last_try) {

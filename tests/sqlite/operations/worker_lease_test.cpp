@@ -343,6 +343,23 @@ TEST_F(WorkerOnALockedFile, PendingAckIsWrittenOnceTheLockIsFree)
     EXPECT_EQ(left(), "0");
 }
 
+TEST_F(WorkerOnALockedFile, PendingAckIsWrittenEvenIfTheLeaseRunsOutDuringAStop)
+{
+    enqueue();
+    const auto handler = [this](std::string_view) -> asio::awaitable<void> {
+        co_await gate_.pass();
+    };
+    auto run = start(handler, {.visibility = 2s, .soft_deadline = 10s, .hard_deadline = 20s});
+    run.cancel();
+    db_.settle();
+    holder_.lock();
+    gate_.open();
+    pass(7s);
+    EXPECT_TRUE(run.is_done());
+    unlock();
+    EXPECT_EQ(left(), "0");
+}
+
 TEST_F(WorkerOnALockedFile, ReturnsByItsHardDeadlineWithMessagesToo)
 {
     db_.run(mails_.publish("a", "1"));
