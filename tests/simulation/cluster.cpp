@@ -175,6 +175,10 @@ void cluster::block_everyone(instant length)
     }
     plan_.is_locked = storage_.lock();
     for (process* const host : living()) {
+        // A holder gets no second grace period until it has renewed its lease.
+        if (world_.now() <= world_.stepped_at() + time_to_recover) {
+            host->excuse();
+        }
         if (plan_.is_locked && length <= slow_write) { // no call fails, so no worker pauses
             host->backs_off_until = std::max(host->backs_off_until, world_.now() + length + tick);
         } else {

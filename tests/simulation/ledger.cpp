@@ -210,8 +210,8 @@ void ledger::follow_outage(const call& ended, ending how)
             outage->pauses_until = world_.now() + outage->longest_pause;
             outage->is_certain = true;
         }
-    } else if (outage && ended.is_probe) {
-        outage->is_certain = false;
+    } else if (outage && (ended.is_probe || ended.began_at == outage->noticed_at)) {
+        outage->is_certain = false; // a call of the same tick may have been a probe, too
         if (how == ending::succeeds && !ended.stop.stop_requested() &&
             ended.began_at > outage->noticed_at) {
             outage.reset();
