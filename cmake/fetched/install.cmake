@@ -14,6 +14,16 @@ function(skein_install_headers name folder)
     )
 endfunction()
 
+# skein_install_license(<name for FetchContent> <file in its sources>)
+function(skein_install_license name file)
+    FetchContent_GetProperties(${name} SOURCE_DIR sources)
+    install(
+        FILES ${sources}/${file}
+        DESTINATION ${CMAKE_INSTALL_DATADIR}/skein/licenses/${name}
+        COMPONENT skein_runtime
+    )
+endfunction()
+
 function(skein_install_libraries)
     install(
         TARGETS ${ARGN}
@@ -46,23 +56,26 @@ endfunction()
 
 if(Asio IN_LIST skein_bundled)
     skein_install_headers(asio asio/include) # skeinConfig.cmake points FindAsio.cmake to them
+    skein_install_license(asio asio/LICENSE_1_0.txt)
 endif()
 if(SQLite3 IN_LIST skein_bundled)
     skein_install_headers(sqlite3 .)
     skein_install_libraries(skein_sqlite3)
-    if(skein_type STREQUAL SHARED_LIBRARY AND NOT APPLE)
-        set_property(TARGET skein APPEND PROPERTY INSTALL_RPATH $ORIGIN)
-    endif()
 endif()
 if(SQLiteCpp IN_LIST skein_bundled)
     skein_install_headers(sqlitecpp include)
+    skein_install_license(sqlitecpp LICENSE.txt)
     skein_install_libraries(SQLiteCpp)
 endif()
 if(nlohmann_json IN_LIST skein_bundled)
     skein_install_headers(nlohmann_json include)
+    skein_install_license(nlohmann_json LICENSE.MIT)
     skein_install_libraries(nlohmann_json)
 endif()
-if(absl IN_LIST skein_bundled AND skein_type STREQUAL STATIC_LIBRARY)
-    skein_find_linked_absl(libraries)
-    skein_install_libraries(${libraries}) # no header of skein includes Abseil
+if(absl IN_LIST skein_bundled)
+    skein_install_license(absl LICENSE)
+    if(skein_type STREQUAL STATIC_LIBRARY)
+        skein_find_linked_absl(libraries)
+        skein_install_libraries(${libraries}) # no header of skein includes Abseil
+    endif()
 endif()
