@@ -9,7 +9,7 @@ namespace {
 
 using namespace std::string_view_literals;
 
-constexpr std::array states{
+constexpr std::array known_states{
     "not-installed"sv,   "config-files"sv,     "half-installed"sv,   "unpacked"sv,
     "half-configured"sv, "triggers-awaited"sv, "triggers-pending"sv, "installed"sv,
 };
@@ -69,7 +69,7 @@ parsed_line parse_line(std::string_view text)
     if (verb == "startup" || verb == "conffile") {
         return {.kind = line_kind::other, .entry = {}};
     }
-    const bool is_status = verb == "status" && is_one_of(words[3], states);
+    const bool is_status = verb == "status" && is_one_of(words[3], known_states);
     if (words.size() != 6 || !(is_status || is_one_of(verb, actions)) ||
         !std::ranges::all_of(words, is_word)) {
         return {};
