@@ -92,8 +92,13 @@ cross_windows() {
     [ -n "$builds_only" ] || need wine wine64 tzdata
     copy_sources
     export WINEPREFIX="$downloads/wine" WINEDEBUG=-all
-    # Tests that start side by side would each begin to make the prefix.
-    [ -n "$builds_only" ] || [ -d "$WINEPREFIX" ] || wineboot --init
+    if [ -z "$builds_only" ]; then
+        # Otherwise each test starts Wine's services, and ctest waits three seconds for their end.
+        mkdir -p "$WINEPREFIX"
+        trap 'wineserver --kill' EXIT
+        wineserver --persistent
+        wineboot --init
+    fi
     # All programs share the descriptors of Wine's server, and one long test can use them up.
     ctest_options='--parallel 1'
     check_suites windows $portable_suites
