@@ -7,9 +7,9 @@
 #include <skein/testing/drain.hpp>
 
 #include <atomic>
+#include <future>
 #include <memory>
 #include <optional>
-#include <semaphore>
 #include <stdexcept>
 #include <stop_token>
 #include <string>
@@ -358,9 +358,9 @@ TEST_F(BlockingThreads, DoNotCompensateForATransactionThatTheirTimeLimitHasInter
     sync_wait(queue_.enqueue("1", {.max_attempts = 1}));
     const auto function = [&](job& held, const std::stop_token& stop) {
         const auto until_stopped = [&](transaction&) {
-            std::binary_semaphore stopped(0);
-            const std::stop_callback on_stop(stop, [&] { stopped.release(); });
-            stopped.acquire();
+            std::promise<void> stopped;
+            const std::stop_callback on_stop(stop, [&] { stopped.set_value(); });
+            stopped.get_future().wait();
             throw std::runtime_error("interrupted");
         };
         try {

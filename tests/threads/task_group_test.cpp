@@ -1,11 +1,10 @@
 #include "conformance/worker/worker_fixture.hpp"
 #include "support/asio.hpp"
 #include "support/gate.hpp"
+#include "support/rendezvous.hpp"
 #include "support/test_storage.hpp"
 
 #include <atomic>
-#include <barrier>
-#include <latch>
 #include <memory>
 #include <stdexcept>
 #include <stop_token>
@@ -343,13 +342,13 @@ void run_on_two_threads(Task task)
 TEST(TaskGroupThreads, TaskRunsOnAStrand)
 {
     std::atomic<bool> has_first_run = false;
-    std::latch second_has_run(1);
+    support::rendezvous second_has_run(2);
     run_on_two_threads([&](std::stop_token) -> asio::awaitable<void> {
         const asio::any_io_executor executor = co_await asio::this_coro::executor;
         asio::post(executor, [&] { has_first_run = true; });
         asio::post(static_cast<asio::io_context&>(executor.context()),
-                   [&] { second_has_run.count_down(); });
-        second_has_run.wait();
+                   [&] { second_has_run.arrive_and_wait(); });
+        second_has_run.arrive_and_wait();
         EXPECT_FALSE(has_first_run);
     });
     EXPECT_TRUE(has_first_run);
@@ -362,16 +361,17 @@ TEST(TaskGroupThreads, HandlersAndInnerTasksOfATaskRunInParallel)
     const database db = storage.open({.durability = durability::off});
     sync_wait(db.queue("q").enqueue("1"));
     sync_wait(db.queue("q").enqueue("2"));
-    std::barrier both(2);
+    support::rendezvous both_handlers(2);
+    support::rendezvous both_tasks(2);
     std::stop_source stopper;
     const auto handler = [&](job&) -> asio::awaitable<void> {
-        both.arrive_and_wait();
+        both_handlers.arrive_and_wait();
         stopper.request_stop();
         co_return;
     };
     const auto inner_task = [&](std::stop_token) -> asio::awaitable<void> {
         co_await asio::post(asio::use_awaitable); // until then, it runs inside `join`
-        both.arrive_and_wait();
+        both_tasks.arrive_and_wait();
     };
     run_on_two_threads([&](std::stop_token stop) -> asio::awaitable<void> {
         co_await skein::run(db.queue("q"), handler, {.concurrency = 2}, stopper.get_token());
