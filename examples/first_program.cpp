@@ -7,7 +7,7 @@ asio::awaitable<void> consume(skein::queue orders)
     while (true) {
         skein::job job = co_await orders.claim(); // waits until a job is due
         std::cout << job.payload() << std::endl;
-        co_await job.ack(); // without this, the job is tried again, up to ten times
+        co_await job.ack(); // without this, the job is tried again
     }
 }
 
