@@ -54,13 +54,15 @@ public:
 
     std::int64_t work_in_sql(const std::string& queue, clock::wall_time now) override
     {
-        // Removing a job that is not claimed would cancel it.
+        // Removing a job that is not claimed would cancel it. The shared format forbids the claim
+        // of an expired job, which is also what a job becomes whose dependency has failed.
+        const std::string second = std::to_string(support::second_of(now));
         sql("BEGIN IMMEDIATE");
         const std::int64_t id =
             sql("UPDATE _honker_live SET state = 'processing', worker_id = 'sql' WHERE id ="
                 " (SELECT min(id) FROM _honker_live WHERE state = 'pending' AND queue = '" +
-                queue + "' AND run_at <= " + std::to_string(support::second_of(now)) +
-                ") RETURNING id");
+                queue + "' AND run_at <= " + second + " AND (expires_at IS NULL OR expires_at > " +
+                second + ")) RETURNING id");
         sql("DELETE FROM _honker_live WHERE id = " + std::to_string(id));
         sql("COMMIT");
         return id;

@@ -204,6 +204,8 @@ TEST_F(WorkflowInFile, CancellingAClaimedJobIsNotTakenForAnAck)
     const std::int64_t id = enqueue_after(first);
     const job running = claim_other();
     EXPECT_TRUE(db_.run(others_.cancel(first)));
+    // The expiry keeps other programs from claiming the job before skein has buried it.
+    EXPECT_EQ(value("SELECT expires_at FROM _honker_live WHERE id = " + std::to_string(id)), "0");
     EXPECT_TRUE(is_empty());
     EXPECT_EQ(state_of(id), death_by(first, "was cancelled"));
 }
