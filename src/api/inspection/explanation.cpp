@@ -10,6 +10,7 @@
 #include "backend/worker_registry.hpp"
 #include "core/attempts.hpp"
 #include "core/error.hpp"
+#include "core/saturating.hpp"
 #include "core/true_time.hpp"
 #include "runtime/await.hpp"
 #include "text/estimates.hpp"
@@ -280,8 +281,9 @@ job_reason reason_for_position(const job_surroundings& facts)
 /// `runtime::suspect_gate`.
 std::optional<job_reason> reason_for_suspicion(const job_info& job)
 {
-    const std::int64_t lapses = job.lapses + (job.state == job_state::processing ? 1 : 0);
-    if (!core::is_crash_suspect(job.attempts + 1, job.max_attempts, lapses)) {
+    const std::int64_t lapses =
+        core::saturating_add(job.lapses, job.state == job_state::processing ? 1 : 0);
+    if (!core::is_crash_suspect(core::saturating_add(job.attempts, 1), job.max_attempts, lapses)) {
         return std::nullopt;
     }
     return job_reason{reason_kind::crash_suspect,

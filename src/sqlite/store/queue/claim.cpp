@@ -114,7 +114,7 @@ core::claimed_job claimed_job_of(session& db, claim_sql::select_pending_row& row
     }
     job.had_lapsed = row.had_lapsed;
     job.history = find_attempt_history(db, row.id, row.attempt - 1);
-    job.history.lapses += row.had_lapsed ? 1 : 0;
+    job.history.lapses = core::saturating_add(job.history.lapses, row.had_lapsed ? 1 : 0);
     return job;
 }
 
