@@ -257,6 +257,9 @@ if(TARGET command_tests AND TARGET skein_web)
         command.services EXTENDED NEEDS python restinio systemd
         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/command/services_test.py $<TARGET_FILE:skein_command>
     )
+endif()
+# At a process's exit, LeakSanitizer needs ptrace, and fails in the sandbox of the units.
+if(TARGET command_tests AND TARGET skein_web AND NOT sanitized)
     skein_test(
         command.systemd NIGHTLY NEEDS python restinio
         COMMAND
