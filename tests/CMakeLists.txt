@@ -280,6 +280,9 @@ if(TARGET skein::postgres)
         skein_postgres_process "${sources}"
         skein_test_platform skein::postgres PostgreSQL::PostgreSQL
     )
+    skein_test_program( # see conformance/upgrade/README.md
+        fill conformance/upgrade/fill_main.cpp skein::postgres PostgreSQL::PostgreSQL
+    )
 
     skein_register( # thousands of round trips each
         threads NIGHTLY ENGINE postgres NEEDS postgres

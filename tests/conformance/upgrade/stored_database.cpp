@@ -20,20 +20,24 @@ namespace skein::conformance {
 
 namespace {
 
-/// The dump of an engine, followed by what a user must do before the upgrade.
+std::string read_script(const std::filesystem::path& path)
+{
+    const std::ifstream file(path);
+    if (!file) {
+        throw std::runtime_error(path.string() + " cannot be read");
+    }
+    std::ostringstream script;
+    script << file.rdbuf();
+    return script.str();
+}
+
+/// The dump of an engine, followed by what a user must do before the upgrade, if anything.
 std::string read_dump(std::string_view release, const std::string& engine)
 {
-    std::ostringstream dump;
-    for (const char* const ending : {".sql", "_preparation.sql"}) {
-        const auto path =
-            std::filesystem::path(support::paths::stored_databases) / release / (engine + ending);
-        const std::ifstream file(path);
-        if (!file) {
-            throw std::runtime_error(path.string() + " cannot be read");
-        }
-        dump << file.rdbuf();
-    }
-    return dump.str();
+    const auto folder = std::filesystem::path(support::paths::stored_databases) / release;
+    const auto preparation = folder / (engine + "_preparation.sql");
+    return read_script(folder / (engine + ".sql")) +
+           (exists(preparation) ? read_script(preparation) : "");
 }
 
 /// Removes comments, white space and the quotes of names.

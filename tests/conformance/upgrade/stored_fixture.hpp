@@ -88,7 +88,7 @@ protected:
     const database database_ = db_.database();
 };
 
-/// Repeats the steps of `begin_order` in the release's fill_main.cpp. Returns the charge.
+/// Repeats the steps of `begin_order` in fill_main.cpp. Returns the charge.
 inline asio::awaitable<int> continue_stored_order(job& held, queue parts)
 {
     const auto charge_again = [] { return -1; };

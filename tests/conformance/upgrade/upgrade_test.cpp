@@ -1,5 +1,5 @@
 // A database that an earlier release has filled is upgraded, and every feature goes on from what is
-// stored. The file fill_main.cpp of each release shows what that is.
+// stored. The file fill_main.cpp shows what that is.
 
 #include "conformance/upgrade/stored_fixture.hpp"
 #include "support/manual_database.hpp"
@@ -23,7 +23,7 @@ namespace skein::conformance {
 
 namespace {
 
-using namespace std::chrono_literals;
+using namespace std::literals;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 using ::testing::Pair;
@@ -207,7 +207,7 @@ TEST_P(StoredDatabase, GetsTheSchemaOfANewOne)
     support::manual_database fresh_db = open(*fresh);
     use_every_feature(fresh_db);
     use_every_feature(db_);
-    if (support::tested_engine() == engine_kind::sqlite) {
+    if (support::tested_engine() == engine_kind::sqlite && GetParam() == "1.0.0-rc.1"sv) {
         stored_->change(drop_unused_columns);
     }
 

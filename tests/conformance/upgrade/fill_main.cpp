@@ -1,9 +1,9 @@
-// Fills a database with skein 1.0.0-rc.1, using every feature:
+// Fills a database for the tests in this folder, using every feature:
 //
 //     fill sqlite <path>
 //     fill postgres <connection>
 //
-// It is written for the interface of that release, and is not part of the build. See ../README.md.
+// README.md says how to store its result for a release.
 
 #include "support/typed_payloads.hpp"
 
@@ -294,17 +294,13 @@ void add_workflows(const skein::database& db)
 
 asio::awaitable<void> make_progress(skein::job& job, skein::queue children)
 {
-    const auto decline = [] { throw std::out_of_range("card declined"); };
-    const auto charge = [] { return 20; };
+    const auto decline = [] { throw skein::permanent_failure("card declined"); };
     if (job.queue() == "declined") {
         try {
             co_await job.step("charge", decline);
-        } catch (const std::out_of_range&) {
+        } catch (const skein::step_failure&) {
             // The sleep below stores this failure.
         }
-    } else if (job.queue() == "paging") {
-        co_await job.step("charge", charge);
-        co_await job.save_checkpoint("3");
     } else if (job.queue() == "wrong signal") {
         co_await job.wait_for<int>("amount", 1h);
     } else {
@@ -315,13 +311,13 @@ asio::awaitable<void> make_progress(skein::job& job, skein::queue children)
     co_await job.sleep("rest", 1h);
 }
 
-/// Leaves a caught failure, a checkpoint after a step, a signal that its job could not decode, and
-/// a timed wait for two children, of which one has a result.
+/// Leaves a caught failure, a signal that its job could not decode, and a timed wait for two
+/// children, of which one has a result.
 void add_workflow_details(const skein::database& db)
 {
     const skein::queue children = db.queue("children");
     const auto handler = [&](skein::job& job) { return make_progress(job, children); };
-    for (const char* name : {"declined", "paging", "wrong signal", "parents"}) {
+    for (const char* name : {"declined", "wrong signal", "parents"}) {
         sync_wait(db.queue(name).enqueue("1", {.max_attempts = 1, .concurrency = {.key = "c"}}));
         sync_wait(skein::testing::drain(db.queue(name), handler));
     }
@@ -333,7 +329,7 @@ void add_workflow_details(const skein::database& db)
     sync_wait(child.ack());
 }
 
-/// Leaves a delay of an hour that a process with a clock in 1970 has restarted.
+/// Leaves a delay of an hour that a process with a clock in 1970 has looked at.
 void boot_in_1970(const skein::database& db, auto open)
 {
     sync_wait(db.queue("rebooted").enqueue("1", {.due = 1h}));
@@ -346,7 +342,7 @@ void add_configured_queues(const skein::database& db)
     const skein::queue configured = db.queue("configured");
     sync_wait(configured.replace_settings(
         {.concurrency = 5, .key_concurrency = 2, .rate = skein::paced(1, 1h, 2)}));
-    sync_wait(configured.replace_settings("k", {.concurrency = 1, .rate = skein::paced(9, 1s)}));
+    sync_wait(configured.replace_settings("k", {.concurrency = 1}));
     sync_wait(configured.enqueue("1", {.concurrency = {.key = "k"}}));
     sync_wait(sync_wait(configured.claim()).ack());
     sync_wait(configured.enqueue("2"));
