@@ -71,8 +71,12 @@ void cluster::cause_faults()
     if (world_.is_clock_set() && world_.lag() > 1min &&
         (plan_.is_winding_down || world_.one_in(200))) {
         step_clock(world_.lag());
-        // A process that has slept through both steps sees no jump, and grants no grace period.
-        std::ranges::for_each(living(), &process::excuse);
+        // A process that has slept through both steps sees no jump, and grants no grace period. The
+        // holder learns of its loss as late as one that has just woken up.
+        for (process* const host : living()) {
+            host->excuse();
+            host->blind_until = world_.now();
+        }
     }
     if (!plan_.is_winding_down && plan_.surrounds_workflows) {
         aim_fault();
