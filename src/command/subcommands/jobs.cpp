@@ -8,6 +8,8 @@
 #include "text/partial_work.hpp"
 #include "text/workflows.hpp"
 
+#include <skein/dead_letters.hpp>
+
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
