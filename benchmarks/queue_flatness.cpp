@@ -21,6 +21,8 @@ using benchmarks::job_crowd;
 
 // Far in the future, and not all in one second.
 constexpr std::string_view later = "unixepoch() + 1000000 + i";
+// Within the last days, because a time from before 2026 expires no job.
+constexpr std::string_view earlier = "unixepoch() - i";
 
 constexpr job_crowd ready{.is_claimed = true};
 constexpr job_crowd ready_elsewhere{.queue = "'another'"};
@@ -30,14 +32,14 @@ constexpr job_crowd in_flight{.state = "'processing'", .claim_expires_at = later
 constexpr job_crowd in_flight_and_expired{.state = "'processing'",
                                           .claim_expires_at = later,
                                           .attempts = "1",
-                                          .expires_at = "1000 + i % 300"};
+                                          .expires_at = "unixepoch() - 1 - i % 300"};
 constexpr job_crowd in_the_last_attempt{
     .state = "'processing'", .claim_expires_at = later, .attempts = "3"};
-constexpr job_crowd expired{.expires_at = "1000 + i"};
+constexpr job_crowd expired{.expires_at = earlier};
 constexpr job_crowd expired_while_delayed{
-    .state = "'scheduled'", .run_at = later, .expires_at = "1000 + i"};
+    .state = "'scheduled'", .run_at = later, .expires_at = earlier};
 constexpr job_crowd exhausted{
-    .state = "'processing'", .claim_expires_at = "1000 + i", .attempts = "3"};
+    .state = "'processing'", .claim_expires_at = earlier, .attempts = "3"};
 
 void claim_and_ack(benchmark::State& state, const job_crowd& population)
 {
