@@ -34,7 +34,7 @@ public:
     [[nodiscard]] virtual std::vector<std::string> rows() const = 0;
 };
 
-inline constexpr std::array stored_releases{"1.0.0-rc.1"};
+inline constexpr std::array stored_releases{"1.0.0-rc.1", "1.0.0-rc.2"};
 
 [[nodiscard]] std::unique_ptr<stored_database> make_empty_database();
 
