@@ -11,6 +11,11 @@ skein_test(checks.layers.self_test COMMAND ${CMAKE_COMMAND} -P ${here}/layers_te
 skein_test(checks.dev NEEDS python COMMAND ${here}/dev_test.py ${PROJECT_SOURCE_DIR}/cmake/dev)
 
 skein_test(
+    checks.lint EXTENDED NEEDS python clang-tidy-19 flake8 git mypy shellcheck
+    COMMAND ${here}/lint_test.py ${PROJECT_SOURCE_DIR}/cmake/lint
+)
+
+skein_test(
     checks.sql_width COMMAND ${CMAKE_COMMAND} -DTREE=${PROJECT_SOURCE_DIR} -P ${here}/sql_width.cmake
 )
 

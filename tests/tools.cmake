@@ -86,7 +86,10 @@ skein_tool(clang extended clang-19 SKEIN_CLANG)
 skein_tool(
     protobuf extended "libprotobuf-dev protobuf-compiler" Protobuf_FOUND AND Protobuf_PROTOC_EXECUTABLE
 )
-foreach(program chromium doxygen fish npm pkg-config valgrind zsh)
+foreach(
+    program
+    chromium clang-tidy-19 doxygen fish flake8 git mypy npm pkg-config shellcheck valgrind zsh
+)
     string(MAKE_C_IDENTIFIER SKEIN_${program} path)
     string(TOUPPER ${path} path)
     find_program(${path} ${program})

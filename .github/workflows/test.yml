@@ -24,7 +24,11 @@ jobs:
       options: --init # the tests kill processes, and something must reap their orphans
     timeout-minutes: 90
     steps:
+      - run: | # the history tells the linters which files are new
+          apt-get update && apt-get install -y git ca-certificates
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v4
+        with: { fetch-depth: 0 }
       - run: .ci/run
 
   list-prerelease:
