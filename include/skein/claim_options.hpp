@@ -14,7 +14,8 @@ struct claim_options {
     /// safe even if several workers share a name. Empty: "host:pid".
     text_ref worker = {};
 
-    /// How long the job is leased. Zero or more. Absent: `queue_options::visibility`.
+    /// How long the job is leased. Zero or more. skein does not renew such a lease. Absent:
+    /// `queue_options::visibility`.
     std::optional<duration> visibility = {};
 };
 
@@ -40,7 +41,8 @@ struct message_claim_options {
     /// The accepted routing keys: `{.keys = keys}`. By default groups with any key, or none.
     routing_options routing = {.keys = detail::left_out};
 
-    /// How long the message is leased. Zero or more. Absent: `transport_options::visibility`.
+    /// How long the message is leased. Zero or more. skein does not renew such a lease. Absent:
+    /// `transport_options::visibility`.
     std::optional<duration> visibility = {};
 
     /// Whether the database counts this claim as an attempt; see `message::attempt`. Costs one more

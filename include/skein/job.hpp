@@ -35,6 +35,11 @@ class queue;
 
 /// A claimed job and its lease. Move-only.
 ///
+/// **The job stays yours while the handle lives.** skein renews its lease in the background, until
+/// your decision is committed. That includes a job that you have moved out of a handler. A lease is
+/// fixed if you have named its `visibility` in `claim_options` or `queue_options`, and so is that
+/// of a handle from `queue::attach`.
+///
 /// **A decision is final.** Calling `ack`, `retry`, `fail`, `release` or `snooze` records the
 /// outcome at once, and awaiting the call only reports it. The outcome is committed even if the
 /// call is never awaited, the coroutine is cancelled, the handle is dropped, or the database is
@@ -55,7 +60,7 @@ class queue;
 ///
 /// Functions that settle the job act only while it still belongs to this claim, and return whether
 /// they did. Even after its lease has lapsed, a job belongs to this claim until another worker
-/// claims it.
+/// claims it. A decision that is then refused logs a warning.
 ///
 /// **Steps and waits** let a handler outlive its process; examples/guide/11_workflows.md has the
 /// rules. `step` and `enqueue_children` store what they have done. `sleep`, `wait_for` and
@@ -190,9 +195,9 @@ public:
     /// Throws, cancellation: the same as for `retry`.
     [[nodiscard]] asio::awaitable<bool> fail(std::string_view error);
 
-    /// Sets the lease to end `visibility` from now, rounded up to whole seconds: a heartbeat. The
-    /// new end may be earlier than before. Under `run`, a length that is shorter than the worker's
-    /// own lease is raised to that lease.
+    /// Sets the lease to end `visibility` from now, rounded up to whole seconds. A fixed lease may
+    /// end earlier than before. One that skein renews is never shortened, and gets at least the
+    /// length of its claim.
     ///
     /// Returns: true if the lease was changed; `leased_until` then returns the new end. False when
     /// the job no longer belongs to this claim.
@@ -205,9 +210,8 @@ public:
     /// wait for its progress (`results::next_progress`).
     ///
     /// This call only stores the progress in memory. Under `run`, the progress is written within
-    /// about a second. It is also written by `extend` and `save_checkpoint`, and with the outcome
-    /// of the attempt. Only the latest value is written.
-    /// `fraction`: from 0 to 1.
+    /// about a second. It is also written by each renewal, `extend` and `save_checkpoint`, and with
+    /// the outcome of the attempt. Only the latest value is written. `fraction`: from 0 to 1.
     /// `text`: what the handler is doing; the first 1024 bytes are kept, made valid UTF-8.
     /// Throws: `errc::invalid_argument` if `fraction` is out of range.
     void set_progress(double fraction, std::string_view text = {});
@@ -356,7 +360,7 @@ public:
     wait_all(std::span<const std::int64_t> job_ids, duration limit);
 
     /// Returns whether a stop of this claim was requested (see `queue::request_stop`), as of the
-    /// last `extend`. The holder decides what to do; the lease stays valid.
+    /// last renewal or `extend`. The holder decides what to do; the lease stays valid.
     [[nodiscard]] bool stop_requested() const noexcept;
 
     /// Gives the job back at once, in its old place, without counting the attempt.
@@ -389,8 +393,8 @@ public:
     /// Returns the fence, which identifies this claim. Its string form can be stored or sent.
     [[nodiscard]] job_fence fence() const;
 
-    /// Gives up the handle but keeps the lease. `queue::attach` resumes the claim, here or in
-    /// another process; otherwise the job comes back when the lease ends.
+    /// Gives up the handle but keeps the lease, which is no longer renewed. `queue::attach` resumes
+    /// the claim, here or in another process; otherwise the job comes back when the lease ends.
     ///
     /// Returns: the fence of the claim.
     [[nodiscard]] job_fence detach();

@@ -54,6 +54,10 @@ using message_destination = std::variant<to_dead_letters, to_group>;
 
 /// A claimed message and its lease. Move-only.
 ///
+/// **The message stays yours while the handle lives,** as a `job` does. skein renews its lease
+/// unless you have named its `visibility` in `message_claim_options` or `transport_options`, or
+/// the handle comes from `transport::attach`.
+///
 /// **A decision is final.** Calling `ack`, `nack`, `snooze` or `fail` records the outcome at once,
 /// and awaiting the call only reports it. The outcome is committed even if the call is never
 /// awaited, the coroutine is cancelled, the handle is dropped, or the database is closed. So a
@@ -156,8 +160,8 @@ public:
     [[nodiscard]] asio::awaitable<bool> fail(std::string_view error,
                                              message_destination destination);
 
-    /// Sets the lease to end `visibility` from now, which may be earlier than before. Under `run`,
-    /// a length that is shorter than the worker's own lease is raised to that lease.
+    /// Sets the lease to end `visibility` from now. A fixed lease may end earlier than before. One
+    /// that skein renews is never shortened, and gets at least the length of its claim.
     ///
     /// Returns: true if the lease was changed; `leased_until` then returns the new end. False when
     /// the lease no longer belongs to this claim (see `ack`).

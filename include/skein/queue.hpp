@@ -40,8 +40,9 @@ class dead_letters;
 /// stores, see `queue::replace_settings`.
 struct queue_options {
     /// The visibility timeout: how long a claimed job is leased unless the claim says otherwise.
-    /// Zero or more; choose it longer than the work takes. Absent: 5 minutes, but less under `run`,
-    /// which has heartbeats; see `worker_options::visibility`.
+    /// Zero or more. A claim loop gets exactly this lease, so it is a deadline for the work.
+    /// Absent: 5 minutes, and skein renews the lease while the job is held. `run` always renews;
+    /// see `worker_options::visibility`.
     std::optional<duration> visibility = {};
 
     /// How many attempts a job gets unless `enqueue` or its `job_kind` says otherwise; at least 1.

@@ -119,8 +119,9 @@ struct transport_options {
     text_ref prefix = "harel";
 
     /// The visibility timeout: how long a claimed message is leased unless the claim says
-    /// otherwise. Zero or more; choose it longer than the work takes.
-    duration visibility = std::chrono::seconds{30};
+    /// otherwise. Zero or more. A claim loop gets exactly this lease, so it is a deadline for the
+    /// work. Absent: 30 seconds, and skein renews the lease while the message is held.
+    std::optional<duration> visibility = {};
 
     /// Whether a newly created group waits behind the existing ones. Otherwise a new group goes
     /// first, and so does a group that has become empty and gets another message. A steady flow of

@@ -79,9 +79,12 @@ engine_kind database::engine() const noexcept
 skein::transport database::transport(const transport_options& options) const
 {
     std::string folded = arguments::checked([&] { return core::checked_prefix(options.prefix); });
+    std::optional<double> visibility;
+    if (options.visibility) {
+        visibility = arguments::checked_lease(*options.visibility);
+    }
     return skein::transport(driver::of(*this).make_transport(
-        {std::string(options.prefix), std::move(folded),
-         arguments::checked_lease(options.visibility), options.fair_turns}));
+        {std::string(options.prefix), std::move(folded), visibility, options.fair_turns}));
 }
 
 skein::queue database::queue(std::string_view name, const queue_options& options) const

@@ -59,16 +59,6 @@ runtime::request<bool> save_request(const job_lease_handle& lease, std::string_v
     return lease->queue->save_checkpoint(lease, std::string(state));
 }
 
-/// Moves a lease to another handle. That handle may outlive the worker, so the lease no longer
-/// counts as the worker's.
-job_lease_handle take_over(job_lease_handle& lease) noexcept
-{
-    if (lease != nullptr) {
-        lease->handler.has_worker = false;
-    }
-    return std::move(lease);
-}
-
 /// Implements `ack`, `retry`, `fail`, `release` and `snooze`.
 template <class Convert, class MakeAction>
 auto settle(const job_lease_handle& lease, Convert convert, MakeAction make_action)
@@ -90,13 +80,17 @@ job::job(job_lease_handle lease) noexcept : lease_(std::move(lease))
     lease_->hold.begin(lease_->engine());
 }
 
-job::job(job&& other) noexcept : lease_(take_over(other.lease_)) {}
+job::job(job&& other) noexcept : lease_(std::move(other.lease_))
+{
+    api::take_over(lease_);
+}
 
 job& job::operator=(job&& other) noexcept
 {
     if (this != &other) {
         drop();
-        lease_ = take_over(other.lease_);
+        lease_ = std::move(other.lease_);
+        api::take_over(lease_);
     }
     return *this;
 }

@@ -2,6 +2,7 @@
 
 #include "api/arguments/jobs.hpp"
 #include "api/arguments/messages.hpp"
+#include "backend/heartbeat.hpp"
 #include "backend/step_log.hpp"
 
 #include <skein/retry.hpp>
@@ -116,6 +117,7 @@ void drop_lease(const std::shared_ptr<Lease>& lease) noexcept
 {
     try {
         if (lease->is_unfinished() && !lease->engine().is_forked_child()) {
+            lease->is_refusal_expected = true;
             give_back(lease);
         }
     } catch (...) { // NOLINT(bugprone-empty-catch): the lease lapses
@@ -123,7 +125,26 @@ void drop_lease(const std::shared_ptr<Lease>& lease) noexcept
     lease->hold.release();
 }
 
+template <class Lease>
+void take_over_lease(const std::shared_ptr<Lease>& lease) noexcept
+{
+    if (lease != nullptr && lease->handler.has_worker) {
+        lease->handler.has_worker = false;
+        runtime::or_terminate([&] { backend::renew_while_held(lease); });
+    }
+}
+
 } // namespace
+
+void take_over(const std::shared_ptr<backend::job_lease>& lease) noexcept
+{
+    take_over_lease(lease);
+}
+
+void take_over(const std::shared_ptr<backend::message_lease>& lease) noexcept
+{
+    take_over_lease(lease);
+}
 
 void drop(const std::shared_ptr<backend::job_lease>& lease) noexcept
 {
@@ -195,7 +216,26 @@ void lease_decision<Source, Update, if_stale>::on_end(bool is_committed) noexcep
     if (!warning_.empty() && result.front() != if_stale) { // only after a commit, on the strand
         source_->engine()->log(log_level::warning, runtime::in_one_line(std::move(warning_)));
     }
+    if (is_committed) {
+        warn_of_late_decisions();
+    }
     forget_leases();
+}
+
+template <class Source, class Update, auto if_stale>
+void lease_decision<Source, Update, if_stale>::warn_of_late_decisions() const noexcept
+try {
+    const runtime::engine& database = *source_->engine();
+    for (std::size_t index = 0; index != updates_.size(); ++index) {
+        const auto& lease = updates_[index].lease;
+        if (result[index] != if_stale || !lease) {
+            continue;
+        }
+        if (const auto warning = lease->warning_of_refusal(database, name_of_lease(*lease))) {
+            database.log(log_level::warning, *warning);
+        }
+    }
+} catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): the caller sees the refusal
 }
 
 template <class Source, class Update, auto if_stale>

@@ -55,6 +55,7 @@ private:
     [[nodiscard]] bool outlasts(const std::exception_ptr& failure) const override;
     void on_end(bool is_committed) noexcept override;
     [[nodiscard]] std::string subject() const override;
+    void warn_of_late_decisions() const noexcept;
     void forget_leases() noexcept;
 
     const std::shared_ptr<const Source> source_;
@@ -69,6 +70,11 @@ using message_decision = lease_decision<backend::transport, backend::message_upd
 
 extern template class lease_decision<backend::queue, backend::job_update, retry_outcome::stale>;
 extern template class lease_decision<backend::transport, backend::message_update, false>;
+
+/// Called when a handle is moved. One that leaves a worker may outlive it, and is renewed by
+/// itself.
+void take_over(const std::shared_ptr<backend::job_lease>& lease) noexcept;
+void take_over(const std::shared_ptr<backend::message_lease>& lease) noexcept;
 
 /// Gives back the unsettled job or message of a dropped handle; `skein::job` has the rules. If that
 /// write cannot be submitted, the item returns when its lease lapses.

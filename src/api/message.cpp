@@ -62,13 +62,17 @@ message::message(message_lease_handle lease) noexcept : lease_(std::move(lease))
     lease_->hold.begin(lease_->engine());
 }
 
-message::message(message&& other) noexcept = default;
+message::message(message&& other) noexcept : lease_(std::move(other.lease_))
+{
+    api::take_over(lease_);
+}
 
 message& message::operator=(message&& other) noexcept
 {
     if (this != &other) {
         drop();
         lease_ = std::move(other.lease_);
+        api::take_over(lease_);
     }
     return *this;
 }

@@ -28,6 +28,8 @@ to_handle(asio::awaitable<std::shared_ptr<backend::job_lease>> read)
         co_return std::nullopt;
     }
     lease->is_attempt_started = true; // the caller that detached it may have started
+    lease->adopt_stored_end(lease->engine().read_clocks(),
+                            runtime::from_seconds(lease->leased_until));
     co_return backend::job_lease::make_job(std::move(lease));
 }
 

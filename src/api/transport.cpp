@@ -75,6 +75,8 @@ to_handle(asio::awaitable<std::shared_ptr<backend::message_lease>> read)
         co_return std::nullopt;
     }
     lease->is_attempt_started = true; // the caller that detached it may have started
+    lease->adopt_stored_end(lease->engine().read_clocks(),
+                            runtime::from_epoch(lease->leased_until));
     co_return backend::message_lease::make_message(std::move(lease));
 }
 

@@ -128,7 +128,7 @@ struct job_action {
     /// `ack`: the result as JSON, and how many seconds to keep it. 0 keeps it until it is pruned.
     std::optional<std::string> result = {};
     std::int64_t result_ttl = 0;
-    /// `extend`: it comes from a worker's heartbeat. If the fence is stale, only the heartbeat can
+    /// `extend`: it comes from a heartbeat. If the fence is stale, only the heartbeat can
     /// tell whether the lease is lost or has just been settled, so the engine reports nothing.
     bool is_heartbeat = false;
 

@@ -11,12 +11,16 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <concepts>
 #include <exception>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 
 namespace skein::backend {
+
+class heartbeat;
 
 /// What an operation that finishes leases does if another transaction has a lock that it needs.
 enum class lock_wait {
@@ -52,13 +56,19 @@ class lease {
 public:
     lease(const lease&) = delete;
     lease& operator=(const lease&) = delete;
-    virtual ~lease() = default;
+    virtual ~lease();
 
     /// Sets the deadline, after the database has granted `length` for a request made at `asked_at`.
     void note_grant(const runtime::clock_reading& asked_at, duration length) noexcept
     {
         steady_deadline_ = duration(asked_at.steady.time_since_epoch()) + length;
         wall_deadline_ = duration(asked_at.wall.time_since_epoch()) + length;
+    }
+
+    /// Sets the deadline of a lease that another handle has claimed.
+    void adopt_stored_end(const runtime::clock_reading& now, clock::wall_time end) noexcept
+    {
+        note_grant(now, duration(end.time_since_epoch()) - duration(now.wall.time_since_epoch()));
     }
 
     /// Uses whichever clock is closer to its deadline, since the steady clock stops while the
@@ -78,6 +88,20 @@ public:
     {
         return time_left(now) < std::chrono::microseconds{1}; // the precision of the deadlines
     }
+
+    /// Returns the length of an extension while a heartbeat renews the lease. It is at least
+    /// `claimed_length`, on which the heartbeat relies, and takes away nothing that the lease has
+    /// or is about to get.
+    [[nodiscard]] duration length_of_extension(duration wanted, duration claimed_length,
+                                               const runtime::clock_reading& now) const noexcept
+    {
+        return std::max({wanted, claimed_length, time_left(now), pending_extension.load()});
+    }
+
+    /// Returns the line for the log after a decision was refused, if the lease had run out. `name`
+    /// is that of the job or message.
+    [[nodiscard]] std::optional<std::string> warning_of_refusal(const runtime::engine& database,
+                                                                const std::string& name) const;
 
     [[nodiscard]] lease_stage stage() const noexcept { return stage_; }
 
@@ -100,6 +124,9 @@ public:
     /// if an earlier decision is still under way, and must not be overtaken.
     [[nodiscard]] bool begin_decision(lease_stage outcome) noexcept
     {
+        if (has_ended()) {
+            is_refusal_expected = true;
+        }
         lease_stage none = lease_stage::held;
         const bool is_first = decision_.compare_exchange_strong(none, outcome);
         if (is_first && outcome == lease_stage::acked) {
@@ -171,11 +198,20 @@ public:
         return !has_ended() && !is_in_transaction;
     }
 
+    /// Whether its handle exists, or has left a decision under way.
+    [[nodiscard]] bool is_in_use() const noexcept
+    {
+        return hold.is_active() || has_decision_under_way();
+    }
+
     /// Whether a stale fence can only mean that the lease is lost, and not that it was settled.
     [[nodiscard]] bool is_being_handled() const noexcept
     {
         return decided_stage() == lease_stage::held && !is_in_transaction;
     }
+
+    /// When this process has got the lease.
+    const runtime::clock_reading received_at;
 
     /// When it was claimed. Set before the handle exists, and only if there is an observer.
     std::optional<runtime::steady_time> held_since;
@@ -201,11 +237,19 @@ public:
     /// The holder has changed it in a transaction that is still open. A heartbeat would block on
     /// that transaction, and nobody can claim it until the transaction ends.
     std::atomic<bool> is_in_transaction = false;
-    /// A heartbeat relies on the length of the claim, so no extension may be shorter.
-    std::atomic<bool> has_heartbeat = false;
+    /// Whether it has ended or was cancelled in time, or its handle is dropped.
+    std::atomic<bool> is_refusal_expected = false;
+
+    /// How many heartbeats renew it: that of a worker, the `shared_heartbeat`, or both.
+    std::atomic<int> heartbeats = 0;
+    /// Set by `renew_while_held`.
+    std::shared_ptr<heartbeat> shared_heartbeat;
+    /// The length of the holder's own extension, while that is under way.
+    std::atomic<duration> pending_extension = duration::zero();
 
 protected:
     lease(const runtime::clock_reading& claimed_at, duration length) noexcept
+        : received_at(claimed_at)
     {
         note_grant(claimed_at, length);
     }
@@ -252,12 +296,19 @@ public:
     {
         for (auto& [held, action] : updates_) {
             if (action.what == kind::extend) {
-                asked_at_ = held->engine().read_clocks();
-                action.seconds = held->has_heartbeat ? std::max(action.seconds, held->visibility)
-                                                     : action.seconds;
+                prepare_extension(*held, action);
             } else {
                 this->allow_while_closing();
             }
+        }
+    }
+    finish_operation(const finish_operation&) = delete;
+    finish_operation& operator=(const finish_operation&) = delete;
+
+    ~finish_operation() override
+    {
+        if (is_holders_extension_) {
+            updates_.front().lease->pending_extension = duration::zero();
         }
     }
 
@@ -284,7 +335,28 @@ protected:
     runtime::small_vector<Update> updates_; ///< constant after the construction
 
 private:
+    template <class Lease, class Action>
+    void prepare_extension(Lease& held, Action& action) noexcept
+    {
+        asked_at_ = held.engine().read_clocks();
+        if (held.heartbeats == 0) {
+            return;
+        }
+        const duration length = held.length_of_extension(duration(action.seconds),
+                                                         duration(held.visibility), asked_at_);
+        if constexpr (std::integral<decltype(action.seconds)>) {
+            action.seconds = runtime::whole_seconds(length);
+        } else {
+            action.seconds = length.count();
+        }
+        if (!action.is_heartbeat && updates_.size() == 1) {
+            is_holders_extension_ = true;
+            held.pending_extension = length;
+        }
+    }
+
     runtime::clock_reading asked_at_; ///< set only for extensions
+    bool is_holders_extension_ = false;
 };
 
 } // namespace skein::backend

@@ -41,11 +41,16 @@ struct new_message {
 };
 using new_messages = runtime::small_vector<new_message>;
 
+/// The length of a lease in seconds, if neither the claim nor the transport gives one.
+inline constexpr double default_message_visibility = 30;
+
 /// The checked arguments of a claim.
 struct message_claim_request {
     std::size_t max_count = 1;
     std::string worker;
     double visibility = 0; ///< seconds
+    /// Whether the leases are renewed while their handles live; see `renew_if_wanted`.
+    bool renews_handles = false;
     /// Whether the claim counts as an attempt.
     bool counts_attempt = false;
     /// A worker's limit of attempts, or 0. With a limit, the claim takes crash suspects only as
@@ -114,9 +119,9 @@ struct group_query {
 
 /// The checked form of `transport_options`.
 struct transport_settings {
-    std::string prefix;        ///< as the user wrote it
-    std::string folded_prefix; ///< equal for prefixes that name the same tables
-    double visibility = 0;     ///< seconds
+    std::string prefix;                    ///< as the user wrote it
+    std::string folded_prefix;             ///< equal for prefixes that name the same tables
+    std::optional<double> visibility = {}; ///< seconds
     bool has_fair_turns = false;
 };
 
@@ -142,7 +147,11 @@ public:
     [[nodiscard]] const std::string& prefix() const noexcept { return prefix_; }
 
     /// The default length of a lease, in seconds.
-    [[nodiscard]] double visibility() const noexcept { return visibility_; }
+    [[nodiscard]] double visibility() const noexcept
+    {
+        return visibility_.value_or(default_message_visibility);
+    }
+    [[nodiscard]] bool has_named_visibility() const noexcept { return visibility_.has_value(); }
     [[nodiscard]] bool has_fair_turns() const noexcept { return has_fair_turns_; }
 
     /// Whether both are the same transport of one database object.
@@ -196,7 +205,7 @@ protected:
 private:
     const std::shared_ptr<runtime::engine> engine_;
     const std::string prefix_;
-    const double visibility_;
+    const std::optional<double> visibility_;
     const bool has_fair_turns_;
 };
 

@@ -13,6 +13,7 @@
 #include <iterator>
 #include <new>
 #include <random>
+#include <system_error>
 #include <utility>
 
 namespace skein::runtime {
@@ -135,6 +136,8 @@ public:
 
     bool is_local() const noexcept override { return true; }
     bool can_join_batch() const noexcept override { return !may_be_slow_; }
+
+    [[nodiscard]] bool is_in_background() const noexcept { return is_allowed_while_closing(); }
 
     const std::function<nanoseconds()> time_left;
 
@@ -272,12 +275,16 @@ void engine::post(std::function<void()> function)
 }
 
 // NOLINTBEGIN(clang-analyzer-cplusplus.NewDeleteLeaks): it loses track of std::function
-void engine::log_soon(log_level level, std::string text)
+void engine::post_while_held(std::function<void()> function)
 {
-    std::shared_ptr<operation> call =
-        make_call([this, level, text = std::move(text)] { log(level, text); });
+    std::shared_ptr<operation> call = make_call(std::move(function));
     call->allow_while_closing();
     submit(std::move(call));
+}
+
+void engine::log_soon(log_level level, std::string text)
+{
+    post_while_held([this, level, text = std::move(text)] { log(level, text); });
 }
 
 void engine::warn_of_loss(const std::string& text)
@@ -306,6 +313,13 @@ std::shared_ptr<operation> engine::make_pause(timeout length, std::string warnin
 std::shared_ptr<operation> engine::make_timer(std::function<nanoseconds()> time_left)
 {
     return std::make_shared<local_operation>(std::move(time_left), false);
+}
+
+std::shared_ptr<operation> engine::make_background_timer(std::function<nanoseconds()> time_left)
+{
+    std::shared_ptr<operation> timer = make_timer(std::move(time_left));
+    timer->allow_while_closing();
+    return timer;
 }
 
 void engine::when_done(operation& op, std::function<void(const std::exception_ptr&)> on_done)
@@ -343,7 +357,7 @@ void engine::drain()
         }
     }
     if (submitted.is_closing) {
-        fail_timers(closed_);
+        end_timers_for_closing();
         shut_down();
     } else {
         work();
@@ -390,6 +404,10 @@ void engine::update_timer(const std::shared_ptr<local_operation>& timer)
         return;
     }
     std::unique_ptr<alarm>& timer_alarm = timers_[timer];
+    if (timer->is_in_background() && !has_own_thread() && has_system_clock() &&
+        try_wake_from_outside(timer, std::min(remaining, max_sleep))) {
+        return;
+    }
     if (timer_alarm == nullptr) {
         timer_alarm = make_alarm(strand_);
     }
@@ -399,6 +417,33 @@ void engine::update_timer(const std::shared_ptr<local_operation>& timer)
     // that, and then never advance again.
     if (timer->time_left() <= nanoseconds::zero()) {
         timer_alarm->set({}, on_alarm);
+    }
+}
+
+/// Every timer of Asio counts as work of its context, so a thread waits instead. Returns false if
+/// the process can start no more threads.
+bool engine::try_wake_from_outside(const std::shared_ptr<local_operation>& timer, nanoseconds delay)
+{
+    try {
+        if (alarm_thread_ == nullptr) {
+            alarm_thread_ = std::make_unique<alarm_thread>();
+        }
+    } catch (const std::system_error&) {
+        return false;
+    }
+    alarm_thread_->call_after(delay, [this, weak = std::weak_ptr(timer)] { recheck(weak); });
+    return true;
+}
+
+void engine::end_timers_for_closing()
+{
+    for (auto entry = timers_.begin(); entry != timers_.end();) {
+        if (entry->first->is_in_background()) {
+            ++entry;
+        } else {
+            const auto ended = timers_.extract(entry++);
+            ended.key()->complete(std::make_exception_ptr(closed_));
+        }
     }
 }
 
@@ -492,6 +537,7 @@ void engine::finish(const submission_queue::contents& remaining) noexcept
     // `release` may drop the last other owner.
     const std::shared_ptr<engine> self = shared_from_this();
     logger_.summarize_all();
+    alarm_thread_.reset();
     fail_timers(closed_);
     for (const std::shared_ptr<operation>& op : remaining.operations) {
         op->complete(std::make_exception_ptr(closed_));

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "runtime/alarm_thread.hpp"
 #include "runtime/asio.hpp"
 #include "runtime/caller.hpp"
 #include "runtime/event_sink.hpp"
@@ -157,6 +158,9 @@ public:
     /// Calls a function on the strand soon, or not at all once the database is closed.
     void post(std::function<void()> function);
 
+    /// Like `post`, but also after closing, while an `engine_hold` keeps the engine.
+    void post_while_held(std::function<void()> function);
+
     /// Logs a line on the strand soon, or not at all once the engine has finished.
     void log_soon(log_level level, std::string text);
 
@@ -173,7 +177,25 @@ public:
     /// `recheck`, and at least once a minute, because the wall clock may be set.
     [[nodiscard]] static std::shared_ptr<operation>
     make_timer(std::function<std::chrono::nanoseconds()> time_left);
+    /// Like `make_timer`, but it does not keep the strand's context running, and closing ends it
+    /// only once no `engine_hold` is left.
+    [[nodiscard]] static std::shared_ptr<operation>
+    make_background_timer(std::function<std::chrono::nanoseconds()> time_left);
     void recheck(const std::weak_ptr<operation>& timer);
+
+    /// Returns the holder that leases of this length share, and calls `make` if none exists.
+    template <class Make>
+    [[nodiscard]] std::shared_ptr<lease_holder> shared_lease_holder(duration length, Make make)
+    {
+        const std::lock_guard lock(shared_holders_mutex_);
+        std::weak_ptr<lease_holder>& known = shared_holders_[length];
+        std::shared_ptr<lease_holder> holder = known.lock();
+        if (holder == nullptr) {
+            holder = make();
+            known = holder;
+        }
+        return holder;
+    }
 
     /// Whether no operation is in flight to a server or waits to be sent. Tests call it on the
     /// strand, to know that everything they started has happened.
@@ -352,6 +374,9 @@ private:
     void forget_callbacks_if_disowned() noexcept;
     void accept_all(const std::vector<std::shared_ptr<operation>>& operations);
     void update_timer(const std::shared_ptr<local_operation>& timer);
+    [[nodiscard]] bool try_wake_from_outside(const std::shared_ptr<local_operation>& timer,
+                                             std::chrono::nanoseconds delay);
+    void end_timers_for_closing();
 
     const fork_detector fork_detector_;
     const std::string name_;
@@ -366,7 +391,10 @@ private:
     asio::any_io_executor strand_;
     submission_queue submissions_;
     std::map<std::shared_ptr<local_operation>, std::unique_ptr<alarm>> timers_;
+    std::unique_ptr<alarm_thread> alarm_thread_; ///< see `try_wake_from_outside`
     std::vector<std::weak_ptr<lease_holder>> lease_holders_;
+    std::mutex shared_holders_mutex_;
+    std::map<duration, std::weak_ptr<lease_holder>> shared_holders_;
     lease_grace grace_{*clock_};
     suspect_gate suspects_;
     line_directory enqueue_lines_;

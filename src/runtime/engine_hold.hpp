@@ -27,6 +27,8 @@ public:
         is_active_ = true;
     }
 
+    [[nodiscard]] bool is_active() const noexcept { return is_active_; }
+
     /// Called when nothing is left to settle. Safe from any thread.
     void end() noexcept
     {

@@ -138,6 +138,7 @@ task_claim message_source::make_claim(const claim_size& size, claim_kind kind)
     backend::message_claim_request request = request_;
     request.max_count = size.tasks;
     request.max_attempts = max_attempts_;
+    request.renews_handles = false; // the worker has a heartbeat of its own
     const auto claim = source_->claim(std::move(request), timeout_of(kind));
     return {claim.op, [this, claim] {
                 return make_tasks(*claim.result, [this](message& claimed) {

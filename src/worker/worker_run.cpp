@@ -202,7 +202,7 @@ void worker_run::listen_to_heartbeat()
 
 void worker_run::take_lease_events()
 {
-    for (const lease_event& event : heartbeat_->take_events()) {
+    for (const backend::lease_event& event : heartbeat_->take_events()) {
         if (const auto lease = event.lease.lock()) {
             const cancel_reason reason = event.status == backend::lease_status::lost
                                              ? cancel_reason::lost
@@ -329,6 +329,11 @@ void worker_run::on_recorded(const task& claimed, const verdict& decision, task_
     claimed.lease().advance_to(backend::lease_stage::left);
     if (claimed.is_crash_suspect()) {
         intake_.look_again(); // the claim that waits may have skipped the next suspect
+    }
+    if (end == task_end::lost && decision.type != verdict::kind::give_back) {
+        if (auto warning = claimed.lease().warning_of_refusal(engine(), claimed.name())) {
+            warn(*std::move(warning));
+        }
     }
     source->on_recorded(claimed, decision, end);
     if (reporter_) {

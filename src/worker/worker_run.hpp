@@ -1,10 +1,10 @@
 #pragma once
 
+#include "backend/heartbeat.hpp"
 #include "runtime/caller.hpp"
 #include "worker/circuit_breaker.hpp"
 #include "worker/filling_batch.hpp"
 #include "worker/finisher.hpp"
-#include "worker/heartbeat.hpp"
 #include "worker/intake.hpp"
 #include "worker/list_pacer.hpp"
 #include "worker/prefetch_buffer.hpp"
@@ -109,8 +109,8 @@ private:
     [[nodiscard]] bool is_working() const noexcept { return stage_ == run_stage::working; }
 
     std::unique_ptr<runtime::caller> caller_; ///< null once the run has returned
-    const std::shared_ptr<heartbeat> heartbeat_ =
-        std::make_shared<heartbeat>(source->engine(), source->shortest_lease());
+    const std::shared_ptr<backend::heartbeat> heartbeat_ = std::make_shared<backend::heartbeat>(
+        source->engine(), source->shortest_lease(), backend::heartbeat::role::worker);
     std::shared_ptr<reporter> reporter_; ///< null unless the worker is registered
     intake intake_{*this};
     list_pacer list_pacer_{*this};

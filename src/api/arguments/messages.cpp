@@ -103,6 +103,7 @@ backend::message_claim_request checked_claim(const backend::transport& transport
                                              : owned_text(database, "worker", options.worker),
             .visibility =
                 options.visibility ? checked_lease(*options.visibility) : transport.visibility(),
+            .renews_handles = !options.visibility && !transport.has_named_visibility(),
             .counts_attempt = options.counts_attempt,
             .filter = checked_filter(database, options)};
 }

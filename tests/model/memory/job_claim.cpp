@@ -1,5 +1,6 @@
 #include "model/memory/job_claim.hpp"
 
+#include "backend/heartbeat.hpp"
 #include "backend/queue.hpp"
 
 #include <algorithm>
@@ -60,6 +61,7 @@ bool job_claim::claim_from(const std::shared_ptr<const plain_queue>& queue)
         }
         result.push_back(backend::job_lease::make_job(
             std::make_shared<backend::job_lease>(queue, *std::move(claimed), length)));
+        backend::renew_if_wanted(wish_, backend::job_lease::of(result.back()));
         backend::job_lease& lease = *backend::job_lease::of(result.back());
         if (wish_.has_heartbeats && lease.is_crash_suspect()) {
             lease.suspect_pass = gate.enter(from_.front()->name(), now);

@@ -1,5 +1,6 @@
 #include "model/memory/plain_transport.hpp"
 
+#include "backend/heartbeat.hpp"
 #include "backend/transport.hpp"
 #include "core/error.hpp"
 #include "core/message.hpp"
@@ -47,6 +48,7 @@ public:
             result.push_back(
                 backend::message_lease::make_message(std::make_shared<backend::message_lease>(
                     from_, *std::move(claimed), wish_.visibility, wish_.counts_attempt)));
+            backend::renew_if_wanted(wish_, backend::message_lease::of(result.back()));
             backend::message_lease& lease = *backend::message_lease::of(result.back());
             if (lease.is_crash_suspect(wish_.max_attempts)) {
                 lease.suspect_pass = gate.enter(from_->prefix(), engine.steady_now());

@@ -4,6 +4,7 @@
 #include "postgres/sql/queue/claim.hpp"
 
 #include "backend/events.hpp"
+#include "backend/heartbeat.hpp"
 #include "postgres/engine/op.hpp"
 #include "postgres/engine/query.hpp"
 #include "postgres/operations/claim_waiter.hpp"
@@ -289,6 +290,7 @@ private:
         const std::int64_t length = lease_length_in(queue);
         auto lease = std::make_shared<backend::job_lease>(queue.self(), std::move(claimed), length);
         lease->note_grant(polled_at, duration(length));
+        backend::renew_if_wanted(request_, lease);
         lease->is_plain = row.plain_for.has_value();
         lease->held_since = queue.engine()->observed_now();
         if (lease->is_crash_suspect()) {

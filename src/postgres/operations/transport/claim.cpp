@@ -1,4 +1,5 @@
 #include "backend/events.hpp"
+#include "backend/heartbeat.hpp"
 #include "backend/transport.hpp"
 #include "postgres/operations/claim_waiter.hpp"
 #include "postgres/operations/transport/transport.hpp"
@@ -126,6 +127,7 @@ bool message_claim::decode(rows row)
         auto lease = std::make_shared<backend::message_lease>(
             transport_, std::move(claimed), request_.visibility, request_.counts_attempt);
         lease->note_grant(polled_at, duration(request_.visibility));
+        backend::renew_if_wanted(request_, lease);
         lease->held_since = transport_->engine()->observed_now();
         if (lease->is_crash_suspect(request_.max_attempts)) {
             lease->suspect_pass = pass;

@@ -2,6 +2,7 @@
 
 #include "sqlite/store/queue/claim.hpp"
 #include "backend/events.hpp"
+#include "backend/heartbeat.hpp"
 #include "runtime/event_sink.hpp"
 #include "runtime/time.hpp"
 #include "sqlite/engine/operation.hpp"
@@ -219,6 +220,7 @@ void job_claim_waiter::make_leases(engine::batch& batch, std::span<sourced_job> 
     for (auto& [queue_index, job] : jobs) {
         const file_queue& queue = *target_.queues[queue_index];
         leases_.push_back(allocator_.make(queue.self(), std::move(job), visibility_in(queue)));
+        backend::renew_if_wanted(request_, leases_.back());
         if (request_.has_heartbeats && leases_.back()->is_crash_suspect()) {
             // Until the commit, the batch owns the pass, so that a rollback opens the gate again.
             runtime::engine& database = *owner_->engine();

@@ -1,6 +1,7 @@
 #include "sqlite/operations/transport/claim.hpp"
 
 #include "backend/events.hpp"
+#include "backend/heartbeat.hpp"
 #include "runtime/time.hpp"
 #include "sqlite/operations/transport/events.hpp"
 #include "sqlite/store/transport/groups.hpp"
@@ -112,6 +113,7 @@ std::span<core::claimed_message> claim_waiter::take_share(std::size_t share,
     for (core::claimed_message& message : taken) {
         claimed_.push_back(leases_.make(transport_, std::move(message), request_.visibility,
                                         request_.counts_attempt));
+        backend::renew_if_wanted(request_, claimed_.back());
     }
     result.reserve(claimed_.size());
     return claimed.subspan(taken.size());

@@ -13,29 +13,54 @@
 #include <unordered_map>
 #include <vector>
 
-namespace skein::worker {
+namespace skein::backend {
+
+struct job_claim_request;
+struct job_lease;
+struct message_claim_request;
+struct message_lease;
+
+/// Renews a lease for as long as its handle lives, and until its decision is committed. Safe from
+/// the thread that uses the handle. A second call does nothing.
+void renew_while_held(const std::shared_ptr<job_lease>& held);
+void renew_while_held(const std::shared_ptr<message_lease>& held);
+
+/// An engine calls this for each lease that it makes for a claim, since the caller's executor may
+/// be too busy to receive it soon. It calls `renew_while_held`, unless the user has named the
+/// length of the lease, or a worker claims.
+void renew_if_wanted(const job_claim_request& claim, const std::shared_ptr<job_lease>& held);
+void renew_if_wanted(const message_claim_request& claim,
+                     const std::shared_ptr<message_lease>& held);
 
 /// A lost lease or a stop request. Each is reported once.
 struct lease_event {
     std::weak_ptr<backend::lease> lease;
-    backend::lease_status status = backend::lease_status::lost;
+    lease_status status = lease_status::lost;
 };
 
-/// Keeps the leases of one worker alive. It runs on the engine's strand, so that a blocking handler
-/// cannot delay it, and only while there are leases.
-///
-/// It extends all leases together after each third of their length, on whichever clock gets there
-/// first. In between, once a second, it writes new progress and checks for cancellations and stop
-/// requests. It does not own the leases, so one that the worker has dropped is not extended.
+/// Keeps leases alive. It runs on the engine's strand, so that a blocking holder cannot delay it,
+/// and only while there are leases. It does not own them, so one that was dropped is not extended.
+/// It reads the clocks once a second, and goes by whichever has advanced more.
 class heartbeat final : public runtime::lease_holder,
                         public std::enable_shared_from_this<heartbeat> {
 public:
-    heartbeat(std::shared_ptr<runtime::engine> engine, duration shortest_lease);
+    /// Whose leases it keeps.
+    enum class role {
+        /// Those of one worker. It extends them together, after each third of their length. In
+        /// between, it writes new progress and checks for cancellations and stop requests.
+        worker,
+        /// Those of all other handles whose leases have this length. It extends each once a third
+        /// of it is over, so that short work costs no statement. It goes on after closing, and does
+        /// not keep the database's context running.
+        handles,
+    };
 
-    // The worker calls these, on any thread.
+    heartbeat(std::shared_ptr<runtime::engine> engine, duration shortest_lease, role served);
+
+    // These are safe from any thread.
 
     /// A lease that `grows` is extended by as long as it has been held, between its first length
-    /// and `backend::default_visibility`. So an outage interrupts only work that is cheap to
+    /// and `default_visibility`. So an outage interrupts only work that is cheap to
     /// repeat, and a crash delays work that has taken long anyway.
     void add(const std::shared_ptr<backend::lease>& lease, bool grows);
     void remove(backend::lease& lease);
@@ -56,7 +81,7 @@ private:
     struct entry {
         std::weak_ptr<backend::lease> lease;
         std::optional<runtime::steady_time> grows_since;
-        backend::lease_status reported = backend::lease_status::held;
+        lease_status reported = lease_status::held;
     };
 
     /// A lease, and the length by which to extend it now.
@@ -72,7 +97,9 @@ private:
     /// a refusal does not affect the others. The operations still share a commit.
     struct round {
         runtime::clock_reading start;
-        bool extends_all = false;
+        bool extends_all = false; ///< all that are due
+        /// If it succeeds, no lease has been granted earlier than this.
+        runtime::clock_reading oldest_grant = start;
         operations running = {};
         std::exception_ptr failure = {}; ///< of any extension
     };
@@ -86,18 +113,21 @@ private:
     void make_overdue();
     void wait_for_tick();
     void tick();
-    [[nodiscard]] std::vector<due_lease> leases_to_extend(const runtime::clock_reading& now);
+    [[nodiscard]] bool was_clock_set_back() const;
+    [[nodiscard]] std::vector<entry> entries();
+    [[nodiscard]] std::vector<due_lease> leases_to_extend(round& current);
     [[nodiscard]] operations begin_round(bool extends_all);
     void add_extension(const std::shared_ptr<round>& current, const due_lease& due);
     void add_check(const std::shared_ptr<round>& current, const leases& checked);
     template <class Then>
     void when_done(runtime::operation& awaited, Then then);
     void on_completed(round& ended, const runtime::operation& completed);
-    bool report(const std::shared_ptr<backend::lease>& lease, backend::lease_status status);
+    bool report(const std::shared_ptr<backend::lease>& lease, lease_status status);
     void report_final(const std::exception_ptr& failure);
 
     const std::shared_ptr<runtime::engine> engine_;
     const std::chrono::nanoseconds interval_; ///< between two extensions
+    const role role_;
 
     std::mutex mutex_; ///< guards the members up to the next blank line
     std::unordered_map<const backend::lease*, entry> leases_;
@@ -110,10 +140,10 @@ private:
 
     bool is_ticking_ = false;
     bool has_timer_ = false;
-    runtime::clock_reading extended_at_; ///< the start of the last extension that got an answer
+    runtime::clock_reading extended_at_; ///< `oldest_grant` of the last round that got an answer
     runtime::clock_reading tried_at_;    ///< the start of the last extension
     std::weak_ptr<round> last_round_;
     bool has_failed_ = false; ///< whether the last extension failed
 };
 
-} // namespace skein::worker
+} // namespace skein::backend

@@ -1,4 +1,4 @@
-#include "worker/heartbeat.hpp"
+#include "backend/heartbeat.hpp"
 
 #include "backend/events.hpp"
 #include "backend/queue.hpp"
@@ -9,11 +9,10 @@
 #include <functional>
 #include <utility>
 
-namespace skein::worker {
+namespace skein::backend {
 
 namespace {
 
-using backend::lease_status;
 using std::chrono::nanoseconds;
 
 // Bounds how long a cancellation, a stop request or new progress takes to be noticed, and how soon
@@ -34,12 +33,12 @@ struct extension {
     std::function<void(runtime::event_sink&)> emit_loss;
 };
 
-// `length` is only a lower bound; see `backend::lease::has_heartbeat`.
+// `length` is only a lower bound; see `lease::length_of_extension`.
 
-extension extension_of(const std::shared_ptr<backend::job_lease>& lease, duration length)
+extension extension_of(const std::shared_ptr<job_lease>& lease, duration length)
 {
     const auto extending = lease->queue->finish({{lease,
-                                                  {.what = backend::job_action::kind::extend,
+                                                  {.what = job_action::kind::extend,
                                                    .seconds = runtime::whole_seconds(length),
                                                    .is_heartbeat = true}}});
     const auto status = [extending, lease] {
@@ -49,14 +48,14 @@ extension extension_of(const std::shared_ptr<backend::job_lease>& lease, duratio
         return lease->is_stop_requested ? lease_status::stop_requested : lease_status::held;
     };
     const auto emit_loss = [lease](runtime::event_sink& sink) {
-        backend::emit_lease_lost(sink, backend::reported_claim(*lease), "extend");
+        emit_lease_lost(sink, reported_claim(*lease), "extend");
     };
     return {extending.op, status, emit_loss};
 }
 
-extension extension_of(const std::shared_ptr<backend::message_lease>& lease, duration length)
+extension extension_of(const std::shared_ptr<message_lease>& lease, duration length)
 {
-    constexpr auto extend = backend::message_action::kind::extend;
+    constexpr auto extend = message_action::kind::extend;
     const auto extending = lease->transport->finish(
         {{lease,
           {.what = extend, .seconds = length.count(), .destination = {}, .is_heartbeat = true}}});
@@ -64,17 +63,56 @@ extension extension_of(const std::shared_ptr<backend::message_lease>& lease, dur
         return extending.result->front() ? lease_status::held : lease_status::lost;
     };
     const auto emit_loss = [lease](runtime::event_sink& sink) {
-        backend::emit_outcome(sink, lease->transport->prefix(), lease->fence,
-                              backend::time_since(lease->engine(), lease->held_since),
-                              {.what = extend, .destination = {}}, false);
+        emit_outcome(sink, lease->transport->prefix(), lease->fence,
+                     time_since(lease->engine(), lease->held_since),
+                     {.what = extend, .destination = {}}, false);
     };
     return {extending.op, status, emit_loss};
 }
 
+template <class Lease>
+void join_shared_heartbeat(const std::shared_ptr<Lease>& held,
+                           const std::shared_ptr<runtime::engine>& engine)
+{
+    if (held->shared_heartbeat || engine->is_forked_child()) {
+        return;
+    }
+    const duration length(held->visibility);
+    auto shared = std::static_pointer_cast<heartbeat>(engine->shared_lease_holder(length, [&] {
+        return std::make_shared<heartbeat>(engine, length, heartbeat::role::handles);
+    }));
+    shared->add(held, false);
+    held->shared_heartbeat = std::move(shared);
+}
+
 } // namespace
 
-heartbeat::heartbeat(std::shared_ptr<runtime::engine> engine, duration shortest_lease)
-    : engine_(std::move(engine)), interval_(third_of(shortest_lease))
+void renew_while_held(const std::shared_ptr<job_lease>& held)
+{
+    join_shared_heartbeat(held, held->queue->engine());
+}
+
+void renew_while_held(const std::shared_ptr<message_lease>& held)
+{
+    join_shared_heartbeat(held, held->transport->engine());
+}
+
+void renew_if_wanted(const job_claim_request& claim, const std::shared_ptr<job_lease>& held)
+{
+    if (!claim.has_heartbeats && !claim.visibility && !held->queue->settings().visibility) {
+        renew_while_held(held);
+    }
+}
+
+void renew_if_wanted(const message_claim_request& claim, const std::shared_ptr<message_lease>& held)
+{
+    if (claim.renews_handles) {
+        renew_while_held(held);
+    }
+}
+
+heartbeat::heartbeat(std::shared_ptr<runtime::engine> engine, duration shortest_lease, role served)
+    : engine_(std::move(engine)), interval_(third_of(shortest_lease)), role_(served)
 {
 }
 
@@ -82,15 +120,15 @@ void heartbeat::add(const std::shared_ptr<backend::lease>& lease, bool grows)
 {
     const runtime::clock_reading now = engine_->read_clocks();
     bool was_running = false;
-    lease->has_heartbeat = true;
     {
         const std::lock_guard lock(mutex_);
         leases_.emplace(lease.get(),
                         entry{lease, grows ? std::optional(now.steady) : std::nullopt});
+        ++lease->heartbeats;
         was_running = std::exchange(is_running_, true);
     }
     if (!was_running) {
-        engine_->post([self = shared_from_this(), now] { self->start(now); });
+        engine_->post_while_held([self = shared_from_this(), now] { self->start(now); });
     }
     // The worker's executor may have been blocked since the claim, or the clock may have jumped.
     if (lease->time_left(now) < 2 * interval_) {
@@ -100,9 +138,10 @@ void heartbeat::add(const std::shared_ptr<backend::lease>& lease, bool grows)
 
 void heartbeat::remove(backend::lease& lease)
 {
-    lease.has_heartbeat = false;
-    const std::lock_guard lock(mutex_);
-    leases_.erase(&lease);
+    if (!engine_->is_forked_child()) {
+        const std::lock_guard lock(mutex_);
+        lease.heartbeats -= static_cast<int>(leases_.erase(&lease));
+    }
 }
 
 void heartbeat::look_at_clocks()
@@ -186,10 +225,12 @@ void heartbeat::wait_for_tick()
     if (!is_ticking_ || std::exchange(has_timer_, true)) {
         return;
     }
-    const auto timer = runtime::engine::make_timer([this, start = engine_->steady_now()] {
+    const auto time_left = [this, start = engine_->steady_now()] {
         return std::min<nanoseconds>(max_tick - (engine_->steady_now() - start),
                                      interval_ - engine_->time_since(tried_at_));
-    });
+    };
+    const auto timer = role_ == role::worker ? runtime::engine::make_timer(time_left)
+                                             : runtime::engine::make_background_timer(time_left);
     {
         const std::lock_guard lock(mutex_);
         if (is_stopped_) {
@@ -207,7 +248,10 @@ void heartbeat::tick()
     has_timer_ = false;
     {
         const std::lock_guard lock(mutex_);
-        std::erase_if(leases_, [](const auto& known) { return known.second.lease.expired(); });
+        // The lease of a handle lives until it has removed itself, which this lock holds up.
+        std::erase_if(leases_, [this](const auto& known) {
+            return role_ == role::handles ? known.first->has_ended() : known.second.lease.expired();
+        });
         is_running_ = !leases_.empty() && !is_stopped_;
         is_ticking_ = is_running_;
     }
@@ -215,17 +259,22 @@ void heartbeat::tick()
     if (!is_ticking_ || (last != nullptr && !last->running.empty())) {
         return;
     }
-    // A clock that is set back and then forward again would otherwise seem not to have jumped, and
-    // would end the leases that were taken in between.
-    const bool was_set_back = engine_->read_clocks().wall < tried_at_.wall;
     const operations started =
-        begin_round(has_failed_ || was_set_back || engine_->time_since(tried_at_) >= interval_);
+        begin_round(role_ == role::handles || has_failed_ || was_clock_set_back() ||
+                    engine_->time_since(tried_at_) >= interval_);
     for (const std::shared_ptr<runtime::operation>& operation : started) {
         engine_->submit(operation);
     }
     if (started.empty()) {
         wait_for_tick();
     }
+}
+
+/// Such a clock would seem not to have jumped once it is set forward again, and would end the
+/// leases that were taken in between.
+bool heartbeat::was_clock_set_back() const
+{
+    return engine_->wall_now() < tried_at_.wall;
 }
 
 bool heartbeat::is_overdue() const
@@ -239,7 +288,7 @@ bool heartbeat::is_overdue() const
     }
     if (std::ranges::all_of(last->running, &runtime::operation::is_complete)) {
         // The round is complete, but its results have not been processed yet.
-        return engine_->time_since(last->start) >= 2 * interval_;
+        return engine_->time_since(last->oldest_grant) >= 2 * interval_;
     }
     // If an extension is blocked by another writer, starting more would delay all other work.
     return engine_->steady_now() - last->start.steady < interval_;
@@ -253,19 +302,41 @@ heartbeat::operations heartbeat::extend_now()
     return begin_round(true);
 }
 
-/// A lease that its handler has extended by more keeps its deadline.
-std::vector<heartbeat::due_lease> heartbeat::leases_to_extend(const runtime::clock_reading& now)
+/// Returns a copy, because a lease that loses its last owner calls `remove`.
+std::vector<heartbeat::entry> heartbeat::entries()
 {
-    constexpr duration longest_growth{backend::default_visibility};
-    std::vector<due_lease> result;
+    std::vector<entry> copy;
     const std::lock_guard lock(mutex_);
+    copy.reserve(leases_.size());
     for (const auto& [key, known] : leases_) {
+        copy.push_back(known);
+    }
+    return copy;
+}
+
+/// Also sets the `oldest_grant` of the round.
+std::vector<heartbeat::due_lease> heartbeat::leases_to_extend(round& current)
+{
+    constexpr duration longest_growth{default_visibility};
+    const runtime::clock_reading& now = current.start;
+    const bool spares_young_leases = role_ == role::handles && !was_clock_set_back();
+    std::vector<due_lease> result;
+    for (const entry& known : entries()) {
         std::shared_ptr<backend::lease> lease = known.lease.lock();
-        if (lease && lease->needs_extending() && known.reported != lease_status::lost) {
-            const duration age = now.steady - known.grows_since.value_or(now.steady);
-            const duration length = std::max(lease->time_left(now), std::min(age, longest_growth));
-            result.push_back({std::move(lease), length});
+        if (!lease || !lease->needs_extending() || known.reported == lease_status::lost ||
+            (role_ == role::handles && !lease->is_in_use())) {
+            continue;
         }
+        const duration used = std::max<duration>(3 * interval_ - lease->time_left(now), {});
+        if (spares_young_leases && used < interval_) {
+            const auto age = std::chrono::floor<std::chrono::microseconds>(used);
+            if (now.steady - age < current.oldest_grant.steady) {
+                current.oldest_grant = {now.steady - age, now.wall - age};
+            }
+            continue;
+        }
+        const duration age = now.steady - known.grows_since.value_or(now.steady);
+        result.push_back({std::move(lease), std::min(age, longest_growth)});
     }
     return result;
 }
@@ -275,8 +346,8 @@ heartbeat::operations heartbeat::begin_round(bool extends_all)
     const auto current = std::make_shared<round>(round{engine_->read_clocks(), extends_all});
     last_round_ = current;
     leases checked;
-    for (const due_lease& due : leases_to_extend(current->start)) {
-        const auto* const job = dynamic_cast<const backend::job_lease*>(due.lease.get());
+    for (const due_lease& due : leases_to_extend(*current)) {
+        const auto* const job = dynamic_cast<const job_lease*>(due.lease.get());
         if (extends_all || (job != nullptr && job->progress.get() != nullptr)) {
             add_extension(current, due);
         } else if (job != nullptr && job->is_being_handled()) {
@@ -288,17 +359,20 @@ heartbeat::operations heartbeat::begin_round(bool extends_all)
     }
     if (extends_all) {
         tried_at_ = current->start;
-        extended_at_ = current->running.empty() ? tried_at_ : extended_at_;
+        extended_at_ = current->running.empty() ? current->oldest_grant : extended_at_;
     }
     return current->running;
 }
 
 void heartbeat::add_extension(const std::shared_ptr<round>& current, const due_lease& due)
 {
-    const auto job = std::dynamic_pointer_cast<backend::job_lease>(due.lease);
+    const auto job = std::dynamic_pointer_cast<job_lease>(due.lease);
     const extension extending =
         job ? extension_of(job, due.length)
-            : extension_of(std::static_pointer_cast<backend::message_lease>(due.lease), due.length);
+            : extension_of(std::static_pointer_cast<message_lease>(due.lease), due.length);
+    if (role_ == role::handles) {
+        extending.operation->allow_while_closing();
+    }
     current->running.push_back(extending.operation);
     when_done(*extending.operation,
               [this, current, lease = due.lease, extending](const std::exception_ptr& failure) {
@@ -316,9 +390,9 @@ void heartbeat::add_extension(const std::shared_ptr<round>& current, const due_l
 /// Does not log a failure: if the problem persists, the next extension fails and logs it.
 void heartbeat::add_check(const std::shared_ptr<round>& current, const leases& checked)
 {
-    std::vector<std::shared_ptr<backend::job_lease>> jobs;
+    std::vector<std::shared_ptr<job_lease>> jobs;
     for (const std::shared_ptr<backend::lease>& lease : checked) {
-        jobs.push_back(std::static_pointer_cast<backend::job_lease>(lease));
+        jobs.push_back(std::static_pointer_cast<job_lease>(lease));
     }
     const auto checking = jobs.front()->queue->check(jobs);
     current->running.push_back(checking.op);
@@ -349,14 +423,15 @@ void heartbeat::on_completed(round& ended, const runtime::operation& completed)
     }
     // A refused extension is retried at each tick, but does not make the heartbeat overdue.
     if (!ended.failure || !(runtime::is_busy(ended.failure) || runtime::is_outage(ended.failure))) {
-        extended_at_ = ended.start;
+        extended_at_ = ended.oldest_grant;
     }
     // Without a pause, so that an extension is waiting at the moment when the lock is free.
     if (ended.failure && runtime::is_busy(ended.failure)) {
         make_overdue();
     }
     if (!std::exchange(has_failed_, ended.failure != nullptr) && has_failed_) {
-        engine_->log(log_level::warning, "the leases of a worker were not extended: " +
+        const std::string holders = role_ == role::worker ? "a worker" : "claimed jobs or messages";
+        engine_->log(log_level::warning, "the leases of " + holders + " were not extended: " +
                                              runtime::one_line_of(ended.failure));
     }
 }
@@ -373,7 +448,12 @@ bool heartbeat::report(const std::shared_ptr<backend::lease>& lease, lease_statu
         return false;
     }
     known->second.reported = status;
-    events_.push_back({lease, status});
+    if (status == lease_status::lost && !lease->has_run_out(engine_->read_clocks())) {
+        lease->is_refusal_expected = true; // it was cancelled, and will seem to run out later
+    }
+    if (role_ == role::worker) {
+        events_.push_back({lease, status});
+    }
     if (listener_) {
         std::exchange(listener_, nullptr)->resume(nullptr);
     }
@@ -393,4 +473,4 @@ void heartbeat::report_final(const std::exception_ptr& failure)
     }
 }
 
-} // namespace skein::worker
+} // namespace skein::backend
