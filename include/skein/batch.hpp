@@ -176,9 +176,10 @@ private:
 /// - A crash also hits the other handlers of the process; see `run`.
 ///
 /// **Cancellation.** The time limit is for one call, and begins after the filling. If one job is
-/// cancelled, is asked to stop or loses its lease, the handler is cancelled. If it then throws, the
-/// other jobs are given back without counting the attempt. While a batch fills, such a job is
-/// simply removed from the batch. The worker notices these events within a second.
+/// cancelled, is asked to stop or loses its lease, the handler is cancelled. However it then ends,
+/// the other jobs that have no mark are given back without counting the attempt. While a batch
+/// fills, such a job is simply removed from the batch. The worker notices these events within a
+/// second.
 ///
 /// **Order.** A batch keeps its slot until its outcomes are written. So a single worker with
 /// `concurrency = 1` handles jobs strictly in claim order, also if they are released, the handler

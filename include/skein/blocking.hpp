@@ -53,6 +53,7 @@ template <class Held, class Function>
 handled call_plain(Function& function, Held& held, payload_part part, const std::stop_token& stop)
 {
     handled outcome;
+    outcome.how = handled::way::returned;
     auto value = payload_for<Function>(held, part);
     if constexpr (signature<Function>::takes_stop_token) {
         std::ignore = stop_token_of(held); // tells its steps that they can see a cancellation
@@ -65,7 +66,11 @@ handled call_plain(Function& function, Held& held, payload_part part, const std:
         }
         record_result(invoke_handler(function, held, value, stop), outcome);
     }
-    outcome.how = handled::way::returned;
+    if constexpr (signature<Function>::takes_stop_token) {
+        require_uninterrupted(held);
+    } else {
+        outcome.is_uninterruptible = true;
+    }
     return outcome;
 }
 
@@ -176,7 +181,7 @@ namespace skein::inline v1_0 {
 ///     const auto render = [](scene input, std::stop_token stop) {
 ///         for (const tile& part : input.tiles) {
 ///             if (stop.stop_requested()) {
-///                 throw std::runtime_error("interrupted"); // returning would mean "done"
+///                 return; // the job is not done, and runs again
 ///             }
 ///             draw(part);
 ///         }
@@ -202,8 +207,9 @@ namespace skein::inline v1_0 {
 /// without a delay with a warning. When the worker is stopped, waiting jobs are given back at once.
 ///
 /// **Cancellation** cannot interrupt a function. It fires the `std::stop_token` that the function
-/// may take as its last parameter; see `run` for when that happens. To give up, throw anything: a
-/// function that returns has done its job. A function that has not begun yet is not called.
+/// may take as its last parameter; see `run` for when that happens. A function that returns after
+/// its token has fired counts as if it had thrown `operation_aborted`. One that takes no token has
+/// done its job when it returns. A function that has not begun yet is not called.
 ///
 /// A function that ignores its token keeps its slot and its lease, like any handler. Its job, its
 /// payload and its captures stay valid until it ends, and the worker's `io_context` does not run

@@ -50,6 +50,9 @@ asio::awaitable<handled> call_surrounded(std::shared_ptr<surrounded<Held, Middle
     };
     auto work = chain->middleware(held, next);
     co_await std::move(work);
+    if (!outcome.is_uninterruptible) {
+        require_uninterrupted(held);
+    }
     co_return outcome;
 }
 
@@ -120,7 +123,8 @@ namespace skein::inline v1_0 {
 /// calls the handler again; the last call counts. `next` is valid until the middleware ends.
 ///
 /// **Cancellation** affects the handler and its middleware together: from then on, each `co_await`
-/// of both throws `operation_aborted`.
+/// of both throws `operation_aborted`. So does `next()` if the handler returns, and a middleware
+/// that returns counts as if it had thrown that.
 template <class Middleware, class Handler>
 [[nodiscard]] detail::surrounded_handler<std::decay_t<Middleware>, std::decay_t<Handler>>
 around(Middleware&& middleware, Handler&& handler)

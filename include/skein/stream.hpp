@@ -216,8 +216,9 @@ public:
     /// stopped.
     ///
     /// If the sink throws, the error is logged, and the same event is delivered again after a
-    /// pause, before any other. Failures to read or write the database, such as `errc::busy`, are
-    /// retried the same way, but events that the sink has accepted are not delivered again.
+    /// pause, before any other. A sink that returns after the relay has cancelled it counts as if
+    /// it had thrown. Failures to read or write the database, such as `errc::busy`, are retried the
+    /// same way, but events that the sink has accepted are not delivered again.
     ///
     /// `name`: about 1,000 bytes at most, together with the topic; the name of the consumer whose
     /// offset it saves.

@@ -41,7 +41,9 @@ namespace skein::inline v1_0 {
 /// If the handler returns, the job is done, and a returned value is kept as the job's result. If
 /// the handler throws, the job is retried after a backoff, or becomes a dead letter after its last
 /// attempt. Throw `permanent_failure` to skip the retries, `snooze` to postpone the job, or
-/// `unavailable` to pause the worker while its destination is offline.
+/// `unavailable` to pause the worker while its destination is offline. A handler that returns after
+/// it was cancelled, or after its stop token has fired, counts as if it had thrown
+/// `operation_aborted`.
 ///
 /// The page examples/reference/run.md has the full rules for handlers, outcomes, leases,
 /// cancellation, stopping, crashes and database failures.

@@ -4,6 +4,7 @@
 #include "api/consumer.hpp"
 #include "api/exclusive_run.hpp"
 #include "api/relay_delivery.hpp"
+#include "backend/handler_state.hpp"
 #include "backend/lock.hpp"
 #include "backend/stream.hpp"
 #include "runtime/asio.hpp"
@@ -92,6 +93,7 @@ private:
     void exceed_time_limit();
     void check_lock();
     void interrupt();
+    void cancel_sink();
     void warn_of_hang();
     void leave_behind();
     void finish(std::exception_ptr failure);
@@ -103,6 +105,7 @@ private:
     const std::function<bool()> holds_lock_;
     std::unique_ptr<runtime::caller> caller_; ///< null once it has been resumed
     asio::cancellation_signal signal_;
+    backend::handler_state handler_;
     std::unique_ptr<alarm> time_limit_;
     std::unique_ptr<alarm> lock_check_;
     std::unique_ptr<alarm> soft_deadline_;
@@ -146,6 +149,7 @@ void sink_call::start(std::unique_ptr<runtime::caller> caller)
 asio::awaitable<void> sink_call::call(std::shared_ptr<sink_call> self)
 {
     co_await (*self->sink_)(self->delivery_.events);
+    self->handler_.require_uninterrupted();
 }
 
 void sink_call::cancel()
@@ -178,7 +182,7 @@ void sink_call::exceed_time_limit()
 {
     has_exceeded_limit_ = true;
     hang_warning_ = after(relay_->deadlines.grace(), &sink_call::warn_of_hang);
-    signal_.emit(asio::cancellation_type::terminal);
+    cancel_sink();
 }
 
 void sink_call::check_lock()
@@ -186,7 +190,7 @@ void sink_call::check_lock()
     if (holds_lock_()) {
         lock_check_ = after(std::chrono::milliseconds{500}, &sink_call::check_lock);
     } else {
-        signal_.emit(asio::cancellation_type::terminal);
+        cancel_sink();
     }
 }
 
@@ -195,6 +199,12 @@ void sink_call::interrupt()
     if (!hard_deadline_) {
         hard_deadline_ = after(relay_->deadlines.grace(), &sink_call::leave_behind);
     }
+    cancel_sink();
+}
+
+void sink_call::cancel_sink()
+{
+    handler_.note_cancelled_coroutine();
     signal_.emit(asio::cancellation_type::terminal);
 }
 

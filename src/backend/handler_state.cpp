@@ -1,5 +1,9 @@
 #include "backend/handler_state.hpp"
 
+#include "runtime/errors.hpp"
+
+#include <exception>
+
 namespace skein::backend {
 
 std::stop_token handler_state::stop_token()
@@ -33,6 +37,14 @@ bool handler_state::has_token() const
 {
     const std::lock_guard lock(mutex_);
     return stop_.stop_possible();
+}
+
+void handler_state::require_uninterrupted() const
+{
+    const std::lock_guard lock(mutex_);
+    if (is_coroutine_cancelled_ || (is_stop_requested_ && stop_.stop_possible())) {
+        std::rethrow_exception(runtime::cancelled_failure());
+    }
 }
 
 void handler_state::begin_wait(runtime::steady_time now)

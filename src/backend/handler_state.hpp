@@ -20,6 +20,14 @@ public:
     /// Whether the handler has taken the token, so that even a plain function can see its stop.
     [[nodiscard]] bool has_token() const;
 
+    /// Called on the handler's strand, when its coroutine gets the cancellation.
+    void note_cancelled_coroutine() noexcept { is_coroutine_cancelled_ = true; }
+
+    /// Called when the handler returns. Throws `operation_aborted` if it may have returned only
+    /// because it was told to stop: by the cancellation of its coroutine, or by a token that it has
+    /// taken. This is the one rule for handlers, middleware and the sinks of relays.
+    void require_uninterrupted() const;
+
     /// These enclose a wait for a thread or a permit, which does not count toward the time limit.
     void begin_wait(runtime::steady_time now);
     void end_wait(runtime::steady_time now);
@@ -43,6 +51,7 @@ public:
     std::atomic<bool> is_suspended = false;
 
 private:
+    std::atomic<bool> is_coroutine_cancelled_ = false;
     mutable std::mutex mutex_;
     std::stop_source stop_{std::nostopstate};
     bool is_stop_requested_ = false;

@@ -161,6 +161,15 @@ std::stop_token stop_token_of(const batch_base& held)
     return stop_token_of(batch_access::first_job(held));
 }
 
+void require_uninterrupted(const batch_base& held)
+{
+    for (const batch_entry& entry : batch_access::entries(held)) {
+        if (!entry.mark) {
+            require_uninterrupted(*entry.held);
+        }
+    }
+}
+
 asio::awaitable<void> run_blocking(const asio::any_io_executor& executor, const batch_base& held,
                                    blocking_work work)
 {

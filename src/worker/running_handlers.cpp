@@ -210,7 +210,12 @@ void running_handlers::withdraw_queued()
 /// kept.
 void running_handlers::cancel(const shared_call& call, cancel_reason reason)
 {
-    asio::post(call->strand, [call] { call->signal.emit(asio::cancellation_type::terminal); });
+    asio::post(call->strand, [call] {
+        for (const std::shared_ptr<task>& member : call->tasks()) {
+            member->lease().handler.note_cancelled_coroutine();
+        }
+        call->signal.emit(asio::cancellation_type::terminal);
+    });
     // The stop is not posted, because a handler that polls its token may be keeping its strand
     // busy. The first job of a batch owns that token, so it comes last: the other jobs must already
     // count as cancelled when the handler reacts.

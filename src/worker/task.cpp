@@ -1,5 +1,7 @@
 #include "worker/task.hpp"
 
+#include "backend/queue.hpp"
+#include "backend/transport.hpp"
 #include "runtime/asio.hpp"
 #include "runtime/errors.hpp"
 #include "worker/throttle.hpp"
@@ -12,6 +14,18 @@
 #include <utility>
 
 namespace skein::detail {
+
+namespace {
+
+/// `lease` is null if the handler has moved its handle away.
+void require_uninterrupted_unless_decided(const backend::lease* lease)
+{
+    if (lease != nullptr && lease->decided_stage() == backend::lease_stage::held) {
+        lease->handler.require_uninterrupted();
+    }
+}
+
+} // namespace
 
 // NOLINTNEXTLINE(misc-no-recursion): as deep as the operators are nested
 handled handled_failure(const std::exception_ptr& failure)
@@ -67,6 +81,23 @@ asio::awaitable<handled> outcome_of(asio::awaitable<handled> work)
         outcome = handled_failure(std::current_exception());
     }
     co_return outcome;
+}
+
+void require_uninterrupted(const job& held)
+{
+    require_uninterrupted_unless_decided(backend::job_lease::of(held).get());
+}
+
+void require_uninterrupted(const message& held)
+{
+    require_uninterrupted_unless_decided(backend::message_lease::of(held).get());
+}
+
+void refuse_result(const std::exception_ptr& cause, handled& outcome)
+{
+    outcome.how = handled::way::failed_for_good;
+    outcome.reason = "the handler has returned, but its result cannot be stored: " + text_of(cause);
+    outcome.result.reset();
 }
 
 std::string text_of(const std::exception_ptr& failure)

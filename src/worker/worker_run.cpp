@@ -294,9 +294,8 @@ verdict worker_run::decide_call(task& claimed, handled& outcome, cancel_reason r
     if (outcome.result) {
         try {
             source->check_result(*outcome.result);
-        } catch (const error& refusal) {
-            outcome.reason = refusal.what();
-            outcome.result.reset();
+        } catch (const error&) {
+            detail::refuse_result(std::current_exception(), outcome);
         }
     }
     if (outcome.permit_wait) {

@@ -75,7 +75,7 @@ TEST(PostgresFaults, WorkerWarningIsSafeWheneverTheDatabaseHandleIsDropped)
         std::atomic<bool> is_told = false;
         database_options options = own;
         options.log = [&](log_level, std::string_view line) {
-            is_told = is_told || line.find("is not kept") != std::string_view::npos;
+            is_told = is_told || line.find("is a dead letter") != std::string_view::npos;
         };
         asio::io_context context;
         std::optional<database> db = postgres::open(support::postgres_connection(), options);

@@ -60,6 +60,7 @@ private:
 
 // With these overloads, `blocking`, `throttled` and `around` take a batch in place of a job.
 [[nodiscard]] SKEIN_EXPORT std::stop_token stop_token_of(const batch_base& held);
+SKEIN_EXPORT void require_uninterrupted(const batch_base& held);
 [[nodiscard]] SKEIN_EXPORT asio::awaitable<void>
 run_blocking(const asio::any_io_executor& executor, const batch_base& held, blocking_work work);
 [[nodiscard]] SKEIN_EXPORT bool runs_database(const asio::any_io_executor& executor,

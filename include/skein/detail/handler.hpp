@@ -55,6 +55,9 @@ struct handled {
     /// What the job waits for instead of a delay, if `throttled` has snoozed it.
     std::shared_ptr<const core::permit_wait> permit_wait;
     std::exception_ptr damage; ///< the failure, if its code is `errc::damaged`
+    /// Whether a plain function without a token has returned, which no cancellation can have cut
+    /// short.
+    bool is_uninterruptible = false;
 };
 
 /// The outcome that a handler's exception stands for.
@@ -72,6 +75,14 @@ struct handled {
 /// The token that fires when the worker cancels the handler of this job or message.
 [[nodiscard]] SKEIN_EXPORT std::stop_token stop_token_of(const job& held);
 [[nodiscard]] SKEIN_EXPORT std::stop_token stop_token_of(const message& held);
+
+/// Called when a handler returns. Throws `operation_aborted` if the worker has interrupted it,
+/// unless it has settled its job or message.
+SKEIN_EXPORT void require_uninterrupted(const job& held);
+SKEIN_EXPORT void require_uninterrupted(const message& held);
+
+/// Makes `outcome` a permanent failure, because another attempt would only repeat the work.
+SKEIN_EXPORT void refuse_result(const std::exception_ptr& cause, handled& outcome);
 
 /// Tells a job that its handler returns a value, which an early `ack` would lose.
 SKEIN_EXPORT void expect_result(const job& held) noexcept;
@@ -243,29 +254,29 @@ std::string encoded(const Result& result)
     }
 }
 
-/// Keeps a handler's result. If that fails, the job is done anyway.
+/// Keeps the result of a handler that has returned.
 template <class Result>
 void record_result(const Result& result, handled& outcome)
 {
     try {
         outcome.result = encoded(result);
     } catch (...) {
-        outcome.reason = text_of(std::current_exception());
+        refuse_result(std::current_exception(), outcome);
     }
 }
 
-/// Awaits a handler's work. Once that has returned, the job is done, whatever its result is.
+/// Awaits a handler's work.
 template <class Result> // `outcome` lives in the frame that awaits this
 // NOLINTNEXTLINE(cppcoreguidelines-avoid-reference-coroutine-parameters)
 asio::awaitable<void> record_outcome(asio::awaitable<Result> work, handled& outcome)
 {
+    outcome.how = handled::way::returned;
     if constexpr (std::is_void_v<Result>) {
         co_await std::move(work);
     } else {
         const Result result = co_await std::move(work);
         record_result(result, outcome);
     }
-    outcome.how = handled::way::returned;
 }
 
 /// The payload as the handler takes it; a placeholder, and nothing is read, if it takes none.
@@ -316,6 +327,7 @@ asio::awaitable<handled> call(std::shared_ptr<Handler> handler, Held& held, payl
     handled outcome;
     auto work = invoke_handler(*handler, held, value, stop);
     co_await record_outcome(std::move(work), outcome);
+    require_uninterrupted(held);
     co_return outcome;
 }
 

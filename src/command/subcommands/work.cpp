@@ -25,6 +25,7 @@
 #include <chrono>
 #include <csignal>
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <stdexcept>
@@ -245,12 +246,41 @@ asio::awaitable<std::string> run_command(duration later, child_options options)
     co_return options.keeps_output ? child.output() : "";
 }
 
-/// Calls `run_command`, and discards its result.
-asio::awaitable<void> run_silently(duration later, child_options options)
-{
-    asio::awaitable<std::string> run = run_command(later, std::move(options));
-    co_await std::move(run);
-}
+/// The handler that runs a command. A plain handler that returns after its stop counts as
+/// interrupted, but a command may have ended in time while what it left behind has not.
+template <class Held>
+class command_handler : public detail::composed_handler {
+public:
+    using payload_type = void;
+
+    command_handler(duration later, std::function<child_options(const Held&)> describe)
+        : later_(later), describe_(std::move(describe))
+    {
+    }
+
+    template <class>
+    [[nodiscard]] detail::raw_handler<Held> into_raw() const
+    {
+        return [self = *this](Held& held, detail::payload_part) { return handle(self, &held); };
+    }
+
+private:
+    static asio::awaitable<detail::handled> handle(command_handler self, const Held* held)
+    {
+        const child_options child = self.describe_(*held);
+        asio::awaitable<std::string> run = run_command(self.later_, child);
+        std::string printed = co_await std::move(run);
+        detail::handled outcome;
+        outcome.how = detail::handled::way::returned;
+        if (child.keeps_output) {
+            detail::record_result(printed_result{std::move(printed)}, outcome);
+        }
+        co_return outcome;
+    }
+
+    duration later_;
+    std::function<child_options(const Held&)> describe_;
+};
 
 struct work_arguments {
     std::string queue;
@@ -284,12 +314,6 @@ child_options child_for(const work_arguments& args, const skein::job& job)
     return child;
 }
 
-asio::awaitable<printed_result> with_result(asio::awaitable<std::string> work)
-{
-    std::string printed = co_await std::move(work);
-    co_return printed_result{std::move(printed)};
-}
-
 asio::awaitable<exit_code> work(session ctx, work_arguments args)
 {
     require_program(args.runs.command.front());
@@ -299,21 +323,10 @@ asio::awaitable<exit_code> work(session ctx, work_arguments args)
     const skein::queue queue = db.queue(args.queue);
     co_await warn_if_unknown(db, args.queue);
     const auto options = options_of<worker_options>(args.runs);
-    // A worker that is stopped may leave a handler behind, so the handler shares ownership of the
-    // arguments.
-    const auto shared_args = std::make_shared<const work_arguments>(args);
+    // A worker that is stopped may leave a handler behind, so the handler owns its arguments.
+    const command_handler<job> handler(args.runs.later, std::bind_front(child_for, args));
     co_await manager.report_ready(db);
-    if (args.keeps_result) {
-        const auto handler = [shared_args](skein::job& job) {
-            return with_result(run_command(shared_args->runs.later, child_for(*shared_args, job)));
-        };
-        co_await work_with(queue, handler, options, args.runs.until_empty);
-    } else {
-        const auto handler = [shared_args](skein::job& job) {
-            return run_silently(shared_args->runs.later, child_for(*shared_args, job));
-        };
-        co_await work_with(queue, handler, options, args.runs.until_empty);
-    }
+    co_await work_with(queue, handler, options, args.runs.until_empty);
     co_return exit_code::done;
 }
 
@@ -365,10 +378,8 @@ asio::awaitable<exit_code> work_on_groups(session ctx, group_work_arguments args
         options.failures = {.destination = to_dead_letters{args.dead_letters_of},
                             .max_attempts = args.max_attempts};
     }
-    const auto shared_args = std::make_shared<const run_arguments>(args.runs);
-    const auto handler = [shared_args](message& item) {
-        return run_silently(shared_args->later, child_for_message(*shared_args, item));
-    };
+    const command_handler<message> handler(args.runs.later,
+                                           std::bind_front(child_for_message, args.runs));
     const skein::transport transport = db.transport({.prefix = args.transport});
     co_await warn_if_new_transport(db, args.transport);
     co_await manager.report_ready(db);
