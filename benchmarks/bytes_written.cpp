@@ -64,7 +64,7 @@ asio::awaitable<void> pass_jobs(skein::database db, std::size_t backlog, std::si
         std::vector<skein::job> claimed = co_await jobs.claim_many(together);
         const auto ack = [&](skein::transaction& tx) {
             for (skein::job& done : claimed) {
-                static_cast<void>(done.ack(tx));
+                done.ack(tx);
             }
         };
         co_await db.transaction(ack);

@@ -31,12 +31,17 @@ asio::awaitable<void> ship(skein::database db, skein::transport shipments)
     // A worker that dies before the commit has shipped nothing; after the commit the message is
     // gone. So every shipment is booked exactly once.
     const auto book = [&](skein::transaction& tx) {
-        if (!message.ack(tx)) {
-            return; // the lease has ended, and another worker has the message
-        }
         tx.execute("UPDATE stock SET goods = goods - $1", goods);
+        message.ack(tx);
     };
-    co_await db.transaction(book);
+    try {
+        co_await db.transaction(book);
+    } catch (const skein::error& failure) {
+        if (failure.code() != skein::errc::lease_lost) {
+            throw;
+        }
+        // Another worker has taken the message over, and nothing was written here.
+    }
 }
 
 asio::awaitable<void> trade(skein::database db)

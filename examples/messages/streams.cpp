@@ -33,9 +33,7 @@ asio::awaitable<void> book_events(skein::database db, std::stop_token stop)
     skein::consumer booking = co_await db.stream("payments").consumer("booking");
     while (const auto event = co_await skein::until(stop, booking.next())) {
         const auto book = [&](skein::transaction& tx) {
-            if (!booking.save(tx, event->offset)) {
-                return; // another process has booked it
-            }
+            booking.save(tx, event->offset); // throws if another process has booked the event
             tx.execute("UPDATE account SET cents = cents + $1", event->value<payment>().cents);
         };
         co_await db.transaction(book);

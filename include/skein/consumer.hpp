@@ -69,25 +69,23 @@ struct consumer_options {
 ///     skein::consumer billing = co_await orders.consumer("billing");
 ///     while (const auto event = co_await skein::until(stop, billing.next())) {
 ///         auto book = [&](skein::transaction& tx) {
-///             if (!billing.save(tx, event->offset)) {
-///                 return; // another process has booked it
-///             }
+///             billing.save(tx, event->offset);
 ///             tx.execute("INSERT INTO bills VALUES ($1)", event->payload);
 ///         };
 ///         co_await db.transaction(book);
 ///     }
 ///
-/// **After any failure but `lagged`, make a new consumer.** A consumer never goes back, so its next
-/// `save` would pass the event that has failed. A new one starts after the saved offset.
+/// **After any failure but `lagged`, make a new consumer.** A consumer never goes back, so it
+/// cannot save in a transaction once an event has failed. A new one starts after the saved offset.
 /// examples/guide/08_streams.md has a loop that recovers in this way.
 ///
 /// Delivery is at least once: after the consumer is dropped, or its process dies, events after the
 /// saved offset are returned again. The saved offset never goes down; `stream::forget_consumer`
 /// removes it.
 ///
-/// Use a name for one consumer at a time. If several consumers share a name, in any processes, each
-/// gets every event, and the highest offset that any of them saves counts for the name. Events that
-/// a slower consumer has not finished are then not delivered again after it ends.
+/// If several consumers share a name, in any processes, each gets every event, but only one can
+/// book it in a transaction. Outside transactions, the highest offset that any of them saves counts
+/// for the name.
 ///
 /// Nothing removes events automatically. If `stream::prune`, or another program, removed events
 /// that the consumer would have read, its next call throws `lagged` once, and the call after that
@@ -159,9 +157,10 @@ public:
     [[nodiscard]] asio::awaitable<std::vector<stream_event>>
     next_many_within(duration limit, std::size_t max_count);
 
-    /// Saves how far this consumer has come. A consumer that resumes under its name starts after
-    /// that offset, and pruning with `passed_by_all` may remove the events up to it. May be called
-    /// at any time, even while another call waits.
+    /// Saves that all events up to an offset are done, which also skips an event on purpose. A
+    /// consumer that resumes under its name starts after that offset, and pruning with
+    /// `passed_by_all` may remove the events up to it. May be called at any time, even while
+    /// another call waits.
     ///
     /// `offset`: any number, usually that of an event whose effect is committed. If it is higher
     /// than the last returned event, a consumer that resumes skips the events in between, while
@@ -176,9 +175,17 @@ public:
     /// Saves the offset if and when the transaction commits: together with the effect of the
     /// events, or not at all.
     ///
-    /// Returns: whether the saved offset has moved.
-    /// Throws: `errc::invalid_argument` for a transaction of another database.
-    bool save(transaction& tx, std::optional<std::int64_t> offset = {});
+    /// `offset`: as for the awaited `save`.
+    /// Throws: `errc::lease_lost` in two cases. The transaction then cannot commit, even if the
+    /// callback catches that error, and you need a new consumer:
+    /// - The saved offset is not the one that this consumer has last read or written, because
+    /// another consumer has booked events, or the name was forgotten. After a start below the saved
+    /// offset, call `stream::forget_consumer` to book those events again.
+    /// - An earlier call of `next` has returned events that this consumer has not saved. So also
+    /// save the events that you ignore. A skip among the events of one `next_many` is not detected.
+    ///
+    /// It throws `errc::invalid_argument` for a transaction of another database.
+    void save(transaction& tx, std::optional<std::int64_t> offset = {});
 
 private:
     friend class api::consumer_state;

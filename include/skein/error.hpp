@@ -29,7 +29,7 @@ enum class errc {
     lock_lost,         ///< a named lock was lost before the work under it ended
     unavailable,       ///< the server is absent or read-only, or a `ping` is late; nothing was done
     outcome_unknown,   ///< the server was lost, or fell silent, before it confirmed the commit
-    lease_lost,        ///< a step or a wait was not stored, because the claim has lost its job
+    lease_lost,        ///< a transaction or a step has lost its job, message, lock or offset
     queue_full,        ///< the capacity of a queue has no room for the jobs; nothing was written
     damaged,           ///< the stored data is corrupt; restore a backup, or set the file aside
 };

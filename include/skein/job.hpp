@@ -377,18 +377,20 @@ public:
     [[nodiscard]] asio::awaitable<bool> snooze(duration delay);
 
     /// Like the overload without `tx`, but takes effect if and when the transaction commits. Call
-    /// it only from the transaction's callback.
+    /// it only from the transaction's callback. `retry` returns whether the job waits for another
+    /// attempt or is a dead letter.
     ///
-    /// Returns: what the overload without `tx` returns.
-    /// Throws: `errc::invalid_argument` for a transaction of another database.
-    [[nodiscard]] bool ack(transaction& tx);
-    [[nodiscard]] retry_outcome retry(transaction& tx, std::optional<duration> delay = {},
-                                      std::string_view error = {});
-    [[nodiscard]] bool fail(transaction& tx, std::string_view error);
-    [[nodiscard]] bool extend(transaction& tx, duration visibility);
-    [[nodiscard]] bool release(transaction& tx);
-    [[nodiscard]] bool snooze(transaction& tx, duration delay);
-    [[nodiscard]] bool save_checkpoint(transaction& tx, const new_payload& state);
+    /// Throws: `errc::lease_lost` if the job no longer belongs to this claim. The transaction then
+    /// cannot commit, even if the callback catches that error. `errc::invalid_argument` for a
+    /// transaction of another database.
+    void ack(transaction& tx);
+    retry_outcome retry(transaction& tx, std::optional<duration> delay = {},
+                        std::string_view error = {});
+    void fail(transaction& tx, std::string_view error);
+    void extend(transaction& tx, duration visibility);
+    void release(transaction& tx);
+    void snooze(transaction& tx, duration delay);
+    void save_checkpoint(transaction& tx, const new_payload& state);
 
     /// Returns the fence, which identifies this claim. Its string form can be stored or sent.
     [[nodiscard]] job_fence fence() const;

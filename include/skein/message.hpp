@@ -177,14 +177,14 @@ public:
     /// these calls, such as `extend`. Otherwise, a heartbeat that arrives before the first such
     /// call makes the transaction fail.
     ///
-    /// Returns: what the overload without `tx` returns.
-    /// Throws: `errc::invalid_argument` for a transaction of another database.
-    [[nodiscard]] bool ack(transaction& tx);
-    [[nodiscard]] bool nack(transaction& tx, duration delay = duration::zero());
-    [[nodiscard]] bool snooze(transaction& tx, duration delay = duration::zero());
-    [[nodiscard]] bool fail(transaction& tx, std::string_view error,
-                            message_destination destination);
-    [[nodiscard]] bool extend(transaction& tx, duration visibility);
+    /// Throws: `errc::lease_lost` if the message no longer belongs to this claim. The transaction
+    /// then cannot commit, even if the callback catches that error. `errc::invalid_argument` for a
+    /// transaction of another database.
+    void ack(transaction& tx);
+    void nack(transaction& tx, duration delay = duration::zero());
+    void snooze(transaction& tx, duration delay = duration::zero());
+    void fail(transaction& tx, std::string_view error, message_destination destination);
+    void extend(transaction& tx, duration visibility);
 
     /// Gives up the handle but keeps the lease. `transport::attach` resumes the claim, here or in
     /// another process; otherwise the message comes back when the lease ends.

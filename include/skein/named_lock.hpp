@@ -76,11 +76,12 @@ public:
     [[nodiscard]] asio::awaitable<bool> renew();
 
     /// Renews the lock when the transaction commits. Nobody else can take it before the transaction
-    /// ends. If this returns false, throw, so that nothing is written without the lock.
+    /// ends.
     ///
-    /// Returns: whether this guard still holds the lock.
-    /// Throws: `errc::invalid_argument` for a transaction of another database.
-    [[nodiscard]] bool renew(transaction& tx);
+    /// Throws: `errc::lease_lost` if the lock was lost or released. The transaction then cannot
+    /// commit, even if the callback catches that error. `errc::invalid_argument` for a transaction
+    /// of another database.
+    void renew(transaction& tx);
 
     /// Releases the lock, so that the next waiter can take it.
     ///
@@ -92,9 +93,8 @@ public:
 
     /// Releases the lock when the transaction commits.
     ///
-    /// Returns: false if the lock was already lost or released.
-    /// Throws: `errc::invalid_argument` for a transaction of another database.
-    [[nodiscard]] bool release(transaction& tx);
+    /// Throws: the same errors as `renew` in a transaction.
+    void release(transaction& tx);
 
     /// Runs `work` under the lock, and cancels it (terminally) if the lock is lost.
     ///

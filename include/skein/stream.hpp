@@ -291,7 +291,8 @@ public:
     [[nodiscard]] asio::awaitable<stream_backlog> backlog(std::string_view consumer) const;
 
     /// Removes a consumer's saved offset: pruning no longer waits for the consumer, and it starts
-    /// as new when it returns. If it is still reading, its next save registers it again.
+    /// as new when it returns. If it is still reading, its next save fails in a transaction, and
+    /// otherwise registers it again.
     ///
     /// Returns: whether an offset was saved under this name.
     [[nodiscard]] asio::awaitable<bool> forget_consumer(std::string_view name) const;

@@ -23,6 +23,50 @@ constexpr std::size_t min_page_size = 100;
 // makes a round trip, which costs as much as a few hundred events.
 constexpr std::size_t max_page_size = 2048;
 
+using save_kind = consumer_ledger::save_kind;
+
+/// A save outside a transaction.
+class offset_save final : public runtime::decision {
+public:
+    /// `counted` is null if there is no offset.
+    offset_save(std::shared_ptr<const backend::topic> topic, std::string name,
+                std::optional<std::int64_t> offset,
+                std::shared_ptr<consumer_ledger::own_save> counted)
+        : decision(*topic->engine()), topic_(std::move(topic)), name_(std::move(name)),
+          offset_(offset), counted_(std::move(counted))
+    {
+    }
+
+    bool result = false; ///< whether the saved offset has moved
+
+private:
+    std::shared_ptr<runtime::operation> make_attempt() override
+    {
+        runtime::request<bool> attempt = topic_->save_offset(name_, offset_);
+        attempt_result_ = attempt.result;
+        return std::move(attempt.op);
+    }
+
+    void on_end(bool is_committed) noexcept override
+    {
+        result = is_committed && *attempt_result_;
+        if (const auto counted = std::move(counted_); counted && is_committed) {
+            counted->confirm();
+        }
+    }
+
+    [[nodiscard]] std::string subject() const override
+    {
+        return "the offset of the consumer '" + name_ + "'";
+    }
+
+    const std::shared_ptr<const backend::topic> topic_;
+    const std::string name_;
+    const std::optional<std::int64_t> offset_;
+    std::shared_ptr<consumer_ledger::own_save> counted_;
+    const bool* attempt_result_ = nullptr;
+};
+
 } // namespace
 
 asio::awaitable<consumer> consumer_state::make(std::shared_ptr<const backend::topic> topic,
@@ -35,11 +79,37 @@ asio::awaitable<consumer> consumer_state::make(std::shared_ptr<const backend::to
 
 asio::awaitable<bool> consumer_state::decide_to_save(std::optional<std::int64_t> offset) const
 {
-    auto make_save = [topic = topic_, name = name_, offset = offset ? offset : handed_out()] {
-        return topic->save_offset(name, offset);
-    };
-    return runtime::decide(std::make_shared<runtime::simple_decision>(
-        *topic_->engine(), "the offset of the consumer '" + name_ + "'", std::move(make_save)));
+    topic_->engine()->require_not_forked();
+    offset = offset ? offset : handed_out();
+    auto counted = offset ? ledger_->begin_save(*offset, save_kind::declared) : nullptr;
+    return runtime::decide(
+        std::make_shared<offset_save>(topic_, name_, offset, std::move(counted)));
+}
+
+void consumer_state::save_in(runtime::open_transaction& tx,
+                             std::optional<std::int64_t> offset) const
+{
+    runtime::require_own(tx, *topic_->engine());
+    offset = offset ? offset : handed_out();
+    if (!offset) {
+        return;
+    }
+    const std::optional<std::int64_t> stored =
+        runtime::run_in(tx, *topic_->engine(), topic_->exchange_offset(name_, *offset));
+    // The offset has moved already, so from here on even a lack of memory fails the transaction.
+    try {
+        if (const auto objection = ledger_->find_objection(stored, *offset)) {
+            tx.lose_right([&] {
+                return "the consumer '" + name_ + "' of '" + topic_->name() +
+                       "' cannot save the offset " + std::to_string(*offset) + ", because " +
+                       *objection;
+            });
+        }
+        tx.after_commit(
+            [counted = ledger_->begin_save(*offset, save_kind::booked)] { counted->confirm(); });
+    } catch (...) {
+        tx.fail(std::current_exception());
+    }
 }
 
 /// With automatic saving, saves the events that were handed out before a call of `next`, if that
@@ -78,11 +148,15 @@ asio::awaitable<void> consumer_state::save_automatically(std::shared_ptr<consume
 {
     const std::int64_t last = self->offset();
     if (self->auto_save_ && last > self->saved_ && self->handed_out()) {
-        // A decision would wait until an outage ends, which `try_next` must not do.
-        auto saving = timeout.is_immediate()
-                          ? runtime::await_request(self->topic_->engine(), self->save(last))
-                          : self->decide_to_save(last);
-        co_await std::move(saving);
+        if (timeout.is_immediate()) { // a decision would wait until an outage ends
+            const auto counted = self->ledger_->begin_save(last, save_kind::declared);
+            const auto write = self->topic_->save_offset(self->name_, last);
+            co_await runtime::await_request(self->topic_->engine(), write);
+            counted->confirm();
+        } else {
+            auto saving = self->decide_to_save(last);
+            co_await std::move(saving);
+        }
         self->saved_ = last;
     }
 }
@@ -117,6 +191,7 @@ consumer_state::take_next(std::shared_ptr<consumer_state> self, std::size_t max_
     }
     std::vector<stream_event> events = follower.take(max_count);
     if (!events.empty()) {
+        self->ledger_->note_returned(events);
         self->handed_out_ = events.back().offset;
         self->hold_.begin(*self->topic_->engine());
     }
@@ -213,9 +288,9 @@ asio::awaitable<bool> consumer::save(std::optional<std::int64_t> offset)
                                [&] { return state_->decide_to_save(offset); });
 }
 
-bool consumer::save(transaction& tx, std::optional<std::int64_t> offset)
+void consumer::save(transaction& tx, std::optional<std::int64_t> offset)
 {
-    return runtime::run_in(tx.open_, *state_->topic().engine(), state_->save(offset));
+    state_->save_in(tx.open_, offset);
 }
 
 } // namespace skein::inline v1_0

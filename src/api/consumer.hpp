@@ -1,5 +1,6 @@
 #pragma once
 
+#include "api/consumer_ledger.hpp"
 #include "api/log_follower.hpp"
 #include "backend/stream.hpp"
 #include "runtime/engine_hold.hpp"
@@ -22,6 +23,7 @@ public:
     consumer_state(std::shared_ptr<const backend::topic> topic, std::string name,
                    const consumer_options& options, const backend::consumer_position& position)
         : topic_(std::move(topic)), name_(std::move(name)), auto_save_(options.auto_save),
+          ledger_(std::make_shared<consumer_ledger>(position.saved)),
           follower_(topic_, position.start), started_(position.start.read), saved_(position.saved),
           handed_out_(position.start.read)
     {
@@ -40,15 +42,13 @@ public:
         return last != started_ ? std::optional(last) : std::nullopt;
     }
 
-    /// Saves `offset`, or else the last offset handed out, if any. The result says whether the
-    /// saved offset moved.
-    [[nodiscard]] runtime::request<bool> save(std::optional<std::int64_t> offset) const
-    {
-        return topic_->save_offset(name_, offset ? offset : handed_out());
-    }
+    // These save `offset`, or else the last offset handed out, if any.
 
-    /// Starts `save` as a `runtime::decision`, which survives cancellation and outages.
+    /// Starts a `runtime::decision`, which survives cancellation and outages. The result says
+    /// whether the saved offset moved.
     [[nodiscard]] asio::awaitable<bool> decide_to_save(std::optional<std::int64_t> offset) const;
+    /// Fails the transaction if the `consumer_ledger` objects.
+    void save_in(runtime::open_transaction& tx, std::optional<std::int64_t> offset) const;
 
     /// Returns up to `max_count` events, or none on timeout. The call, and not its `co_await`,
     /// declares the earlier events processed.
@@ -71,6 +71,7 @@ private:
     const std::shared_ptr<const backend::topic> topic_;
     const std::string name_;
     const bool auto_save_;
+    const std::shared_ptr<consumer_ledger> ledger_;
     log_follower<stream_event> follower_;
     const std::int64_t started_;
     std::atomic<std::int64_t> saved_; ///< the last offset known to be saved

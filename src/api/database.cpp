@@ -209,6 +209,7 @@ sql_result read_transaction::execute(std::string_view sql,
 
 sql_result transaction::execute(std::string_view sql, const std::vector<sql_value>& values) const
 {
+    open_.require_not_failed();
     return sql_result(open_.execute(sql, values));
 }
 

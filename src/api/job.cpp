@@ -43,8 +43,11 @@ bool was_applied(const std::vector<retry_outcome>& outcomes) noexcept
 retry_outcome finish_in(runtime::open_transaction& tx, const job_lease_handle& lease,
                         backend::job_action&& action)
 {
-    return runtime::run_in(tx, *lease->queue->engine(), finish_request(lease, std::move(action)))
-        .front();
+    const retry_outcome outcome =
+        runtime::run_in(tx, *lease->queue->engine(), finish_request(lease, std::move(action)))
+            .front();
+    api::require_lease(tx, *lease, outcome != retry_outcome::stale);
+    return outcome;
 }
 
 /// Throws `errc::invalid_payload`, `errc::payload_too_large` and `permanent_failure`.
@@ -215,9 +218,9 @@ asio::awaitable<bool> job::save_checkpoint(const awaited_payload& state)
     });
 }
 
-bool job::ack(transaction& tx)
+void job::ack(transaction& tx)
 {
-    return finish_in(tx.open_, lease_, job_actions::ack()) != retry_outcome::stale;
+    finish_in(tx.open_, lease_, job_actions::ack());
 }
 
 retry_outcome job::retry(transaction& tx, std::optional<duration> delay, std::string_view error)
@@ -225,31 +228,32 @@ retry_outcome job::retry(transaction& tx, std::optional<duration> delay, std::st
     return finish_in(tx.open_, lease_, job_actions::retry(delay, error));
 }
 
-bool job::fail(transaction& tx, std::string_view error)
+void job::fail(transaction& tx, std::string_view error)
 {
-    return finish_in(tx.open_, lease_, job_actions::fail(error)) != retry_outcome::stale;
+    finish_in(tx.open_, lease_, job_actions::fail(error));
 }
 
-bool job::extend(transaction& tx, duration visibility)
+void job::extend(transaction& tx, duration visibility)
 {
-    return finish_in(tx.open_, lease_, job_actions::extend(visibility)) != retry_outcome::stale;
+    finish_in(tx.open_, lease_, job_actions::extend(visibility));
 }
 
-bool job::release(transaction& tx)
+void job::release(transaction& tx)
 {
-    return finish_in(tx.open_, lease_, job_actions::release()) != retry_outcome::stale;
+    finish_in(tx.open_, lease_, job_actions::release());
 }
 
-bool job::snooze(transaction& tx, duration delay)
+void job::snooze(transaction& tx, duration delay)
 {
-    return finish_in(tx.open_, lease_, job_actions::snooze(delay)) != retry_outcome::stale;
+    finish_in(tx.open_, lease_, job_actions::snooze(delay));
 }
 
-bool job::save_checkpoint(transaction& tx, const new_payload& state)
+void job::save_checkpoint(transaction& tx, const new_payload& state)
 {
     std::string encoded;
-    return runtime::run_in(tx.open_, *lease_->queue->engine(),
-                           save_request(lease_, state.text(encoded)));
+    const bool is_saved = runtime::run_in(tx.open_, *lease_->queue->engine(),
+                                          save_request(lease_, state.text(encoded)));
+    api::require_lease(tx.open_, *lease_, is_saved);
 }
 
 job_fence job::fence() const

@@ -126,6 +126,27 @@ void drop_lease(const std::shared_ptr<Lease>& lease) noexcept
 }
 
 template <class Lease>
+void warn_soon_of_refusal(const Lease& lease) noexcept
+{
+    try {
+        if (auto warning = lease.warning_of_refusal(lease.engine(), name_of_lease(lease))) {
+            lease.engine().log_soon(log_level::warning, *std::move(warning));
+        }
+    } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): the caller sees the refusal
+    }
+}
+
+template <class Lease>
+void require_held(runtime::open_transaction& tx, const Lease& lease, bool is_held)
+{
+    if (is_held) {
+        return;
+    }
+    warn_soon_of_refusal(lease);
+    tx.lose_right([&] { return name_of_lease(lease) + " no longer belongs to this claim"; });
+}
+
+template <class Lease>
 void take_over_lease(const std::shared_ptr<Lease>& lease) noexcept
 {
     if (lease != nullptr && lease->handler.has_worker) {
@@ -135,6 +156,26 @@ void take_over_lease(const std::shared_ptr<Lease>& lease) noexcept
 }
 
 } // namespace
+
+void require_lease(runtime::open_transaction& tx, const backend::job_lease& lease, bool is_held)
+{
+    require_held(tx, lease, is_held);
+}
+
+void require_lease(runtime::open_transaction& tx, const backend::message_lease& lease, bool is_held)
+{
+    require_held(tx, lease, is_held);
+}
+
+void warn_of_refusal(const backend::job_lease& lease) noexcept
+{
+    warn_soon_of_refusal(lease);
+}
+
+void warn_of_refusal(const backend::message_lease& lease) noexcept
+{
+    warn_soon_of_refusal(lease);
+}
 
 void take_over(const std::shared_ptr<backend::job_lease>& lease) noexcept
 {

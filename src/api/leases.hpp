@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <exception>
 #include <memory>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -70,6 +71,25 @@ using message_decision = lease_decision<backend::transport, backend::message_upd
 
 extern template class lease_decision<backend::queue, backend::job_update, retry_outcome::stale>;
 extern template class lease_decision<backend::transport, backend::message_update, false>;
+
+/// Fails the transaction with `errc::lease_lost`, unless the call in it has found its lease.
+void require_lease(runtime::open_transaction& tx, const backend::job_lease& lease, bool is_held);
+void require_lease(runtime::open_transaction& tx, const backend::message_lease& lease,
+                   bool is_held);
+
+/// Logs a warning soon if the lease had run out before its decision was refused.
+void warn_of_refusal(const backend::job_lease& lease) noexcept;
+void warn_of_refusal(const backend::message_lease& lease) noexcept;
+
+template <class Lease, class Handle>
+void warn_of_refusals(std::span<const Handle> handles, const std::vector<bool>& applied) noexcept
+{
+    for (std::size_t index = 0; index != handles.size(); ++index) {
+        if (!applied[index]) {
+            warn_of_refusal(*Lease::of(handles[index]));
+        }
+    }
+}
 
 /// Called when a handle is moved. One that leaves a worker may outlive it, and is renewed by
 /// itself.

@@ -38,6 +38,14 @@ make_release(const std::shared_ptr<backend::held_lock>& held)
         [held] { return held->release(); });
 }
 
+void run_as_holder(runtime::open_transaction& tx, const backend::held_lock& held,
+                   const runtime::request<bool>& call)
+{
+    if (!runtime::run_in(tx, *held.engine(), call)) {
+        tx.lose_right([&] { return "the lock '" + held.name() + "' was lost or released"; });
+    }
+}
+
 /// Implements `lock_guard::run`. It runs two coroutines: the work, and a wait for the loss of the
 /// lock. When one ends, it cancels the other, and the caller resumes when both have ended.
 /// Everything runs on one strand, so that the cancellation signals can be emitted safely.
@@ -250,9 +258,9 @@ asio::awaitable<bool> lock_guard::renew()
     return runtime::await_verb(held_->engine(), [&] { return held_->renew(); });
 }
 
-bool lock_guard::renew(transaction& tx)
+void lock_guard::renew(transaction& tx)
 {
-    return runtime::run_in(tx.open_, *held_->engine(), held_->renew());
+    api::run_as_holder(tx.open_, *held_, held_->renew());
 }
 
 asio::awaitable<bool> lock_guard::release()
@@ -261,9 +269,9 @@ asio::awaitable<bool> lock_guard::release()
                                [&] { return runtime::decide(api::make_release(held_)); });
 }
 
-bool lock_guard::release(transaction& tx)
+void lock_guard::release(transaction& tx)
 {
-    return runtime::run_in(tx.open_, *held_->engine(), held_->release());
+    api::run_as_holder(tx.open_, *held_, held_->release());
 }
 
 asio::awaitable<void> lock_guard::run_work(asio::awaitable<void> work)

@@ -27,12 +27,13 @@ runtime::request<std::vector<bool>> finish_request(const message_lease_handle& l
     return lease->transport->finish(std::move(updates));
 }
 
-bool finish_in(runtime::open_transaction& tx, const message_lease_handle& lease,
+void finish_in(runtime::open_transaction& tx, const message_lease_handle& lease,
                backend::message_action&& action)
 {
-    return runtime::run_in(tx, *lease->transport->engine(),
-                           finish_request(lease, std::move(action)))
-        .front();
+    const bool is_held =
+        runtime::run_in(tx, *lease->transport->engine(), finish_request(lease, std::move(action)))
+            .front();
+    api::require_lease(tx, *lease, is_held);
 }
 
 backend::message_action fail_action(const backend::message_lease& lease, std::string_view error,
@@ -153,29 +154,29 @@ asio::awaitable<bool> message::extend(duration visibility)
     });
 }
 
-bool message::ack(transaction& tx)
+void message::ack(transaction& tx)
 {
-    return finish_in(tx.open_, lease_, message_actions::ack());
+    finish_in(tx.open_, lease_, message_actions::ack());
 }
 
-bool message::nack(transaction& tx, duration delay)
+void message::nack(transaction& tx, duration delay)
 {
-    return finish_in(tx.open_, lease_, message_actions::nack(delay));
+    finish_in(tx.open_, lease_, message_actions::nack(delay));
 }
 
-bool message::snooze(transaction& tx, duration delay)
+void message::snooze(transaction& tx, duration delay)
 {
-    return finish_in(tx.open_, lease_, message_actions::snooze(delay));
+    finish_in(tx.open_, lease_, message_actions::snooze(delay));
 }
 
-bool message::fail(transaction& tx, std::string_view error, message_destination destination)
+void message::fail(transaction& tx, std::string_view error, message_destination destination)
 {
-    return finish_in(tx.open_, lease_, fail_action(*lease_, error, destination));
+    finish_in(tx.open_, lease_, fail_action(*lease_, error, destination));
 }
 
-bool message::extend(transaction& tx, duration visibility)
+void message::extend(transaction& tx, duration visibility)
 {
-    return finish_in(tx.open_, lease_, message_actions::extend(visibility));
+    finish_in(tx.open_, lease_, message_actions::extend(visibility));
 }
 
 message_fence message::detach()

@@ -150,8 +150,10 @@ asio::awaitable<std::vector<bool>> queue::ack_many(std::span<const job> jobs) co
 
 std::vector<bool> queue::ack_many(transaction& tx, std::span<const job> jobs) const
 {
-    return were_applied(
+    std::vector<bool> applied = were_applied(
         runtime::run_in(tx.open_, *state_->engine(), state_->finish(acks_of(*state_, jobs))));
+    api::warn_of_refusals<backend::job_lease>(jobs, applied);
+    return applied;
 }
 
 asio::awaitable<std::optional<job>> queue::attach(const job_fence& fence) const

@@ -218,7 +218,10 @@ asio::awaitable<std::vector<bool>> transport::ack_many(std::span<const message> 
 
 std::vector<bool> transport::ack_many(transaction& tx, std::span<const message> messages) const
 {
-    return runtime::run_in(tx.open_, *state_->engine(), state_->finish(acks_of(*state_, messages)));
+    std::vector<bool> applied =
+        runtime::run_in(tx.open_, *state_->engine(), state_->finish(acks_of(*state_, messages)));
+    api::warn_of_refusals<backend::message_lease>(messages, applied);
+    return applied;
 }
 
 asio::awaitable<std::optional<message>> transport::attach(const message_fence& fence) const

@@ -169,6 +169,10 @@ public:
     /// The result says whether the saved offset moved. Without an offset, nothing is written.
     [[nodiscard]] virtual runtime::request<bool>
     save_offset(std::string consumer, std::optional<std::int64_t> offset) const = 0;
+    /// For a user's transaction: locks the saved offset, moves it forward, and returns what it was.
+    /// A name without one is not registered.
+    [[nodiscard]] virtual runtime::request<std::optional<std::int64_t>>
+    exchange_offset(std::string consumer, std::int64_t offset) const = 0;
     [[nodiscard]] virtual runtime::request<std::map<std::string, std::int64_t>>
     consumers() const = 0;
     [[nodiscard]] virtual runtime::request<bool> forget_consumer(std::string name) const = 0;

@@ -2,6 +2,8 @@
 
 #include <skein/error.hpp>
 
+#include <absl/cleanup/cleanup.h>
+
 namespace skein::runtime {
 
 void operation::complete(std::exception_ptr failure) noexcept
@@ -22,6 +24,27 @@ void operation::complete(std::exception_ptr failure, caller_group& group) noexce
         listener_->on_complete(std::move(failure), group);
     } else {
         group.add(caller_, std::move(failure));
+    }
+}
+
+void open_transaction::run_callback(const std::function<void(transaction&)>& work)
+{
+    const absl::Cleanup forget_failure = [this] { failure_ = nullptr; };
+    transaction handle(*this);
+    work(handle);
+    require_not_failed();
+}
+
+void open_transaction::fail(std::exception_ptr failure)
+{
+    failure_ = std::move(failure);
+    std::rethrow_exception(failure_);
+}
+
+void open_transaction::require_not_failed() const
+{
+    if (failure_) {
+        std::rethrow_exception(failure_);
     }
 }
 

@@ -174,8 +174,27 @@ public:
         return handle.open_;
     }
 
-    /// Returns the handle that the user's callback receives.
-    [[nodiscard]] transaction handle() noexcept { return transaction(*this); }
+    /// Runs the user's callback. Throws what it throws, or else what was passed to `fail`.
+    void run_callback(const std::function<void(transaction&)>& work);
+
+    /// Throws `failure`. So do all later calls and the end of the callback, even if it catches
+    /// them.
+    [[noreturn]] void fail(std::exception_ptr failure);
+    /// Fails with `errc::lease_lost` and the text that `explain` returns, or for lack of memory.
+    template <class Explain>
+    [[noreturn]] void lose_right(const Explain& explain)
+    {
+        try {
+            throw error(errc::lease_lost, "the transaction cannot commit: " + explain());
+        } catch (...) {
+            fail(std::current_exception());
+        }
+    }
+    void require_not_failed() const;
+
+    /// Calls `action` after the commit, which must not throw. It is destroyed before another
+    /// transaction of the same caller begins.
+    virtual void after_commit(std::function<void()> action) = 0;
 
     [[nodiscard]] virtual const engine& owner() const noexcept = 0;
 
@@ -193,6 +212,9 @@ public:
 
 protected:
     ~open_transaction() = default;
+
+private:
+    std::exception_ptr failure_; ///< of the callback that is running
 };
 
 /// Throws `errc::invalid_argument` for the transaction of another database.
@@ -204,6 +226,7 @@ template <class Result>
 Result run_in(open_transaction& tx, const engine& database, const request<Result>& call)
 {
     require_own(tx, database);
+    tx.require_not_failed();
     tx.run(call.op);
     if constexpr (!std::is_void_v<Result>) {
         if constexpr (std::is_copy_constructible_v<Result>) {

@@ -443,7 +443,7 @@ TEST_F(SmallDisk, LetsAPipelinePassItsJobsOn)
         while (std::optional<skein::job> job = db_->run(jobs().try_claim())) {
             db_->run(db_->database().transaction([&](skein::transaction& tx) {
                 next_stage.enqueue(tx, json_of_size(101'000));
-                EXPECT_TRUE(job->ack(tx));
+                job->ack(tx);
             }));
         }
     });

@@ -79,7 +79,7 @@ TEST_F(Transaction, AcknowledgesIfAndWhenItCommits)
     publish("m");
     message claimed = claim();
     const auto work = [&](transaction& tx) {
-        EXPECT_TRUE(claimed.ack(tx));
+        claimed.ack(tx);
         tx.sqlite().exec("INSERT INTO t VALUES ('done')");
     };
     run_and_throw(work);

@@ -212,18 +212,18 @@ std::vector<verb> job_verbs()
     enqueue_options once = with_keys;
     once.max_attempts = 1;
     return {
-        of_job("Ack", [](job& held, transaction& tx) { EXPECT_TRUE(held.ack(tx)); }),
+        of_job("Ack", [](job& held, transaction& tx) { held.ack(tx); }),
         of_job("Retry", retry),
         of_job("RetryOfTheLastAttempt", retry, once),
-        of_job("Fail", [](job& held, transaction& tx) { EXPECT_TRUE(held.fail(tx, "no")); }),
-        of_job("Extend", [](job& held, transaction& tx) { EXPECT_TRUE(held.extend(tx, 900s)); }),
-        of_job("Release", [](job& held, transaction& tx) { EXPECT_TRUE(held.release(tx)); }),
+        of_job("Fail", [](job& held, transaction& tx) { held.fail(tx, "no"); }),
+        of_job("Extend", [](job& held, transaction& tx) { held.extend(tx, 900s); }),
+        of_job("Release", [](job& held, transaction& tx) { held.release(tx); }),
         of_job("SaveCheckpoint",
                [](job& held, transaction& tx) {
                    held.set_progress(0.5);
-                   EXPECT_TRUE(held.save_checkpoint(tx, "1"));
+                   held.save_checkpoint(tx, "1");
                }),
-        of_job("Snooze", [](job& held, transaction& tx) { EXPECT_TRUE(held.snooze(tx, 9s)); }),
+        of_job("Snooze", [](job& held, transaction& tx) { held.snooze(tx, 9s); }),
     };
 }
 
@@ -237,13 +237,10 @@ std::vector<verb> transport_verbs()
                       new_message{"new", "2"}, new_message{"new", "3"}, new_message{"more", "4"}};
                   env.messages.publish_many(tx, all);
               }),
-        of_message("AckMessage", [](message& held, transaction& tx) { EXPECT_TRUE(held.ack(tx)); }),
-        of_message("NackMessage",
-                   [](message& held, transaction& tx) { EXPECT_TRUE(held.nack(tx)); }),
-        of_message("ParkMessage",
-                   [](message& held, transaction& tx) { EXPECT_TRUE(held.nack(tx, 5s)); }),
-        of_message("ExtendMessage",
-                   [](message& held, transaction& tx) { EXPECT_TRUE(held.extend(tx, 900s)); }),
+        of_message("AckMessage", [](message& held, transaction& tx) { held.ack(tx); }),
+        of_message("NackMessage", [](message& held, transaction& tx) { held.nack(tx); }),
+        of_message("ParkMessage", [](message& held, transaction& tx) { held.nack(tx, 5s); }),
+        of_message("ExtendMessage", [](message& held, transaction& tx) { held.extend(tx, 900s); }),
         {"AckMany",
          [](world& env) -> work {
              const auto held = std::make_shared<std::vector<message>>();
@@ -292,7 +289,7 @@ std::vector<verb> other_verbs()
                     const auto held = std::make_shared<lock_guard>(
                         env.db.run(env.db.database().lock("held").acquire()));
                     env.db.advance(5s); // a renewal changes the end
-                    return [does, held](transaction& tx) { EXPECT_TRUE(does(*held, tx)); };
+                    return [does, held](transaction& tx) { does(*held, tx); };
                 }};
     };
     return {
@@ -300,8 +297,8 @@ std::vector<verb> other_verbs()
               [](world& env, transaction& tx) {
                   EXPECT_TRUE(env.db.database().lock("lapsed").try_acquire(tx));
               }),
-        of_lock("RenewLock", [](lock_guard& held, transaction& tx) { return held.renew(tx); }),
-        of_lock("ReleaseLock", [](lock_guard& held, transaction& tx) { return held.release(tx); }),
+        of_lock("RenewLock", [](lock_guard& held, transaction& tx) { held.renew(tx); }),
+        of_lock("ReleaseLock", [](lock_guard& held, transaction& tx) { held.release(tx); }),
         plain("TakeOfAWindow",
               [](world& env, transaction& tx) {
                   EXPECT_TRUE(
@@ -322,7 +319,7 @@ std::vector<verb> other_verbs()
         {"SaveOffset",
          [](world& env) -> work {
              const auto who = std::make_shared<consumer>(env.db.run(env.events.consumer("c")));
-             return [who](transaction& tx) { EXPECT_TRUE(who->save(tx, 1)); };
+             return [who](transaction& tx) { who->save(tx, 1); };
          }},
         plain("Notify",
               [](world& env, transaction& tx) {

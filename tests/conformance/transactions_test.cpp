@@ -108,9 +108,8 @@ TEST_F(Transactions, AcknowledgeIfAndWhenTheyCommit)
     job work_item = claim_job();
     message letter = claim_message();
     const auto work = [&](transaction& tx) {
-        EXPECT_TRUE(work_item.ack(tx));
-        EXPECT_TRUE(letter.ack(tx));
-        EXPECT_FALSE(work_item.ack(tx));
+        work_item.ack(tx);
+        letter.ack(tx);
     };
     undo(work);
     EXPECT_TRUE(db_.run(queue_.find(work_item.id())));
@@ -126,8 +125,8 @@ TEST_F(Transactions, RollbackLeavesTheLeaseWithTheHandle)
     std::optional<job> work_item = claim_job();
     std::optional<message> letter = claim_message();
     undo([&](transaction& tx) {
-        EXPECT_TRUE(work_item->ack(tx));
-        EXPECT_TRUE(letter->ack(tx));
+        work_item->ack(tx);
+        letter->ack(tx);
     });
     work_item.reset();
     letter.reset();
@@ -141,8 +140,8 @@ TEST_F(Transactions, AckCommitsThoughItsHandleIsDroppedInTheCallback)
     std::optional<job> work_item = claim_job();
     std::optional<message> letter = claim_message();
     commit([&](transaction& tx) {
-        EXPECT_TRUE(work_item->ack(tx));
-        EXPECT_TRUE(letter->ack(tx));
+        work_item->ack(tx);
+        letter->ack(tx);
         work_item.reset();
         letter.reset();
     });
@@ -157,8 +156,8 @@ TEST_F(Transactions, ExtendIfAndWhenTheyCommit)
     message letter = claim_message();
     const clock::wall_time before = work_item.leased_until();
     const auto work = [&](transaction& tx) {
-        EXPECT_TRUE(work_item.extend(tx, 1000s));
-        EXPECT_TRUE(letter.extend(tx, 1000s));
+        work_item.extend(tx, 1000s);
+        letter.extend(tx, 1000s);
     };
     undo(work);
     EXPECT_EQ(work_item.leased_until(), before);
@@ -176,10 +175,10 @@ TEST_F(Transactions, CanGiveBackFailAndRedriveJobsAndUnparkMessages)
     message letter = claim_message();
     commit([&](transaction& tx) {
         EXPECT_EQ(retried.retry(tx, 5s, "busy"), retry_outcome::waiting);
-        EXPECT_TRUE(released.release(tx));
-        EXPECT_TRUE(snoozed.snooze(tx, 5s));
-        EXPECT_TRUE(failed.fail(tx, "no such address"));
-        EXPECT_TRUE(letter.nack(tx, 5s));
+        released.release(tx);
+        snoozed.snooze(tx, 5s);
+        failed.fail(tx, "no such address");
+        letter.nack(tx, 5s);
     });
     const queue_counts counts = db_.run(queue_.counts());
     EXPECT_EQ(counts.pending, 1U);
@@ -210,7 +209,7 @@ TEST_F(Transactions, ControlJobs)
     EXPECT_EQ(last.payload(), "5");
     commit([&](transaction& tx) {
         EXPECT_TRUE(queue_.request_stop(tx, last.id()));
-        EXPECT_TRUE(last.save_checkpoint(tx, "50"));
+        last.save_checkpoint(tx, "50");
     });
     EXPECT_TRUE(db_.run(last.release()));
     EXPECT_EQ(db_.run(queue_.claim()).checkpoint(), "50");
@@ -238,7 +237,7 @@ TEST_F(Transactions, SaveOffsetsWithTheEffect)
     consumer reader = db_.run(stream_.consumer("c"));
     const stream_event event = db_.run(reader.next());
     const auto work = [&](transaction& tx) {
-        EXPECT_TRUE(reader.save(tx, event.offset));
+        reader.save(tx, event.offset);
         EXPECT_EQ(stream_.read_since(tx, 0).size(), 1U);
     };
     undo(work);
@@ -264,8 +263,8 @@ TEST_F(Transactions, AcquireAndReleaseLocksOnlyOnCommit)
         db_.advance(10s);
     }
     const auto release = [&](transaction& tx) {
-        EXPECT_TRUE(guard->renew(tx));
-        EXPECT_TRUE(guard->release(tx));
+        guard->renew(tx);
+        guard->release(tx);
     };
     undo(release);
     EXPECT_TRUE(guard->is_held());
@@ -341,7 +340,7 @@ TEST_F(Transactions, TransactionOfAnotherDatabaseIsRefused)
     support::manual_database other;
     job work_item = claim_job();
     const auto work = [&](transaction& tx) {
-        EXPECT_EQ(code_of([&] { return work_item.ack(tx); }), errc::invalid_argument);
+        EXPECT_EQ(code_of([&] { work_item.ack(tx); }), errc::invalid_argument);
         EXPECT_EQ(code_of([&] { return queue_.enqueue(tx, "1"); }), errc::invalid_argument);
     };
     other.run(other.database().transaction(work));
@@ -352,7 +351,7 @@ TEST_F(Transactions, GiveAMessageBackIfAndWhenTheyCommit)
 {
     message claimed = claim_message();
     auto waiting = db_.launch(transport_.claim());
-    const auto work = [&](transaction& tx) { EXPECT_TRUE(claimed.nack(tx)); };
+    const auto work = [&](transaction& tx) { claimed.nack(tx); };
     undo(work);
     EXPECT_FALSE(waiting.is_done());
     commit(work);
@@ -362,23 +361,12 @@ TEST_F(Transactions, GiveAMessageBackIfAndWhenTheyCommit)
 TEST_F(Transactions, ParkAMessageBeyondTheLifeOfItsHandle)
 {
     message claimed = claim_message();
-    commit([&](transaction& tx) { EXPECT_TRUE(claimed.nack(tx, 10s)); });
+    commit([&](transaction& tx) { claimed.nack(tx, 10s); });
     claimed = message();
     db_.settle();
     EXPECT_FALSE(db_.run(transport_.try_claim()));
     db_.advance(11s);
     EXPECT_TRUE(db_.run(transport_.try_claim()));
-}
-
-TEST_F(Transactions, SayThatALeaseIsLost)
-{
-    message claimed = claim_message();
-    EXPECT_TRUE(db_.run(claimed.ack()));
-    commit([&](transaction& tx) {
-        EXPECT_FALSE(claimed.ack(tx));
-        EXPECT_FALSE(claimed.nack(tx));
-        EXPECT_FALSE(claimed.extend(tx, 1s));
-    });
 }
 
 TEST_F(Transactions, AreRefusedByAnotherDatabaseOnTheSameStorage)
@@ -387,9 +375,9 @@ TEST_F(Transactions, AreRefusedByAnotherDatabaseOnTheSameStorage)
     support::manual_database second = db_.beside();
     const auto work = [&](transaction& tx) {
         EXPECT_EQ(code_of([&] { transport_.publish(tx, "g", "m"); }), errc::invalid_argument);
-        EXPECT_EQ(code_of([&] { (void)claimed.ack(tx); }), errc::invalid_argument);
-        EXPECT_EQ(code_of([&] { (void)claimed.nack(tx); }), errc::invalid_argument);
-        EXPECT_EQ(code_of([&] { (void)claimed.extend(tx, 1s); }), errc::invalid_argument);
+        EXPECT_EQ(code_of([&] { claimed.ack(tx); }), errc::invalid_argument);
+        EXPECT_EQ(code_of([&] { claimed.nack(tx); }), errc::invalid_argument);
+        EXPECT_EQ(code_of([&] { claimed.extend(tx, 1s); }), errc::invalid_argument);
     };
     second.run(second.database().transaction(work));
     EXPECT_EQ(db_.run(transport_.counts()).messages, 1U);

@@ -165,7 +165,7 @@ TEST_F(PostgresObserver, ReportsTransactionsOnceTheyHaveCommitted)
             sync_wait(on.queue.enqueue("1"));
             job held = *sync_wait(on.queue.try_claim({.worker = "w"}));
             const auto hand_on = [&](transaction& tx) {
-                EXPECT_TRUE(held.ack(tx));
+                held.ack(tx);
                 on.transport.publish(tx, "g", "1");
             };
             const auto failing = [&](transaction& tx) {

@@ -236,15 +236,14 @@ protected:
                    [&](auto& tx) { EXPECT_TRUE(jobs_.request_stop(tx, 3)); });
         leave_open("queue::ack_many",
                    [&](auto& tx) { EXPECT_TRUE(jobs_.ack_many(tx, {&*job_, 1}).at(0)); });
-        leave_open("job::ack", [&](auto& tx) { EXPECT_TRUE(job_->ack(tx)); });
+        leave_open("job::ack", [&](auto& tx) { job_->ack(tx); });
         leave_open("job::retry",
                    [&](auto& tx) { EXPECT_EQ(job_->retry(tx), retry_outcome::waiting); });
-        leave_open("job::fail", [&](auto& tx) { EXPECT_TRUE(job_->fail(tx, "no")); });
-        leave_open("job::release", [&](auto& tx) { EXPECT_TRUE(job_->release(tx)); });
-        leave_open("job::snooze", [&](auto& tx) { EXPECT_TRUE(job_->snooze(tx, 1h)); });
-        leave_open("job::extend", [&](auto& tx) { EXPECT_TRUE(job_->extend(tx, 1h)); });
-        leave_open("job::save_checkpoint",
-                   [&](auto& tx) { EXPECT_TRUE(job_->save_checkpoint(tx, "1")); });
+        leave_open("job::fail", [&](auto& tx) { job_->fail(tx, "no"); });
+        leave_open("job::release", [&](auto& tx) { job_->release(tx); });
+        leave_open("job::snooze", [&](auto& tx) { job_->snooze(tx, 1h); });
+        leave_open("job::extend", [&](auto& tx) { job_->extend(tx, 1h); });
+        leave_open("job::save_checkpoint", [&](auto& tx) { job_->save_checkpoint(tx, "1"); });
         leave_open("dead_letters::redrive",
                    [&](auto& tx) { EXPECT_TRUE(jobs_.dead_letters().redrive(tx, 1)); });
         leave_open("results::save", [&](auto& tx) { db_.results().save(tx, 3, "1"); });
@@ -259,12 +258,12 @@ protected:
                    [&](auto& tx) { messages_.publish_many(tx, new_messages_); });
         leave_open("transport::ack_many",
                    [&](auto& tx) { EXPECT_TRUE(messages_.ack_many(tx, {&*message_, 1}).at(0)); });
-        leave_open("message::ack", [&](auto& tx) { EXPECT_TRUE(message_->ack(tx)); });
-        leave_open("message::nack", [&](auto& tx) { EXPECT_TRUE(message_->nack(tx)); });
-        leave_open("message::snooze", [&](auto& tx) { EXPECT_TRUE(message_->snooze(tx)); });
-        leave_open("message::extend", [&](auto& tx) { EXPECT_TRUE(message_->extend(tx, 1h)); });
+        leave_open("message::ack", [&](auto& tx) { message_->ack(tx); });
+        leave_open("message::nack", [&](auto& tx) { message_->nack(tx); });
+        leave_open("message::snooze", [&](auto& tx) { message_->snooze(tx); });
+        leave_open("message::extend", [&](auto& tx) { message_->extend(tx, 1h); });
         leave_open("message::fail",
-                   [&](auto& tx) { EXPECT_TRUE(message_->fail(tx, "no", to_dead_letters{"q"})); });
+                   [&](auto& tx) { message_->fail(tx, "no", to_dead_letters{"q"}); });
         EXPECT_TRUE(sync_wait(message_->nack(1h)));
         leave_open("transport::unpark", [&](auto& tx) { EXPECT_TRUE(messages_.unpark(tx, "a")); });
     }
@@ -284,8 +283,8 @@ protected:
         leave_open("rate_limit::try_take", [&](auto& tx) { EXPECT_TRUE(limit.try_take(tx)); });
         leave_open("named_lock::try_acquire",
                    [&](auto& tx) { EXPECT_TRUE(db_.lock("own").try_acquire(tx)); });
-        leave_open("lock_guard::renew", [&](auto& tx) { EXPECT_TRUE(guard.renew(tx)); });
-        leave_open("lock_guard::release", [&](auto& tx) { EXPECT_TRUE(guard.release(tx)); });
+        leave_open("lock_guard::renew", [&](auto& tx) { guard.renew(tx); });
+        leave_open("lock_guard::release", [&](auto& tx) { guard.release(tx); });
         leave_open("scheduler::add",
                    [&](auto& tx) { schedules.add(tx, "new", "q", "@daily", "1"); });
         leave_open("scheduler::change",

@@ -43,8 +43,8 @@ TEST_F(PostgresPooler, ServesAWaiterWithoutAConnectionToListenOn)
         EXPECT_FALSE(sync_wait(jobs.try_claim()));
         sync_wait(db_.queue("q").enqueue("1", {.due = clock::wall_time()}));
         job held = claimed.get();
-        const auto finish = [&](transaction& tx) { return held.ack(tx); };
-        EXPECT_TRUE(sync_wait(pooled.transaction(finish)));
+        const auto finish = [&](transaction& tx) { held.ack(tx); };
+        EXPECT_NO_THROW(sync_wait(pooled.transaction(finish)));
     }
 }
 

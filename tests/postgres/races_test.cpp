@@ -197,7 +197,7 @@ TEST_F(PostgresRace, AckWithAnOlderSnapshotAndPublisherLoseNoMessage)
         tx.execute("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ");
         tx.execute("SELECT 1");
         postgres::outbox(other_.handle(), {.schema = schema_}).publish("g", "2");
-        EXPECT_TRUE(first.ack(tx));
+        first.ack(tx);
     };
     sync_wait(db_.transaction(finish));
     EXPECT_EQ(sync_wait(messages.try_claim()).value().payload(), "2");

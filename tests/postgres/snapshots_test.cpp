@@ -63,16 +63,18 @@ protected:
 
 TEST_F(PostgresSnapshot, CanEndAJobAfterItsHeartbeats)
 {
-    const std::vector<std::function<bool(job&, transaction&)>> endings{
-        [](job& held, transaction& tx) { return held.ack(tx); },
-        [](job& held, transaction& tx) { return held.fail(tx, "no"); },
-        [](job& held, transaction& tx) { return held.snooze(tx, 24h); },
-        [](job& held, transaction& tx) { return held.save_checkpoint(tx, "1") && held.ack(tx); },
+    const std::vector<std::function<void(job&, transaction&)>> endings{
+        [](job& held, transaction& tx) { held.ack(tx); },
+        [](job& held, transaction& tx) { held.fail(tx, "no"); },
+        [](job& held, transaction& tx) { held.snooze(tx, 24h); },
+        [](job& held, transaction& tx) {
+            held.save_checkpoint(tx, "1");
+            held.ack(tx);
+        },
     };
     for (const auto& end : endings) {
         job held = claim();
-        span_heartbeats(read, heartbeat_of(held),
-                        [&](transaction& tx) { EXPECT_TRUE(end(held, tx)); });
+        span_heartbeats(read, heartbeat_of(held), [&](transaction& tx) { end(held, tx); });
         EXPECT_EQ(sync_wait(jobs_.counts()).processing, 0U);
     }
 }
@@ -80,8 +82,7 @@ TEST_F(PostgresSnapshot, CanEndAJobAfterItsHeartbeats)
 TEST_F(PostgresSnapshot, CanExtendALeaseAfterItsHeartbeats)
 {
     job held = claim();
-    span_heartbeats(read, heartbeat_of(held),
-                    [&](transaction& tx) { EXPECT_TRUE(held.extend(tx, 1h)); });
+    span_heartbeats(read, heartbeat_of(held), [&](transaction& tx) { held.extend(tx, 1h); });
     time_->advance(1h);
     EXPECT_FALSE(sync_wait(jobs_.try_claim()));
     time_->advance(1s);
@@ -97,8 +98,7 @@ TEST_F(PostgresSnapshot, CannotEndAJobThatAnotherWorkerHasTaken)
             taken = sync_wait(jobs_.try_claim());
         }
     };
-    EXPECT_THROW(span_heartbeats(read, take, [&](transaction& tx) { EXPECT_FALSE(held.ack(tx)); }),
-                 error);
+    EXPECT_THROW(span_heartbeats(read, take, [&](transaction& tx) { held.ack(tx); }), error);
     EXPECT_TRUE(sync_wait(taken.value().ack()));
 }
 
@@ -132,10 +132,10 @@ TEST_F(PostgresSnapshot, CanEndAMessageThatItHasExtendedFirst)
         EXPECT_TRUE(sync_wait(same.extend(60s)));
         static_cast<void>(same.detach());
     };
-    span_heartbeats([&](transaction& tx) { EXPECT_TRUE(held.extend(tx, 60s)); }, heartbeat,
+    span_heartbeats([&](transaction& tx) { held.extend(tx, 60s); }, heartbeat,
                     [&](transaction& tx) {
                         messages.publish(tx, "g", "2");
-                        EXPECT_TRUE(held.ack(tx));
+                        held.ack(tx);
                     });
     EXPECT_EQ(sync_wait(messages.try_claim()).value().payload(), "2");
 }
@@ -174,7 +174,7 @@ TEST_F(PostgresHeartbeat, HeartbeatInATransactionKeepsItsJobFromAChangeThatWaits
     job held = claim();
     std::future<bool> is_changed;
     const auto extend_slowly = [&](transaction& tx) {
-        EXPECT_TRUE(held.extend(tx, 1h));
+        held.extend(tx, 1h);
         time_->advance(2min);
         is_changed = std::async(std::launch::async, [&] {
             return sync_wait(jobs_.change(held.id(), {.priority = 1}));

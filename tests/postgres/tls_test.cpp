@@ -77,7 +77,7 @@ TEST_F(PostgresTls, VerifiesTheHostNameAndCarriesALargePayload)
     sync_wait(jobs.enqueue(large));
     job claimed = sync_wait(jobs.claim());
     EXPECT_EQ(claimed.payload(), large);
-    EXPECT_TRUE(sync_wait(db.transaction([&](transaction& tx) { return claimed.ack(tx); })));
+    EXPECT_NO_THROW(sync_wait(db.transaction([&](transaction& tx) { claimed.ack(tx); })));
 
     const error refusal = support::error_of(open("elsewhere", port_, 0s).queue("q").counts());
     EXPECT_EQ(refusal.code(), errc::unavailable);

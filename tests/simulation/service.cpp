@@ -32,7 +32,7 @@ asio::awaitable<void> use_database(stage parts, call started, Held* held)
     world& chance = parts.surroundings;
     const database& db = started.runner->host->db();
     const auto undone_ack = [held](transaction& tx) {
-        static_cast<void>(held->ack(tx));
+        held->ack(tx);
         throw rollback();
     };
     const plain_job child;
@@ -71,7 +71,7 @@ asio::awaitable<void> perform(stage parts, call started, Held* held)
     co_await std::move(work);
     act.conclude();
     if (act.uses_database && host.state() == condition::healthy) {
-        const auto settle = [held](transaction& tx) { static_cast<void>(held->ack(tx)); };
+        const auto settle = [held](transaction& tx) { held->ack(tx); };
         try {
             co_await host.db().transaction(settle);
         } catch (const error&) { // NOLINT(bugprone-empty-catch): the worker acknowledges it

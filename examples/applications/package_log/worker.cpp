@@ -46,12 +46,9 @@ asio::awaitable<void> process_one(skein::database db, skein::message message, st
     // The effect and the acknowledgement are one commit. If the worker is killed before it, the
     // event had no effect and is delivered again; after it, the event is not delivered again.
     const auto finish = [&](skein::transaction& tx) {
-        const bool is_acked =
-            message.ack(tx); // false if this worker was too slow and another has it
-        if (is_acked) {
-            const std::string package(message.group());
-            ledger::process(tx, message.seq(), worker, package, event);
-        }
+        message.ack(tx);
+        const std::string package(message.group());
+        ledger::process(tx, message.seq(), worker, package, event);
     };
     co_await db.transaction(finish);
 }
@@ -63,10 +60,10 @@ asio::awaitable<void> work(skein::database db, std::string worker, std::stop_tok
         try {
             co_await process_one(db, std::move(*message), worker);
         } catch (const skein::error& failure) {
-            if (!failure.is_retryable()) {
+            if (!failure.is_retryable() && failure.code() != skein::errc::lease_lost) {
                 throw;
             }
-            // The file was locked for too long, or the server was away. The message comes back.
+            // Another worker has the message, or it comes back after a locked file or an outage.
         }
     }
 }

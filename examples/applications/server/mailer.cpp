@@ -25,11 +25,8 @@ asio::awaitable<void> mailer::send(skein::job& job, order_email email)
     sent_ << email.order_id << ' ' << email.to << ' ' << email.text << std::endl;
 
     const auto finish = [&](skein::transaction& tx) {
-        const bool is_ours = job.ack(tx);
-        if (is_ours) {
-            orders_.note_emailed(tx, email.order_id);
-        }
-        return is_ours;
+        job.ack(tx);
+        orders_.note_emailed(tx, email.order_id);
     };
     co_await db_.transaction(finish);
 }

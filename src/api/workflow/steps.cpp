@@ -156,6 +156,7 @@ asio::awaitable<void> run_in_transaction(step_call* call, new_step* running,
         try {
             running->failure = nullptr;
             running->step.value = function->in_transaction(tx);
+            runtime::open_transaction::of(tx).require_not_failed();
         } catch (...) {
             running->failure = std::current_exception();
             throw;

@@ -10,6 +10,8 @@
 
 #include <skein/error.hpp>
 
+#include <absl/cleanup/cleanup.h>
+
 #include <algorithm>
 #include <exception>
 #include <iterator>
@@ -67,6 +69,7 @@ void server_transaction::run_and_commit(user_transaction& request)
     request_ = &request;
     refusal_ = nullptr;
     path_ = search_path::of_user;
+    const absl::Cleanup forget_actions = [this] { actions_.clear(); };
     begin();
     std::exception_ptr failure;
     transaction_of_callback = this;
@@ -82,6 +85,9 @@ void server_transaction::run_and_commit(user_transaction& request)
         std::rethrow_exception(failure ? failure : to_error_of(owner_, refusal, false));
     }
     commit();
+    for (const std::function<void()>& action : actions_) {
+        action();
+    }
 }
 
 void server_transaction::begin()

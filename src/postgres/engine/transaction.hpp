@@ -41,6 +41,10 @@ public:
 
     [[nodiscard]] const runtime::engine& owner() const noexcept override;
     void run(const std::shared_ptr<runtime::operation>& operation) override;
+    void after_commit(std::function<void()> action) override
+    {
+        actions_.push_back(std::move(action));
+    }
     [[nodiscard]] SQLite::Database& database() const override;
     [[nodiscard]] runtime::statement_result execute(std::string_view text,
                                                     const std::vector<sql_value>& values) override;
@@ -77,6 +81,7 @@ private:
     std::exception_ptr refusal_;          ///< of the call that has made it fail
     std::string schema_;                  ///< skein's; empty while there is none
     search_path path_ = search_path::of_user;
+    std::vector<std::function<void()>> actions_; ///< see `after_commit`
 };
 
 } // namespace skein::postgres

@@ -26,10 +26,7 @@ void user_transaction::call(server_transaction& tx)
     if (is_abandoned()) {
         std::rethrow_exception(runtime::cancelled_failure());
     }
-    run_for_caller([&] {
-        transaction handle = tx.handle();
-        work_(handle);
-    });
+    run_for_caller([&] { tx.run_callback(work_); });
 }
 
 /// A thread with a connection.

@@ -174,6 +174,13 @@ runtime::request<bool> server_topic::save_offset(std::string consumer,
     return std::make_shared<offset_save>(name(), std::move(consumer), offset);
 }
 
+runtime::request<std::optional<std::int64_t>>
+server_topic::exchange_offset(std::string consumer, std::int64_t offset) const
+{
+    return make_query(log_schema(), sql::stream::exchange_offset(
+                                        {.topic = name(), .consumer = consumer, .saved = offset}));
+}
+
 runtime::request<std::map<std::string, std::int64_t>> server_topic::consumers() const
 {
     return make_read(log_schema(), sql::stream::consumers({.topic = name()}), to_saved_offsets);

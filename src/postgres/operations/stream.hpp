@@ -36,6 +36,8 @@ public:
     open_consumer(std::string consumer, backend::consumer_origin origin) const override;
     runtime::request<bool> save_offset(std::string consumer,
                                        std::optional<std::int64_t> offset) const override;
+    runtime::request<std::optional<std::int64_t>>
+    exchange_offset(std::string consumer, std::int64_t offset) const override;
     runtime::request<std::map<std::string, std::int64_t>> consumers() const override;
     runtime::request<bool> forget_consumer(std::string consumer) const override;
     runtime::request<stream_backlog> backlog(std::string consumer) const override;

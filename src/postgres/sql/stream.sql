@@ -66,6 +66,9 @@ FROM _skein_enter_consumer(:topic, :consumer, :after, :uses_saved, :starts_at_fi
 -- name: save_offsets(topics: text[], consumers: text[], offsets: int[]) -> exists
 SELECT * FROM _skein_save_offsets(:topics, :consumers, :offsets) ORDER BY 1;
 
+-- name: exchange_offset(topic: text, consumer: text, saved: int) -> one int
+SELECT _skein_exchange_offset(:topic, :consumer, :saved);
+
 -- name: consumers(topic: text) -> many (name: text, saved: int)
 SELECT name, saved FROM skein_consumers WHERE topic = :topic;
 

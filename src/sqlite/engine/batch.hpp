@@ -135,7 +135,10 @@ public:
     void at_end(std::function<void()> check) { checks_.push_back(std::move(check)); }
 
     /// Calls `action` after the commit, unless the current operation fails. It must not throw.
-    void after_commit(std::function<void()> action) { actions_.push_back(std::move(action)); }
+    void after_commit(std::function<void()> action) override
+    {
+        actions_.push_back(std::move(action));
+    }
 
     /// Runs `work(*this)` atomically inside a user's transaction, even if the callback catches the
     /// error and continues. Returns the result of `work`.

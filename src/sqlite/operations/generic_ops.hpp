@@ -64,9 +64,8 @@ public:
 
     void run(engine::batch& batch) override
     {
-        transaction tx = batch.handle();
         batch.notify_all_waiters();
-        work_(tx);
+        batch.run_callback(work_);
     }
 
 private:

@@ -190,6 +190,22 @@ runtime::request<bool> file_topic::save_offset(std::string consumer,
         });
 }
 
+runtime::request<std::optional<std::int64_t>> file_topic::exchange_offset(std::string consumer,
+                                                                          std::int64_t offset) const
+{
+    return make_write_op(
+        [topic = log(), consumer = std::move(consumer), offset](engine::batch& batch) {
+            session& db = batch.tables();
+            const std::optional<std::int64_t> before =
+                store::saved_offset(db, consumer, topic->id.name);
+            if (before) {
+                sql::streams::save_offset(
+                    db, {.consumer = consumer, .topic = topic->id.name, .offset = offset});
+            }
+            return before;
+        });
+}
+
 runtime::request<std::map<std::string, std::int64_t>> file_topic::consumers() const
 {
     const auto list = [topic = name()](session& db, std::int64_t /*now*/) {

@@ -224,7 +224,7 @@ TEST_F(Locks, LeaveNoRenewalTimerAfterRelease)
     EXPECT_TRUE(db_.run(guard.release()));
     EXPECT_EQ(db_.clock().alarms(), 0u);
     guard = acquire();
-    const auto release = [&](transaction& tx) { EXPECT_TRUE(guard.release(tx)); };
+    const auto release = [&](transaction& tx) { guard.release(tx); };
     db_.run(db_.database().transaction(release));
     EXPECT_EQ(db_.clock().alarms(), 0u);
     guard = acquire();
@@ -238,7 +238,7 @@ TEST_F(Locks, KeepTheirOldExpiryWhenARenewalIsRolledBack)
     lock_guard guard = acquire();
     db_.advance(5s);
     const auto work = [&](transaction& tx) {
-        EXPECT_TRUE(guard.renew(tx));
+        guard.renew(tx);
         throw std::runtime_error("fails");
     };
     EXPECT_THROW(db_.run(db_.database().transaction(work)), std::runtime_error);
@@ -263,7 +263,7 @@ TEST_F(Locks, RefuseATransactionOfAnotherDatabase)
 {
     lock_guard guard = acquire();
     manual_database other;
-    const auto work = [&](transaction& tx) { static_cast<void>(guard.renew(tx)); };
+    const auto work = [&](transaction& tx) { guard.renew(tx); };
     auto refused = other.start(other.database().transaction(work));
     other.settle();
     EXPECT_EQ(refused.error(), errc::invalid_argument);

@@ -81,7 +81,7 @@ TEST_F(ObservedJobs, AreReportedWhenTheyAreDoneWithHowLongThatTook)
     EXPECT_THAT(take_deeds(), ElementsAre("acked q#1 attempt 1 held 1500 ms"));
     job second = claim_new();
     db_.advance(2s);
-    transact([&](transaction& tx) { EXPECT_TRUE(second.ack(tx)); });
+    transact([&](transaction& tx) { second.ack(tx); });
     EXPECT_THAT(take_deeds(), ElementsAre("acked q#2 attempt 1 held 2000 ms"));
 }
 

@@ -52,7 +52,7 @@ TEST_F(ObservedMessages, AreReportedWhenTheyAreClaimedAndDone)
 TEST_F(ObservedMessages, AreReportedWhenTheyAreDoneInATransactionOrWereAttached)
 {
     message first = claim_new_message();
-    transact([&](transaction& tx) { EXPECT_TRUE(first.ack(tx)); });
+    transact([&](transaction& tx) { first.ack(tx); });
     message second = claim_new_message();
     message attached = db_.run(transport_.attach(second.detach())).value();
     EXPECT_TRUE(db_.run(attached.ack()));

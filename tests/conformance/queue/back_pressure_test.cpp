@@ -149,9 +149,10 @@ TEST_F(BackPressure, RefusesAnEnqueueInATransactionUnlessItsAckMakesRoom)
     job own = claim();
     bool acknowledges = false;
     const auto follow_up = [&](transaction& tx) {
-        if (!acknowledges || own.ack(tx)) {
-            queue_.enqueue(tx, "3");
+        if (acknowledges) {
+            own.ack(tx);
         }
+        queue_.enqueue(tx, "3");
     };
     EXPECT_EQ(db_.launch(db_.database().transaction(follow_up)).error(), errc::queue_full);
     acknowledges = true;

@@ -68,12 +68,12 @@ TEST_F(Checkpoints, AreSavedWithTheTransactionOrNotAtAll)
     enqueue("1");
     job held = claim();
     const auto save_and_fail = [&](transaction& tx) {
-        EXPECT_TRUE(held.save_checkpoint(tx, "1"));
+        held.save_checkpoint(tx, "1");
         throw std::runtime_error("no");
     };
     EXPECT_THROW(db_.run(db_.database().transaction(save_and_fail)), std::runtime_error);
-    const auto save_inside = [&](transaction& tx) { return held.save_checkpoint(tx, 2); };
-    EXPECT_TRUE(db_.run(db_.database().transaction(save_inside)));
+    const auto save_inside = [&](transaction& tx) { held.save_checkpoint(tx, 2); };
+    db_.run(db_.database().transaction(save_inside));
     EXPECT_EQ(db_.run(held.retry(0s)), retry_outcome::waiting);
     EXPECT_EQ(claim().checkpoint(), "2");
 }
@@ -83,7 +83,7 @@ TEST_F(Checkpoints, AreRefusedInTheTransactionOfAnotherDatabase)
     enqueue("1");
     job held = claim();
     support::manual_database other;
-    const auto save_there = [&](transaction& tx) { return held.save_checkpoint(tx, "1"); };
+    const auto save_there = [&](transaction& tx) { held.save_checkpoint(tx, "1"); };
     EXPECT_THROW(db_.run(other.database().transaction(save_there)), std::exception);
 }
 

@@ -271,12 +271,12 @@ TEST_F(JobEnding, CommitsOrRollsBackWithItsTransaction)
 {
     std::vector<job> jobs = claim_many(6, {.max_attempts = 1});
     const auto finish_all = [&](transaction& tx) {
-        EXPECT_TRUE(jobs[0].ack(tx));
+        jobs[0].ack(tx);
         EXPECT_EQ(jobs[1].retry(tx, 1s, "a"), retry_outcome::dead);
-        EXPECT_TRUE(jobs[2].fail(tx, "b"));
-        EXPECT_TRUE(jobs[3].extend(tx, 1h));
-        EXPECT_TRUE(jobs[4].release(tx));
-        EXPECT_TRUE(jobs[5].snooze(tx, 1s));
+        jobs[2].fail(tx, "b");
+        jobs[3].extend(tx, 1h);
+        jobs[4].release(tx);
+        jobs[5].snooze(tx, 1s);
     };
     const auto give_up = [&](transaction& tx) {
         finish_all(tx);

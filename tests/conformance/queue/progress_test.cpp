@@ -46,7 +46,7 @@ TEST_F(Progress, IsWrittenByTheNextHeartbeatAfterARollback)
     job held = claim();
     held.set_progress(0.1);
     const auto extend_and_fail = [&](transaction& tx) {
-        EXPECT_TRUE(held.extend(tx, 30s));
+        held.extend(tx, 30s);
         throw std::runtime_error("no");
     };
     EXPECT_THROW(db_.run(db_.database().transaction(extend_and_fail)), std::runtime_error);

@@ -113,7 +113,7 @@ TEST_F(ResultWaiting, ReturnsAResultSavedInTheTransactionOfTheAck)
     job held = claim();
     auto wait = start_wait(id);
     const auto finish = [&](transaction& tx) {
-        EXPECT_TRUE(held.ack(tx));
+        held.ack(tx);
         results_.save(tx, id, "1");
     };
     db_.run(db_.database().transaction(finish));
@@ -126,7 +126,7 @@ TEST_F(ResultWaiting, HearsNothingOfATransactionThatIsRolledBack)
     job held = claim();
     auto wait = start_wait(id);
     const auto undone = [&](transaction& tx) {
-        EXPECT_TRUE(held.ack(tx));
+        held.ack(tx);
         results_.save(tx, id, "1");
         throw std::runtime_error("undone");
     };

@@ -119,14 +119,11 @@ TEST_F(Results, AreSavedTogetherWithTheEndOfTheJob)
     const std::int64_t id = enqueue();
     job claimed = claim();
     const auto finish = [&](transaction& tx) {
-        const bool is_ours = claimed.ack(tx);
-        if (is_ours) {
-            results_.save(tx, id, "1", 1h);
-        }
+        claimed.ack(tx);
+        results_.save(tx, id, "1", 1h);
         EXPECT_EQ(results_.get(tx, id), "1");
-        return is_ours;
     };
-    EXPECT_TRUE(db_.run(db_.database().transaction(finish)));
+    db_.run(db_.database().transaction(finish));
     EXPECT_EQ(state_of(id), "gone");
     EXPECT_EQ(get(id), "1");
 }

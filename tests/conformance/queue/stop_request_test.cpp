@@ -33,7 +33,7 @@ TEST_F(StopRequests, AreReportedByAHeartbeatInATransaction)
     job running = claim();
     const auto request_and_extend = [&](transaction& tx) {
         EXPECT_TRUE(queue_.request_stop(tx, id));
-        EXPECT_TRUE(running.extend(tx, 30s));
+        running.extend(tx, 30s);
     };
     db_.run(db_.database().transaction(request_and_extend));
 
@@ -82,7 +82,7 @@ TEST_F(StopRequests, RolledBackFirstRequestHasNoEffect)
     job running = claim();
     const auto request_and_fail = [&](transaction& tx) {
         EXPECT_TRUE(queue_.request_stop(tx, id));
-        EXPECT_TRUE(running.extend(tx, 30s));
+        running.extend(tx, 30s);
         throw std::runtime_error("no");
     };
     EXPECT_THROW(db_.run(db_.database().transaction(request_and_fail)), std::runtime_error);

@@ -196,18 +196,18 @@ TEST_F(StreamSaving, CommitsTogetherWithItsEffect)
     consumer who = consume();
     db_.run(who.next());
     const auto fail = [&](transaction& tx) {
-        EXPECT_TRUE(who.save(tx));
+        who.save(tx);
         throw std::runtime_error("no");
     };
     EXPECT_THROW(db_.run(db_.database().transaction(fail)), std::runtime_error);
     EXPECT_EQ(saved(), 0);
     const auto work = [&](transaction& tx) {
-        EXPECT_TRUE(who.save(tx));
-        EXPECT_FALSE(who.save(tx));
-        EXPECT_FALSE(who.save(tx, 1));
-        return who.save(tx, 2);
+        who.save(tx);
+        who.save(tx);
+        who.save(tx, 1);
+        who.save(tx, 2);
     };
-    EXPECT_TRUE(db_.run(db_.database().transaction(work)));
+    db_.run(db_.database().transaction(work));
     EXPECT_EQ(saved(), 2);
 }
 
@@ -215,8 +215,8 @@ TEST_F(StreamSaving, WritesNothingInATransactionIfNothingWasDelivered)
 {
     consumer who = consume("c", {.start = after_offset{7}});
     db_.run(stream_.forget_consumer("c"));
-    const auto work = [&](transaction& tx) { return who.save(tx); };
-    EXPECT_FALSE(db_.run(db_.database().transaction(work)));
+    const auto work = [&](transaction& tx) { who.save(tx); };
+    db_.run(db_.database().transaction(work));
     EXPECT_FALSE(saved());
 }
 

@@ -203,7 +203,7 @@ TEST_F(FailedMessage, MovesWithTheTransactionOrNotAtAll)
         message held = claim();
         EXPECT_EQ(held.payload(), "1");
         auto fail = [&](transaction& tx) {
-            EXPECT_TRUE(held.fail(tx, "no", to_dead_letters{"q"}));
+            held.fail(tx, "no", to_dead_letters{"q"});
             if (is_undone) {
                 throw std::runtime_error("undo");
             }
@@ -286,8 +286,8 @@ TEST_F(MessageAttempts, DoNotCountWhenTheMessageIsSnoozed)
     EXPECT_EQ(claim_payload(), "none");
     db_.advance(6s);
     EXPECT_EQ(next_attempt(), 1);
-    auto snooze = [&](transaction& tx) { return held_.snooze(tx); };
-    EXPECT_TRUE(db_.run(db_.database().transaction(snooze)));
+    auto snooze = [&](transaction& tx) { held_.snooze(tx); };
+    db_.run(db_.database().transaction(snooze));
     EXPECT_EQ(next_attempt(), 1);
 }
 

@@ -159,7 +159,7 @@ TEST_F(Middleware, MaySettleTheJobAndPutItOff)
         co_await next();
         const auto done = [&](transaction& tx) {
             queue_.enqueue(tx, "8", {.due = 10s});
-            EXPECT_TRUE(held.ack(tx));
+            held.ack(tx);
         };
         co_await db_.database().transaction(done);
     };

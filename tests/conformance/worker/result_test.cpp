@@ -66,7 +66,7 @@ TEST_F(HandlerResult, AckThatWouldLoseItIsRefusedAndCommitsNothing)
     const auto handler = [&](job& held) -> asio::awaitable<int> {
         co_await db_.database().transaction([&](transaction& tx) {
             queue_.enqueue(tx, "1", {.due = 1h});
-            return held.ack(tx);
+            held.ack(tx);
         });
         co_return 42;
     };

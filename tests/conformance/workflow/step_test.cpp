@@ -336,7 +336,7 @@ TEST_F(Steps, ValueThatCannotBeEncodedMakesADeadLetterThatNamesItsStep)
 TEST_F(Steps, AndACheckpointAreRefusedTogetherInTheFirstCall)
 {
     workflow_ = [&](job& held) -> asio::awaitable<void> {
-        const auto save = [&](transaction& tx) { return held.save_checkpoint(tx, "1"); };
+        const auto save = [&](transaction& tx) { held.save_checkpoint(tx, "1"); };
         if (held.payload() == R"("read")") {
             EXPECT_FALSE(held.checkpoint());
         } else if (held.payload() == R"("save")") {

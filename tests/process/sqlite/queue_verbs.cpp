@@ -58,9 +58,9 @@ asio::awaitable<void> look_for_result(arguments args)
 }
 
 /// Acknowledges the job and records that in the table `account`, or does neither.
-bool finish(transaction& tx, job& done)
+bool finish(transaction& tx, const queue& from, job& done)
 {
-    const bool is_ours = done.ack(tx);
+    const bool is_ours = from.ack_many(tx, {&done, 1}).front();
     if (is_ours) {
         SQLite::Statement note(tx.sqlite(), "INSERT INTO account (job, attempt) VALUES (?, ?)");
         note.bind(1, done.id());
@@ -78,7 +78,7 @@ asio::awaitable<void> work(database db)
     do {
         jobs = co_await all.claim_many_within(3s, 4);
         for (job& job : jobs) {
-            const auto finishing = [&](transaction& tx) { return finish(tx, job); };
+            const auto finishing = [&](transaction& tx) { return finish(tx, all, job); };
             const bool is_ours = co_await db.transaction(finishing);
             say(is_ours ? "done" : "stale");
         }

@@ -30,7 +30,7 @@ void leave(const std::filesystem::path& group)
 /// Acknowledges, and stops every worker if this was the last message.
 bool finish_message(transaction& tx, const transport& from, message& done, int workers)
 {
-    const bool is_ours = done.ack(tx);
+    const bool is_ours = from.ack_many(tx, {&done, 1}).front();
     SQLite::Statement left(tx.sqlite(), "SELECT count(*) FROM harel_transport_messages");
     left.executeStep();
     if (left.getColumn(0).getInt() == 0) {
@@ -103,16 +103,13 @@ asio::awaitable<void> claim_messages(arguments args)
 }
 
 /// After a message with a number, publishes one with the next smaller number.
-bool count_down(transaction& tx, const transport& from, message& done)
+void count_down(transaction& tx, const transport& from, message& done)
 {
-    if (!done.ack(tx)) {
-        return false;
-    }
+    done.ack(tx);
     const int left = std::stoi(std::string(done.payload()));
     if (left > 0) {
         from.publish(tx, done.group(), std::to_string(left - 1));
     }
-    return true;
 }
 
 /// A worker with a name and a lease length, beside those that use the extension: see
@@ -125,8 +122,16 @@ asio::awaitable<void> count_down(arguments args)
     while (true) {
         message taken = co_await from.claim(name);
         co_await pause(5ms);
-        const auto end = [&](transaction& tx) { return count_down(tx, from, taken); };
-        const bool is_ours = co_await db.transaction(end);
+        const auto end = [&](transaction& tx) { count_down(tx, from, taken); };
+        bool is_ours = true;
+        try {
+            co_await db.transaction(end);
+        } catch (const error& failure) {
+            if (failure.code() != errc::lease_lost) {
+                throw;
+            }
+            is_ours = false;
+        }
         say(is_ours ? "done " : "stale ", taken.seq());
     }
 }

@@ -134,9 +134,7 @@ TEST_F(QueueFinish, FailureInsideATransactionLeavesNoPartialWrite)
     job claimed = claim();
     other_.sql("CREATE TRIGGER refuse BEFORE DELETE ON _honker_live"
                " BEGIN SELECT RAISE(ABORT, 'no'); END");
-    const auto go_on = [&](transaction& tx) {
-        EXPECT_ANY_THROW(static_cast<void>(claimed.fail(tx, "x")));
-    };
+    const auto go_on = [&](transaction& tx) { EXPECT_ANY_THROW(claimed.fail(tx, "x")); };
     db_.run(db_.database().transaction(go_on));
     EXPECT_EQ(state_of(id), "processing");
     EXPECT_EQ(value("SELECT count(*) FROM _honker_dead"), "0");
@@ -193,8 +191,8 @@ TEST_F(JobLease, IsUnchangedWhenASavepointRollsBackExtendAndAck)
     const clock::wall_time end = held.leased_until();
     db_.run(db_.database().transaction([&](transaction& tx) {
         tx.sqlite().exec("SAVEPOINT mine");
-        EXPECT_TRUE(held.extend(tx, 1h));
-        EXPECT_TRUE(held.ack(tx));
+        held.extend(tx, 1h);
+        held.ack(tx);
         tx.sqlite().exec("ROLLBACK TO mine; RELEASE mine");
     }));
     EXPECT_EQ(state_of(id), "processing");
@@ -210,9 +208,9 @@ TEST_F(JobLease, IsExtendedInsideATransaction)
     job held = claim({.visibility = 30s});
     db_.run(db_.database().transaction([&](transaction& tx) {
         tx.sqlite().exec("SAVEPOINT mine");
-        EXPECT_TRUE(held.ack(tx));
+        held.ack(tx);
         tx.sqlite().exec("ROLLBACK TO mine; RELEASE mine");
-        EXPECT_TRUE(held.extend(tx, 1h));
+        held.extend(tx, 1h);
     }));
     EXPECT_EQ(held.leased_until(), db_.clock().wall_now() + 1h);
 }

@@ -53,20 +53,18 @@ TEST_F(Guard, HasAFenceThatRisesWithEachHolderWhoeverItIs)
     EXPECT_GT(guard->fence().value(), second);
 }
 
-TEST_F(Guard, ReportsInsideATransactionWhetherItStillHolds)
+TEST_F(Guard, FailsATransactionOnceItHasLostTheLock)
 {
     lock_guard guard = acquire();
     other_.sql("CREATE TABLE effects (n INTEGER)");
     const auto work = [&](transaction& tx) {
-        if (!guard.renew(tx)) {
-            throw std::runtime_error("lost");
-        }
+        guard.renew(tx);
         SQLite::Statement(tx.sqlite(), "INSERT INTO effects VALUES (1)").exec();
     };
     db_.run(db_.database().transaction(work));
     EXPECT_EQ(value("SELECT count(*) FROM effects"), "1");
     other_.sql("UPDATE _honker_locks SET owner = 'another'");
-    EXPECT_THROW(db_.run(db_.database().transaction(work)), std::runtime_error);
+    EXPECT_EQ(db_.launch(db_.database().transaction(work)).error(), errc::lease_lost);
     EXPECT_EQ(value("SELECT count(*) FROM effects"), "1");
     EXPECT_FALSE(guard.is_held());
 }
@@ -109,7 +107,7 @@ TEST_F(Guard, KeepsItsOldTimeWhenTheSavepointThatRenewsItIsRolledBack)
     db_.advance(5s);
     const auto renew = [&](transaction& tx) {
         SQLite::Savepoint savepoint(tx.sqlite(), "mine");
-        EXPECT_TRUE(guard.renew(tx));
+        guard.renew(tx);
         savepoint.rollback();
     };
     db_.run(db_.database().transaction(renew));
@@ -122,7 +120,7 @@ TEST_F(Guard, IsHeldAndRenewedWhenTheSavepointThatReleasesItIsRolledBack)
     lock_guard guard = acquire();
     const auto release = [&](transaction& tx) {
         SQLite::Savepoint savepoint(tx.sqlite(), "mine");
-        EXPECT_TRUE(guard.release(tx));
+        guard.release(tx);
         savepoint.rollback();
     };
     db_.run(db_.database().transaction(release));

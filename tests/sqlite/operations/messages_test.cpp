@@ -275,8 +275,8 @@ TEST_F(Lease, IsUnchangedWhenASavepointRollsBackExtendAndAck)
     const skein::clock::wall_time end = message_.leased_until();
     db_.run(db_.database().transaction([&](skein::transaction& tx) {
         tx.sqlite().exec("SAVEPOINT mine");
-        EXPECT_TRUE(message_.extend(tx, 1h));
-        EXPECT_TRUE(message_.ack(tx));
+        message_.extend(tx, 1h);
+        message_.ack(tx);
         tx.sqlite().exec("ROLLBACK TO mine; RELEASE mine");
     }));
     EXPECT_EQ(message_.leased_until(), end);

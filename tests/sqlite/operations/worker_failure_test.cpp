@@ -350,7 +350,7 @@ TEST_F(Outcome, IsLeftToAHandlerThatSettlesTheJobItself)
     const auto handler = [&](job& held) -> asio::awaitable<void> {
         ++calls;
         const auto both = [&](transaction& tx) {
-            EXPECT_TRUE(held.ack(tx));
+            held.ack(tx);
             tx.sqlite().exec("INSERT INTO account VALUES (7)");
         };
         co_await db_.database().transaction(both);

@@ -100,6 +100,22 @@ BEGIN
     END LOOP;
 END $$;
 
+-- Locks a saved offset, moves it forward, and returns what it was; NULL if there is none.
+CREATE OR REPLACE FUNCTION _skein_exchange_offset(its_topic TEXT, its_name TEXT, new_offset BIGINT)
+RETURNS BIGINT LANGUAGE plpgsql
+SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
+DECLARE
+    locked_row TID;
+    old_offset BIGINT;
+BEGIN
+    SELECT c.ctid, c.saved INTO locked_row, old_offset FROM skein_consumers c
+    WHERE c.topic = its_topic AND c.name BETWEEN its_name AND its_name
+    ORDER BY c.name DESC LIMIT 1 FOR NO KEY UPDATE;
+    UPDATE skein_consumers c SET saved = new_offset
+    WHERE c.ctid = locked_row AND new_offset > c.saved;
+    RETURN old_offset;
+END $$;
+
 -- The id up to which the slice of events after `since` was created before `created_before`, or
 -- NULL. An event that is dated in the future, or before the clock was set, is as old as the next
 -- one whose time is true. Any number of such events may follow the slice, so of the later ones this
