@@ -24,10 +24,12 @@ namespace skein::inline v1_0 {
 /// that take a transaction are committed together. All of them work on both engines, except
 /// `sqlite()`.
 ///
-/// A function that throws has done nothing, so the callback may catch the error and continue, with
-/// two exceptions. On SQLite, the whole transaction fails if a statement with RETURNING is
-/// unfinished at that moment. On PostgreSQL, it fails if the server has reported the error (see
-/// `error::sqlstate`): every later call and the commit then throw that error again.
+/// A function that throws has done nothing, so the callback may catch the error and continue. But
+/// these errors fail the whole transaction, so that its commit throws them again:
+/// - The database has refused a statement of `execute`.
+/// - `errc::lease_lost`: a job, a message, a lock's guard or a consumer has lost its right.
+/// - On PostgreSQL, any other error that the server has reported; see `error::sqlstate`.
+/// - On SQLite, any other error while a statement with RETURNING is unfinished.
 ///
 /// On PostgreSQL, other transactions run at the same time, and see nothing of this one before its
 /// commit. Each row that it has changed, each unique key that it has used, and each topic and
@@ -57,11 +59,12 @@ public:
     /// statement and one value for each placeholder; for COPY, PREPARE and statements that begin or
     /// end a transaction or a savepoint; and for NaN and strings that are not UTF-8 or contain NUL.
     /// A statement that the database refuses throws the errors of a `database`, usually
-    /// `errc::storage_failure` with an `error::sqlite_code` or an `error::sqlstate`. PostgreSQL can
-    /// then only roll back, so use `ON CONFLICT` for failures that you expect. A statement that
-    /// exceeds `postgres_options::timeout` ends the transaction with `errc::unavailable`. After
-    /// `std::bad_alloc`, the statement may have run, so let that exception leave the callback.
-    /// Cost: each call prepares its statement. On PostgreSQL, it takes one round trip.
+    /// `errc::storage_failure` with an `error::sqlite_code` or an `error::sqlstate`. The
+    /// transaction then cannot commit, so use `ON CONFLICT` for a duplicate that you expect. A
+    /// statement that exceeds `postgres_options::timeout` ends the transaction with
+    /// `errc::unavailable`. After `std::bad_alloc`, the statement may have run, so let that
+    /// exception leave the callback. Cost: each call prepares its statement. On PostgreSQL, it
+    /// takes one round trip.
     template <std::convertible_to<sql_value>... Values>
     sql_result execute(std::string_view sql, const Values&... values) const
     {

@@ -13,6 +13,7 @@
 #include <SQLiteCpp/Database.h>
 
 #include <algorithm>
+#include <new>
 #include <utility>
 
 namespace skein::sqlite::engine {
@@ -85,11 +86,22 @@ void batch::run(const std::shared_ptr<runtime::operation>& op)
     });
 }
 
+/// SQLite would undo only the statement that has failed, and commit the rest.
 runtime::statement_result batch::execute(std::string_view text,
                                          const std::vector<sql_value>& values)
 {
     owner_.require_not_forked();
-    return run_user_sql(database_, owner_.name(), runtime::callback_mode::writing, text, values);
+    try {
+        return run_user_sql(database_, owner_.name(), runtime::callback_mode::writing, text,
+                            values);
+    } catch (const error& refusal) {
+        if (refusal.code() == errc::invalid_argument) {
+            throw; // skein has refused the statement before it ran
+        }
+        fail(std::current_exception());
+    } catch (const std::bad_alloc&) {
+        fail(std::current_exception());
+    }
 }
 
 sqlite::connection batch::connection() const noexcept
