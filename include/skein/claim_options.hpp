@@ -11,8 +11,8 @@ namespace skein::inline v1_0 {
 /// Who claims a job, and for how long.
 struct claim_options {
     /// The worker's name, stored with the lease for inspection, and part of the fence. Leases are
-    /// safe even if several workers share a name. Empty: "host:pid".
-    text_ref worker = {};
+    /// safe even if several workers share a name. At most 1,000 bytes. Empty: "host:pid".
+    text_copy worker = {};
 
     /// How long the job is leased. Zero or more. skein does not renew such a lease. Absent:
     /// `queue_options::visibility`.
@@ -32,7 +32,7 @@ struct routing_options {
 /// Who claims a message, which groups the claim accepts, and for how long it leases the message.
 struct message_claim_options {
     /// The worker's name, as in `claim_options`.
-    text_ref worker = {};
+    text_copy worker = {};
 
     /// The lowest accepted priority, 0 to 4. The priority only filters groups, and does not order
     /// them: among accepted groups, the least recently claimed goes first.

@@ -22,8 +22,8 @@ struct job_filter {
 
     /// Matches the key that a job was enqueued with; see `enqueue_options::unique` and
     /// `concurrency`.
-    std::optional<text_ref> unique_key = {};
-    std::optional<text_ref> concurrency_key = {};
+    optional_key unique_key = {};
+    optional_key concurrency_key = {};
 
     /// Matches this priority and higher ones.
     std::optional<std::int64_t> min_priority = {};

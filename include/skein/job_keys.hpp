@@ -40,7 +40,7 @@ using due_time = std::variant<duration, clock::wall_time>;
 /// PostgreSQL, if a claim has just skipped a job for this reason, the job counts as running.
 struct unique_options {
     /// The unique key, of up to 1,000 bytes. Absent: the job is not unique.
-    required<std::optional<text_ref>> key;
+    required<optional_key> key;
 
     /// Whether the job holds its key until it has ended. Otherwise it holds the key until it is
     /// claimed, and again while it waits for another attempt.
@@ -76,7 +76,7 @@ struct unique_options {
 /// are. A program that claims with a statement of its own obeys the limits, but not the turns.
 struct concurrency_options {
     /// The concurrency key, of up to 1,000 bytes. Absent: the job is not limited.
-    required<std::optional<text_ref>> key;
+    required<optional_key> key;
 
     /// How many jobs with the key run at once, unless `queue::replace_settings` has stored a limit
     /// for the key or for the queue's keys; at least 1. The latest value given for a key applies to

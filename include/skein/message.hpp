@@ -41,7 +41,7 @@ struct to_group {
 
     /// The routing key of the group if this message creates it, so that workers can select or avoid
     /// that group. The group's priority is then 0.
-    std::optional<text_ref> routing_key = {};
+    optional_key routing_key = {};
 };
 
 /// The destination of a message that has failed permanently.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <skein/detail/await_argument.hpp>
+#include <skein/text_copy.hpp>
 
 #include <concepts>
 #include <cstddef>
@@ -59,7 +60,7 @@ struct required : Value {
 
     /// Refers to a named string or list.
     template <detail::named_container Container>
-        requires std::convertible_to<Container, Value>
+        requires(std::convertible_to<Container, Value> && !std::same_as<Value, optional_key>)
     // NOLINTNEXTLINE(google-explicit-constructor, bugprone-forwarding-reference-overload)
     constexpr required(Container&& container SKEIN_DETAIL_LIFETIMEBOUND) : Value(container)
     {
@@ -86,20 +87,19 @@ concept outlives_statement =
 
 namespace skein::inline v1_0 {
 
-/// A string in options or in a filter: a `std::string_view` that cannot be made from a temporary
-/// string, so that options which you keep in a variable do not dangle. Store such a string in a
-/// variable first:
+/// A group, a queue, an expression or a search text in options or in a filter: a `std::string_view`
+/// that cannot be made from a temporary string, so that options which you keep in a variable do not
+/// dangle. Store such a string in a variable first:
 ///
-///     const std::string tenant = "tenant-" + id;
-///     const skein::enqueue_options options{.concurrency = {.key = tenant}};
+///     const std::string prefix = "tenant-" + id;
+///     const skein::group_filter filter{.name_prefix = prefix};
 ///
 /// The string must live until the function that takes the options returns; that call copies it.
-/// So do not return options that refer to a local string. clang warns about that for keys and
-/// names; g++ does not.
+/// Keys and the names of workers are copies instead; see `text_copy`.
 ///
-/// Options own nothing because g++ 12 would destroy them twice inside a `co_await` expression. Rely
-/// only on making this type from a string, and on converting it to a `std::string_view` that does
-/// not outlive it.
+/// Options have no destructors, because g++ 12 would destroy them twice inside a `co_await`
+/// expression. Rely only on making this type from a string, and on converting it to a
+/// `std::string_view` that does not outlive it.
 ///
 /// Stability: what you can pass is stable, but the type itself is provisional.
 class text_ref : public std::string_view {
@@ -125,7 +125,7 @@ public:
     {
         static_assert(detail::outlives_statement<Text>,
                       "options only refer to their strings, and this one is a temporary. Name the "
-                      "string first: const std::string key = ...; and then {.key = key}");
+                      "string first: const std::string text = ...; and then pass text");
     }
 };
 

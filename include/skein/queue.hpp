@@ -32,6 +32,25 @@ namespace skein::backend {
 class queue;
 }
 
+namespace skein::detail {
+
+/// The members of `enqueue_options`, without the room that its keys take.
+struct plain_options {
+    std::optional<due_time> due;
+    std::optional<std::int64_t> priority;
+    std::optional<duration> expires_in;
+    std::optional<std::int64_t> max_attempts;
+    std::optional<duration> period;
+    std::optional<duration> max_wait;
+    std::int64_t limit = 1;
+    bool holds_while_running = false;
+    bool replaces_payload = false;
+    bool moves_due_time = false;
+    bool even_if_failed = false;
+};
+
+} // namespace skein::detail
+
 namespace skein::inline v1_0 {
 
 class dead_letters;
@@ -116,13 +135,13 @@ public:
     /// Returns the payload as it will be stored.
     [[nodiscard]] const std::string& payload() const noexcept { return payload_; }
 
-    /// Returns the options. Their keys, headers and ids refer to this object.
+    /// Returns the options. Their headers and ids refer to this object.
     [[nodiscard]] enqueue_options options() const& noexcept;
     void options() const&& = delete;
 
 private:
     std::string payload_;
-    enqueue_options options_;
+    detail::plain_options options_;
     std::optional<std::string> unique_key_;
     std::optional<std::string> concurrency_key_;
     headers headers_;

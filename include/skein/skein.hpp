@@ -82,6 +82,7 @@
 #include <skein/parameters.hpp> // strings and lists in options, and progress callbacks
 #include <skein/range_of.hpp>   // a parameter that accepts any range
 #include <skein/sync_wait.hpp>  // waits for an operation without a coroutine
+#include <skein/text_copy.hpp>  // keys in options
 #include <skein/version.hpp>    // the version of these headers
 
 // Inspection (provisional): what the command and the dashboard show

@@ -104,7 +104,7 @@ struct relay_options {
 /// Selects the events of a topic that meet every given condition.
 struct event_filter {
     /// Matches exactly this key; see `event_options`.
-    std::optional<text_ref> key = {};
+    optional_key key = {};
 
     /// Matches events that were published at this time or later.
     std::optional<clock::wall_time> created_since = {};

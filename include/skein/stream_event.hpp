@@ -44,9 +44,9 @@ struct event_options {
     /// Short strings that travel with the payload, see `headers`; null: none. The call copies them.
     const skein::headers* headers = nullptr;
 
-    /// Any string that says what the event is about; absent: no key. Readers get it and can select
-    /// by it; skein does not otherwise use it.
-    std::optional<text_ref> key = {};
+    /// Any string of up to 1,000 bytes that says what the event is about; absent: no key. Readers
+    /// get it and can select by it; skein does not otherwise use it.
+    optional_key key = {};
 };
 
 /// One of the events of `stream::publish_many`. It owns its payload, key and headers.
@@ -62,13 +62,12 @@ public:
     /// Returns the payload as it will be stored.
     [[nodiscard]] const std::string& payload() const noexcept { return payload_; }
 
-    /// Returns the options. Their key and headers refer to this object.
+    /// Returns the options. Their headers refer to this object.
     [[nodiscard]] event_options options() const& noexcept;
     void options() const&& = delete;
 
 private:
     std::string payload_;
-    event_options options_;
     std::optional<std::string> key_;
     headers headers_;
 };

@@ -108,7 +108,7 @@ struct group_filter {
     std::optional<int> min_priority = {};
 
     /// Matches exactly this routing key.
-    std::optional<text_ref> routing_key = {};
+    optional_key routing_key = {};
 };
 
 /// Selects a transport of the database, and how it treats its messages.
@@ -139,7 +139,7 @@ struct publish_options {
 
     /// Which kind of worker the group is for. Like the priority, it takes effect only when this
     /// publish creates the group. Absent: no key.
-    std::optional<text_ref> routing_key = {};
+    optional_key routing_key = {};
 
     /// Short strings that travel with the payload, see `skein::headers`; null: none.
     const skein::headers* headers = nullptr;
@@ -161,14 +161,14 @@ public:
     /// Returns the payload as it will be stored.
     [[nodiscard]] const std::string& payload() const noexcept { return payload_; }
 
-    /// Returns the options. Their routing key and headers refer to this object.
+    /// Returns the options. Their headers refer to this object.
     [[nodiscard]] publish_options options() const& noexcept;
     void options() const&& = delete;
 
 private:
     std::string group_;
     std::string payload_;
-    publish_options options_;
+    int priority_;
     std::optional<std::string> routing_key_;
     headers headers_;
 };

@@ -40,8 +40,9 @@ struct worker_options {
     ///   than three attempts therefore gain nothing.
     std::size_t prefetch = 0;
 
-    /// The worker's name, stored with its leases for inspection. Empty: "host:pid".
-    text_ref worker = {};
+    /// The worker's name, stored with its leases for inspection. At most 1,000 bytes. Empty:
+    /// "host:pid".
+    text_copy worker = {};
 
     /// The visibility timeout: how long a lease lasts without a heartbeat, and so how long the jobs
     /// of a killed worker wait for another worker. There are three heartbeats in that time. A
@@ -98,7 +99,7 @@ struct message_failure_options {
 struct message_worker_options {
     /// Has the same meaning as the member of `worker_options` with this name.
     std::optional<std::size_t> concurrency = {};
-    text_ref worker = {};
+    text_copy worker = {};
     std::optional<duration> visibility = {};
     skein::backoff backoff = {};
     std::optional<duration> time_limit = {};

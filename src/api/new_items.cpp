@@ -1,5 +1,5 @@
-// `new_job`, `new_message` and `new_event`. Each keeps its options without the members that refer
-// to something, and fills those in on request, so that a copy or a move has nothing to repair.
+// `new_job`, `new_message` and `new_event`. Each keeps its options in a form of its own, which has
+// no pointers to repair after a move, and no room for keys that it does not have.
 
 #include <skein/parameters.hpp>
 #include <skein/payload.hpp>
@@ -10,7 +10,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 
 namespace skein::inline v1_0 {
 
@@ -26,15 +25,18 @@ std::string owned_payload(const new_payload& payload)
     return buffer;
 }
 
-/// Returns a copy of the text, and clears the reference to it.
-std::optional<std::string> detach_copy(std::optional<text_ref>& text)
+/// Of a key that is too long, only the length is known, by which the call refuses it.
+std::optional<std::string> stored_key(const optional_key& key)
 {
-    return std::optional<std::string>(std::exchange(text, std::nullopt));
+    if (!key) {
+        return std::nullopt;
+    }
+    return key->size() > text_copy::max_size ? std::string(key->size(), '?') : std::string(*key);
 }
 
-headers detach_copy(const headers*& values)
+headers stored_headers(const headers* values)
 {
-    return values != nullptr ? *std::exchange(values, nullptr) : headers();
+    return values != nullptr ? *values : headers();
 }
 
 const headers* pointer_to(const headers& values) noexcept
@@ -45,52 +47,64 @@ const headers* pointer_to(const headers& values) noexcept
 } // namespace
 
 new_job::new_job(const new_payload& payload, const enqueue_options& options)
-    : payload_(owned_payload(payload)), options_(options),
-      unique_key_(detach_copy(options_.unique.key)),
-      concurrency_key_(detach_copy(options_.concurrency.key)),
-      headers_(detach_copy(options_.headers)), after_(options.after.begin(), options.after.end())
+    : payload_(owned_payload(payload)),
+      options_{.due = options.due,
+               .priority = options.priority,
+               .expires_in = options.expires_in,
+               .max_attempts = options.max_attempts,
+               .period = options.unique.period,
+               .max_wait = options.unique.max_wait,
+               .limit = options.concurrency.limit,
+               .holds_while_running = options.unique.holds_while_running,
+               .replaces_payload = options.unique.replaces_payload,
+               .moves_due_time = options.unique.moves_due_time,
+               .even_if_failed = options.even_if_failed},
+      unique_key_(stored_key(options.unique.key)),
+      concurrency_key_(stored_key(options.concurrency.key)),
+      headers_(stored_headers(options.headers)), after_(options.after.begin(), options.after.end())
 {
-    options_.after = {};
     detail::apply_defaults(payload.kind(), options_);
 }
 
 enqueue_options new_job::options() const& noexcept
 {
-    enqueue_options options = options_;
-    options.unique.key = unique_key_;
-    options.concurrency.key = concurrency_key_;
-    options.headers = pointer_to(headers_);
-    options.after = after_;
-    return options;
+    return {.due = options_.due,
+            .priority = options_.priority,
+            .expires_in = options_.expires_in,
+            .max_attempts = options_.max_attempts,
+            .unique = {.key = unique_key_,
+                       .holds_while_running = options_.holds_while_running,
+                       .period = options_.period,
+                       .replaces_payload = options_.replaces_payload,
+                       .moves_due_time = options_.moves_due_time,
+                       .max_wait = options_.max_wait},
+            .concurrency = {.key = concurrency_key_, .limit = options_.limit},
+            .headers = pointer_to(headers_),
+            .after = after_,
+            .even_if_failed = options_.even_if_failed};
 }
 
 new_message::new_message(std::string_view group, const new_payload& payload,
                          const publish_options& options)
-    : group_(group), payload_(owned_payload(payload)), options_(options),
-      routing_key_(detach_copy(options_.routing_key)), headers_(detach_copy(options_.headers))
+    : group_(group), payload_(owned_payload(payload)), priority_(options.priority),
+      routing_key_(stored_key(options.routing_key)), headers_(stored_headers(options.headers))
 {
 }
 
 publish_options new_message::options() const& noexcept
 {
-    publish_options options = options_;
-    options.routing_key = routing_key_;
-    options.headers = pointer_to(headers_);
-    return options;
+    return {.priority = priority_, .routing_key = routing_key_, .headers = pointer_to(headers_)};
 }
 
 new_event::new_event(const new_payload& payload, const event_options& options)
-    : payload_(owned_payload(payload)), options_(options), key_(detach_copy(options_.key)),
-      headers_(detach_copy(options_.headers))
+    : payload_(owned_payload(payload)), key_(stored_key(options.key)),
+      headers_(stored_headers(options.headers))
 {
 }
 
 event_options new_event::options() const& noexcept
 {
-    event_options options = options_;
-    options.key = key_;
-    options.headers = pointer_to(headers_);
-    return options;
+    return {.headers = pointer_to(headers_), .key = key_};
 }
 
 } // namespace skein::inline v1_0

@@ -127,9 +127,10 @@ asio::awaitable<bool> skip_message(std::shared_ptr<const backend::transport> tra
 backend::group_query checked_groups(const runtime::engine& database, const group_filter& filter,
                                     const list_options& options)
 {
+    const auto routing_key = arguments::checked_key("routing_key", filter.routing_key);
     arguments::require_room(
         database, {},
-        {{"after", options.after.value_or("")}, {"routing_key", filter.routing_key.value_or("")}});
+        {{"after", options.after.value_or("")}, {"routing_key", routing_key.value_or("")}});
     if (filter.state &&
         (*filter.state < group_state::free || *filter.state > group_state::parked)) {
         throw error(errc::invalid_argument, "state: must be free, in_flight or parked");
@@ -139,7 +140,7 @@ backend::group_query checked_groups(const runtime::engine& database, const group
             .name_prefix = arguments::owned_text(database, "name_prefix", filter.name_prefix),
             .state = filter.state,
             .min_priority = filter.min_priority,
-            .routing_key = std::optional<std::string>(filter.routing_key)};
+            .routing_key = std::optional<std::string>(routing_key)};
 }
 
 } // namespace

@@ -11,6 +11,7 @@
 #include <skein/error.hpp>
 #include <skein/maintenance.hpp>
 #include <skein/named_lock.hpp>
+#include <skein/text_copy.hpp>
 
 #include <cstddef>
 #include <cstdint>
@@ -85,6 +86,24 @@ inline void require_name(std::string_view argument, std::string_view name,
         require_counted_length(argument, name, limit);
     }
 }
+
+/// Checks the length of a key or a worker's name in options, and returns a view of it.
+[[nodiscard]] inline std::string_view checked_key(std::string_view argument, const text_copy& key)
+{
+    if (key.size() > text_copy::max_size) {
+        detail::refuse_long_key(argument, key.size());
+    }
+    return key;
+}
+
+[[nodiscard]] inline std::optional<std::string_view> checked_key(std::string_view argument,
+                                                                 const optional_key& key)
+{
+    return key ? std::optional(checked_key(argument, *key)) : std::nullopt;
+}
+
+/// Checks and copies the name of a worker. An empty one stands for that of the process.
+[[nodiscard]] std::string owned_worker(const runtime::engine& database, const text_copy& worker);
 
 /// Checks a name with `require_name`, and copies it.
 [[nodiscard]] std::string owned_name(std::string_view argument, std::string_view name);

@@ -112,29 +112,71 @@ backend::job_action make_delayed_action(action_kind type, duration delay, std::s
 }
 
 /// Returns how many bytes the job's texts take in `backend::new_jobs`.
-std::size_t checked_size(const backend::queue& queue, std::string_view payload,
+std::size_t checked_size(const job_target& target, std::string_view payload,
                          const enqueue_options& options)
 {
-    require_room(queue.engine()->length_limit(), queue.name(), payload, options);
-    return payload.size() + options.unique.key.value_or("").size() +
-           options.concurrency.key.value_or("").size();
+    const std::string_view unique_key = checked_key("unique.key", options.unique.key).value_or("");
+    const std::string_view concurrency_key =
+        checked_key("concurrency.key", options.concurrency.key).value_or("");
+    require_name("queue", target.queue);
+    require_room(target.length_limit, payload,
+                 {{"queue", target.queue},
+                  {"unique.key", unique_key},
+                  {"concurrency.key", concurrency_key}});
+    return payload.size() + unique_key.size() + concurrency_key.size();
 }
 
-void add_job(backend::new_jobs& owned, const backend::queue& queue, std::string_view payload,
-             enqueue_options options)
+/// Returns a request with views of the arguments.
+backend::job_request checked_job(const job_target& target, std::string_view payload,
+                                 const enqueue_options& options)
 {
-    const auto keep = [&](std::optional<text_ref>& text) {
-        if (text) {
-            text = owned.keep(*text);
-        }
-    };
-    keep(options.unique.key);
-    keep(options.concurrency.key);
-    owned.jobs.push_back(
-        checked_job(queue.name(), owned.keep(payload), options, queue.settings().max_attempts));
+    const stored_due_time due = checked_due_time(options.due);
+    backend::job_request request{
+        {.queue = target.queue,
+         .payload = payload,
+         .run_at = due.run_at,
+         .delay = due.delay,
+         .priority = options.priority.value_or(0),
+         .max_attempts = options.max_attempts.value_or(target.max_attempts)},
+        stored_keys(options.unique, options.concurrency),
+        backend::header_text(options.headers),
+        options.expires_in,
+        options.unique.period};
+    if (options.expires_in) {
+        request.job.expires_in =
+            checked_seconds("expires_in", *options.expires_in, accepted_length::any);
+    }
+    if (!options.after.empty()) {
+        request.after = sorted_and_distinct(options.after);
+        request.plain_keys.even_if_failed = options.even_if_failed;
+    }
+    checked([&] {
+        core::require_job(request.job);
+        core::require_keys(request.plain_keys);
+    });
+    return request;
+}
+
+void add_job(backend::new_jobs& owned, const job_target& target, std::string_view payload,
+             const enqueue_options& options)
+{
+    owned.jobs.push_back(checked_job(target, owned.keep(payload), options));
+    core::job_keys& keys = owned.jobs.back().plain_keys;
+    if (keys.unique) {
+        keys.unique->key = owned.keep(keys.unique->key);
+    }
+    if (keys.limit) {
+        keys.limit->key = owned.keep(keys.limit->key);
+    }
 }
 
 } // namespace
+
+job_target::job_target(const backend::queue& handle)
+    : queue(handle.name()), length_limit(handle.engine()->length_limit()),
+      max_attempts(handle.settings().max_attempts)
+{
+}
 
 std::int64_t checked_visibility(duration visibility)
 {
@@ -155,9 +197,9 @@ backend::queue_defaults checked_settings(const queue_options& options)
 core::job_keys stored_keys(const unique_options& unique, const concurrency_options& concurrency)
 {
     core::job_keys keys;
-    if (unique.key) {
-        require_name("unique.key", *unique.key);
-        keys.unique = {*unique.key, unique.holds_while_running};
+    if (const auto key = checked_key("unique.key", unique.key)) {
+        require_name("unique.key", *key);
+        keys.unique = {*key, unique.holds_while_running};
         if (unique.period) {
             keys.unique->period = checked_seconds("period", *unique.period, accepted_length::any);
         }
@@ -168,71 +210,32 @@ core::job_keys stored_keys(const unique_options& unique, const concurrency_optio
         }
         keys.on_conflict = stored_conflict(unique);
     }
-    if (concurrency.key) {
-        require_name("concurrency.key", *concurrency.key);
-        keys.limit = {*concurrency.key, concurrency.limit};
+    if (const auto key = checked_key("concurrency.key", concurrency.key)) {
+        require_name("concurrency.key", *key);
+        keys.limit = {*key, concurrency.limit};
     }
     return keys;
 }
 
-void require_room(std::size_t limit, std::string_view queue, std::string_view payload,
-                  const enqueue_options& options)
-{
-    require_name("queue", queue);
-    require_room(limit, payload,
-                 {{"queue", queue},
-                  {"unique.key", options.unique.key.value_or("")},
-                  {"concurrency.key", options.concurrency.key.value_or("")}});
-}
-
-backend::job_request checked_job(std::string_view queue, std::string_view payload,
-                                 const enqueue_options& options, std::int64_t max_attempts)
-{
-    const stored_due_time due = checked_due_time(options.due);
-    backend::job_request request{{.queue = queue,
-                                  .payload = payload,
-                                  .run_at = due.run_at,
-                                  .delay = due.delay,
-                                  .priority = options.priority.value_or(0),
-                                  .max_attempts = options.max_attempts.value_or(max_attempts)},
-                                 stored_keys(options.unique, options.concurrency),
-                                 backend::header_text(options.headers),
-                                 options.expires_in,
-                                 options.unique.period};
-    if (options.expires_in) {
-        request.job.expires_in =
-            checked_seconds("expires_in", *options.expires_in, accepted_length::any);
-    }
-    if (!options.after.empty()) {
-        request.after = sorted_and_distinct(options.after);
-        request.plain_keys.even_if_failed = options.even_if_failed;
-    }
-    checked([&] {
-        core::require_job(request.job);
-        core::require_keys(request.plain_keys);
-    });
-    return request;
-}
-
-backend::new_jobs checked_jobs(const backend::queue& queue, std::string_view payload,
+backend::new_jobs checked_jobs(const job_target& target, std::string_view payload,
                                const enqueue_options& options)
 {
-    backend::new_jobs owned(1, checked_size(queue, payload, options));
-    add_job(owned, queue, payload, options);
+    backend::new_jobs owned(1, checked_size(target, payload, options));
+    add_job(owned, target, payload, options);
     return owned;
 }
 
-backend::new_jobs checked_jobs(const backend::queue& queue, range_of<new_job> range)
+backend::new_jobs checked_jobs(const job_target& target, range_of<new_job> range)
 {
     std::vector<new_job> buffer;
     const std::span<const new_job> jobs = range.items(buffer);
     std::size_t length = 0;
     for (const new_job& job : jobs) {
-        length += checked_size(queue, job.payload(), job.options());
+        length += checked_size(target, job.payload(), job.options());
     }
     backend::new_jobs owned(jobs.size(), length);
     for (const new_job& job : jobs) {
-        add_job(owned, queue, job.payload(), job.options());
+        add_job(owned, target, job.payload(), job.options());
     }
     return owned;
 }
@@ -294,8 +297,7 @@ backend::job_claim_request checked_claim(const runtime::engine& database, std::s
 {
     backend::job_claim_request request;
     request.max_count = checked_max_count(max_count);
-    request.worker = options.worker.empty() ? database.process_name()
-                                            : owned_text(database, "worker", options.worker);
+    request.worker = owned_worker(database, options.worker);
     if (options.visibility) {
         request.visibility = checked_visibility(*options.visibility);
     }
@@ -308,9 +310,10 @@ core::job_filter checked_filter(const backend::queue& queue, const job_filter& f
     result.min_priority = filter.min_priority;
     result.created_before = seconds_of(filter.created_before);
     result.due_before = seconds_of(filter.due_before);
-    result.unique_key = owned_condition(*queue.engine(), "unique_key", filter.unique_key);
-    result.concurrency_key =
-        owned_condition(*queue.engine(), "concurrency_key", filter.concurrency_key);
+    result.unique_key = owned_condition(*queue.engine(), "unique_key",
+                                        checked_key("unique_key", filter.unique_key));
+    result.concurrency_key = owned_condition(
+        *queue.engine(), "concurrency_key", checked_key("concurrency_key", filter.concurrency_key));
     result.payload_part = owned_part(*queue.engine(), "payload_contains", filter.payload_contains);
     result.kind = owned_part(*queue.engine(), "kind", filter.kind);
     result.is_retrying = filter.is_retrying;

@@ -29,24 +29,27 @@ namespace skein::arguments {
 
 [[nodiscard]] backend::queue_defaults checked_settings(const queue_options& options);
 
-/// Throws unless the job's texts fit into a row of `limit` bytes.
-void require_room(std::size_t limit, std::string_view queue, std::string_view payload,
-                  const enqueue_options& options);
-
 /// The result holds views of the arguments.
 [[nodiscard]] core::job_keys stored_keys(const unique_options& unique,
                                          const concurrency_options& concurrency);
 
-/// The result holds views of the arguments, except for its headers and ids. `max_attempts` applies
-/// unless the options override it.
-[[nodiscard]] backend::job_request checked_job(std::string_view queue, std::string_view payload,
-                                               const enqueue_options& options,
-                                               std::int64_t max_attempts);
+/// The queue that new jobs are checked for. It refers to the name.
+struct job_target {
+    job_target(const backend::queue& handle); // NOLINT(google-explicit-constructor)
+    job_target(std::string_view name, std::size_t row_limit) : queue(name), length_limit(row_limit)
+    {
+    }
 
-/// The results own all their texts. The first is for a single job, whose payload is copied once.
-[[nodiscard]] backend::new_jobs checked_jobs(const backend::queue& queue, std::string_view payload,
+    std::string_view queue;
+    std::size_t length_limit;
+    std::int64_t max_attempts = queue_options().max_attempts; ///< unless a job has its own
+};
+
+/// The results own all their texts, except the name of the queue. The first is for a single job,
+/// whose payload is copied once.
+[[nodiscard]] backend::new_jobs checked_jobs(const job_target& target, std::string_view payload,
                                              const enqueue_options& options);
-[[nodiscard]] backend::new_jobs checked_jobs(const backend::queue& queue, range_of<new_job> range);
+[[nodiscard]] backend::new_jobs checked_jobs(const job_target& target, range_of<new_job> range);
 
 [[nodiscard]] std::vector<std::int64_t> sorted_and_distinct(std::span<const std::int64_t> job_ids);
 

@@ -55,11 +55,12 @@ backend::new_message checked_message(std::string_view group, std::string_view pa
 {
     checked([&] { core::require_priority("priority", options.priority); });
     require_name("group", group, core::max_group_bytes);
-    require_name("routing_key", options.routing_key.value_or(""));
+    const auto routing_key = checked_key("routing_key", options.routing_key);
+    require_name("routing_key", routing_key.value_or(""));
     require_room(length_limit, payload,
-                 {{"group", group}, {"routing_key", options.routing_key.value_or("")}});
+                 {{"group", group}, {"routing_key", routing_key.value_or("")}});
     return {std::string(group), std::string(payload),
-            options.priority,   std::optional<std::string>(options.routing_key),
+            options.priority,   std::optional<std::string>(routing_key),
             fair_turns,         backend::header_text(options.headers)};
 }
 
@@ -99,8 +100,7 @@ backend::message_claim_request checked_claim(const backend::transport& transport
 {
     const runtime::engine& database = *transport.engine();
     return {.max_count = checked_max_count(max_count),
-            .worker = options.worker.empty() ? std::string(database.process_name())
-                                             : owned_text(database, "worker", options.worker),
+            .worker = owned_worker(database, options.worker),
             .visibility =
                 options.visibility ? checked_lease(*options.visibility) : transport.visibility(),
             .renews_handles = !options.visibility && !transport.has_named_visibility(),
@@ -119,9 +119,10 @@ checked_destination(const backend::transport& transport, const message_destinati
     }
     const auto& target = std::get<to_group>(destination);
     require_name("destination.group", target.group, core::max_group_bytes);
-    require_name("destination.routing_key", target.routing_key.value_or(""));
+    const auto routing_key = checked_key("destination.routing_key", target.routing_key);
+    require_name("destination.routing_key", routing_key.value_or(""));
     result->group = target.group;
-    result->routing_key = target.routing_key;
+    result->routing_key = routing_key;
     return result;
 }
 

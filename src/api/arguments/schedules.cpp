@@ -148,14 +148,13 @@ backend::new_schedule checked_schedule(const runtime::engine& database, std::str
     const overlap_rule overlap = checked_overlap(options.overlap);
     require_name("name", name);
     require_name("queue", queue);
-    require_name("unique.key", overlap.unique.key.value_or(""));
-    require_name("concurrency.key", options.concurrency.key.value_or(""));
+    const core::job_keys keys = stored_keys(overlap.unique, options.concurrency);
     require_room(database, payload,
                  {{"name", name},
                   {"queue", queue},
                   {"expression", expression},
-                  {"unique.key", overlap.unique.key.value_or("")},
-                  {"concurrency.key", options.concurrency.key.value_or("")}});
+                  {"unique.key", keys.unique ? keys.unique->key : ""},
+                  {"concurrency.key", keys.limit ? keys.limit->key : ""}});
     checked([&] { core::require_json(payload); });
     require_expression(expression, options.match_both_days);
     backend::new_schedule result{.name = std::string(name),
@@ -164,7 +163,7 @@ backend::new_schedule checked_schedule(const runtime::engine& database, std::str
                                  .payload = std::string(payload),
                                  .options = {}};
     core::new_schedule& definition = result.options;
-    definition.jobs = to_core(stored_keys(overlap.unique, options.concurrency), options.headers);
+    definition.jobs = to_core(keys, options.headers);
     definition.priority = options.priority.value_or(0);
     definition.expires_in = to_core("expires_in", options.expires_in);
     definition.max_attempts = options.max_attempts.value_or(queue_options().max_attempts);
@@ -189,13 +188,12 @@ backend::schedule_change checked_change(const runtime::engine& database, std::st
     if (change.payload) {
         payload = change.payload->text(encoded);
     }
-    require_name("unique.key", unique.key.value_or(""));
-    require_name("concurrency.key", concurrency.key.value_or(""));
+    const core::job_keys keys = stored_keys(unique, concurrency);
     require_room(database, payload.value_or(""),
                  {{"name", name},
                   {"expression", expression.value_or("")},
-                  {"unique.key", unique.key.value_or("")},
-                  {"concurrency.key", concurrency.key.value_or("")}});
+                  {"unique.key", keys.unique ? keys.unique->key : ""},
+                  {"concurrency.key", keys.limit ? keys.limit->key : ""}});
     if (payload) {
         checked([&] { core::require_json(*payload); });
     }
@@ -203,7 +201,7 @@ backend::schedule_change checked_change(const runtime::engine& database, std::st
         require_expression(*expression,
                            std::holds_alternative<match_both_days>(*change.expression));
     }
-    const core::job_options jobs = to_core(stored_keys(unique, concurrency), change.headers);
+    const core::job_options jobs = to_core(keys, change.headers);
     backend::schedule_change result{.expression = copy_of(expression),
                                     .payload = copy_of(payload),
                                     .options = to_core(change, jobs)};

@@ -19,9 +19,10 @@ backend::new_event checked_event(std::string_view topic, std::string_view payloa
                                  const event_options& options, std::size_t length_limit)
 {
     require_name("topic", topic);
-    require_room(length_limit, payload, {{"key", options.key.value_or("")}, {"topic", topic}});
+    const auto key = checked_key("key", options.key);
+    require_room(length_limit, payload, {{"key", key.value_or("")}, {"topic", topic}});
     checked([&] { core::require_json(payload); });
-    return {std::optional<std::string>(options.key), std::string(payload),
+    return {std::optional<std::string>(key), std::string(payload),
             backend::header_text(options.headers)};
 }
 
@@ -62,7 +63,7 @@ backend::new_event checked_notification(std::string_view channel, std::string_vi
 backend::event_filter checked_filter(const runtime::engine& database, const event_filter& filter)
 {
     backend::event_filter result;
-    result.key = owned_condition(database, "key", filter.key);
+    result.key = owned_condition(database, "key", checked_key("key", filter.key));
     if (filter.created_since) {
         result.created_since = runtime::to_seconds_or_later(*filter.created_since);
     }

@@ -61,14 +61,6 @@ shared_result run_qualified(const outbox_target& target, const call& request)
     std::rethrow_exception(to_public_error(failure, "postgresql", true));
 }
 
-/// The result holds views of the arguments.
-backend::job_request checked_request(std::string_view queue, std::string_view payload,
-                                     const enqueue_options& options)
-{
-    arguments::require_room(max_text_bytes, queue, payload, options);
-    return arguments::checked_job(queue, payload, options, queue_options().max_attempts);
-}
-
 std::vector<enqueued_job> store_jobs(const outbox_target& target,
                                      std::span<const backend::job_request> requests)
 {
@@ -119,18 +111,15 @@ enqueued_job outbox::enqueue(std::string_view queue, const new_payload& payload,
 {
     detail::apply_defaults(payload.kind(), options);
     std::string encoded;
-    const backend::job_request request = checked_request(queue, payload.text(encoded), options);
-    return store_jobs({connection_, schema_, wakes_waiters_}, {&request, 1}).front();
+    const backend::new_jobs checked =
+        arguments::checked_jobs({queue, max_text_bytes}, payload.text(encoded), options);
+    return store_jobs({connection_, schema_, wakes_waiters_}, checked.jobs).front();
 }
 
 std::vector<enqueued_job> outbox::enqueue_many(std::string_view queue, range_of<new_job> jobs) const
 {
-    std::vector<new_job> buffer;
-    std::vector<backend::job_request> requests;
-    for (const new_job& job : jobs.items(buffer)) {
-        requests.push_back(checked_request(queue, job.payload(), job.options()));
-    }
-    return store_jobs({connection_, schema_, wakes_waiters_}, requests);
+    const backend::new_jobs checked = arguments::checked_jobs({queue, max_text_bytes}, jobs);
+    return store_jobs({connection_, schema_, wakes_waiters_}, checked.jobs);
 }
 
 bool outbox::signal(std::string_view name, const new_payload& value, time_to_live ttl) const

@@ -176,15 +176,6 @@ namespace skein::inline v1_0 {
 
 namespace {
 
-/// The result holds views of the arguments.
-backend::job_request checked_request(const sqlite::operations::outbox_state& state,
-                                     std::string_view queue, std::string_view payload,
-                                     const enqueue_options& options)
-{
-    arguments::require_room(state.length_limit(), queue, payload, options);
-    return arguments::checked_job(queue, payload, options, queue_options().max_attempts);
-}
-
 std::vector<enqueued_job> write_jobs(sqlite::operations::outbox_state& state,
                                      std::span<backend::job_request> checked)
 {
@@ -274,20 +265,15 @@ enqueued_job outbox::enqueue(std::string_view queue, const new_payload& payload,
 {
     detail::apply_defaults(payload.kind(), options);
     std::string encoded;
-    backend::job_request request = checked_request(*state_, queue, payload.text(encoded), options);
-    return write_jobs(*state_, {&request, 1}).front();
+    backend::new_jobs checked =
+        arguments::checked_jobs({queue, state_->length_limit()}, payload.text(encoded), options);
+    return write_jobs(*state_, checked.jobs).front();
 }
 
 std::vector<enqueued_job> outbox::enqueue_many(std::string_view queue, range_of<new_job> jobs)
 {
-    std::vector<new_job> buffer;
-    const std::span<const new_job> items = jobs.items(buffer);
-    std::vector<backend::job_request> checked;
-    checked.reserve(items.size());
-    for (const new_job& job : items) {
-        checked.push_back(checked_request(*state_, queue, job.payload(), job.options()));
-    }
-    return write_jobs(*state_, checked);
+    backend::new_jobs checked = arguments::checked_jobs({queue, state_->length_limit()}, jobs);
+    return write_jobs(*state_, checked.jobs);
 }
 
 bool outbox::signal(std::string_view name, const new_payload& value, time_to_live ttl)
