@@ -69,8 +69,11 @@ class queue;
 /// wait is over, any worker calls the handler again from its first line, and the stored steps and
 /// waits return at once. So any code that has a side effect, or whose result may vary, belongs in a
 /// step. All steps and waits:
-/// - are identified by their `step_kind` and their name, not by their order. A name may repeat, as
-///   in a loop: the second call is the second step of that name;
+/// - are identified by their `step_kind` and their name. A name may repeat, as in a loop: the
+/// second call is the second step of that name;
+/// - must be passed in the order in which the job has stored them, and all before a new one. A wait
+/// that has not ended may be left out. Otherwise the call runs nothing and throws `suspension`, and
+/// the job is given back with a warning, without using an attempt;
 /// - mean that the job **has begun**, once one of them is stored. Such a job does not expire, and
 ///   is never dropped. Its unique key acts as that of a running job;
 /// - reset the job's attempts and its backoff when they are newly stored;

@@ -49,9 +49,10 @@ std::string to_string(reason_kind kind)
 {
     constexpr std::array names{"running",        "not_due",      "sleeping",     "awaits_signal",
                                "awaits_jobs",    "rate_limited", "paused",       "key_full",
-                               "queue_at_limit", "no_worker",    "unknown_kind", "unavailable",
-                               "disk_full",      "queued",       "lease_lapsed", "crash_suspect",
-                               "expired",        "dead",         "ended",        "unknown"};
+                               "queue_at_limit", "no_worker",    "unknown_kind", "out_of_order",
+                               "unavailable",    "disk_full",    "queued",       "lease_lapsed",
+                               "crash_suspect",  "expired",      "dead",         "ended",
+                               "unknown"};
     static_assert(names.size() == static_cast<std::size_t>(reason_kind::unknown) + 1);
     return names.at(static_cast<std::size_t>(kind));
 }

@@ -11,7 +11,8 @@ namespace skein::backend {
 
 void step_log::load(stored_workflow workflow)
 {
-    for (step_info& step : workflow.steps) {
+    for (auto& [step, follows] : workflow.steps) {
+        order_.add_stored({step.number, step.kind, step.name, follows}, step.ended_at.has_value());
         series_[{step.kind, std::move(step.name)}].records.push_back(
             {step.number, step.ended_at.has_value(), std::move(step.value), std::move(step.error)});
         last_number_ = step.number;
@@ -46,15 +47,26 @@ void step_log::rewind(std::size_t position) noexcept
     // The handler has not gone on from this failure, so its next call runs the step again.
     if (last_failure && handler_end_ == passed_.size() && handler_end_ > position) {
         if (last_failure->unstored) {
-            passed_.back()->records.pop_back();
+            passed_.back().of->records.pop_back();
         }
         last_failure.reset();
     }
     for (; handler_end_ > position; --handler_end_) {
         const auto last = passed_.begin() + static_cast<std::ptrdiff_t>(handler_end_ - 1);
-        --(*last)->passed_count;
+        --last->of->passed_count;
         passed_.erase(last);
     }
+}
+
+std::optional<std::int64_t> step_log::last_passed_in_chain() const noexcept
+{
+    if (!order_.is_enforced()) {
+        return std::nullopt;
+    }
+    const auto last =
+        std::find_if(passed_.rbegin(), passed_.rend(),
+                     [this](const passed_step& step) { return order_.is_in_chain(step.number); });
+    return last != passed_.rend() ? last->number : 0;
 }
 
 /// The n-th call of a name must be the same step in every claim. A call inside another one would
@@ -72,9 +84,21 @@ step_log::call::call(step_log& log, step_kind kind, std::string name)
     log_.running_ = this;
 }
 
-void step_log::call::begin() noexcept
+const core::step_key* step_log::call::find_bypassed() const noexcept
 {
-    key_.number = stored() != nullptr ? stored()->number : ++log_.last_number_;
+    return log_.order_.find_bypassed(stored() != nullptr ? std::optional(stored()->number)
+                                                         : std::nullopt);
+}
+
+void step_log::call::begin()
+{
+    if (stored() != nullptr) {
+        key_.number = stored()->number;
+        return;
+    }
+    key_.number = ++log_.last_number_;
+    key_.follows = log_.last_passed_in_chain();
+    log_.order_.add_new(key_);
 }
 
 const step_log::record* step_log::call::stored() const noexcept
@@ -101,7 +125,8 @@ void step_log::call::note_failure(std::string error)
 
 void step_log::call::pass()
 {
-    log_.passed_.push_back(&series_);
+    log_.passed_.push_back({&series_, key_.number});
+    log_.order_.note_passed(key_.number);
     ++series_.passed_count;
 }
 

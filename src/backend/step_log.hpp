@@ -1,6 +1,7 @@
 #pragma once
 
 #include "backend/job.hpp"
+#include "backend/step_order.hpp"
 #include "backend/workflows.hpp"
 #include "core/workflow.hpp"
 
@@ -68,6 +69,8 @@ public:
     void rewind(std::size_t position) noexcept;
 
     std::optional<thrown_failure> last_failure; ///< cleared by the next call
+    /// Whether the claim ends because the handler has not kept the order of the steps.
+    bool is_out_of_order = false;
 
 private:
     /// The steps of one kind and name, in the order of their numbers.
@@ -76,8 +79,16 @@ private:
         std::size_t passed_count = 0;
     };
 
+    struct passed_step {
+        series* of;
+        std::int64_t number;
+    };
+
+    [[nodiscard]] std::optional<std::int64_t> last_passed_in_chain() const noexcept;
+
     std::map<std::pair<step_kind, std::string>, series> series_;
-    std::vector<series*> passed_;
+    std::vector<passed_step> passed_;
+    step_order order_;
     bool is_loaded_ = false;
     std::int64_t priority_ = 0;
     std::int64_t last_number_ = 0;
@@ -98,8 +109,11 @@ public:
     /// The number is set by `begin`.
     [[nodiscard]] const core::step_key& key() const noexcept { return key_; }
 
+    /// Returns the step of the loaded log that the handler must pass before this one, or null.
+    [[nodiscard]] const core::step_key* find_bypassed() const noexcept;
+
     /// Finds the step's place in the loaded log, which the following functions need.
-    void begin() noexcept;
+    void begin();
 
     /// Return this step, and the one of the same name before it; null if that is not stored.
     [[nodiscard]] const record* stored() const noexcept;

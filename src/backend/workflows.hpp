@@ -30,9 +30,14 @@ struct awaited_jobs {
     std::optional<std::int64_t> time_left = {};
 };
 
+struct stored_step {
+    step_info info;
+    std::optional<std::int64_t> follows; ///< see `core::step_key::follows`
+};
+
 /// What a claim needs to know before its first step.
 struct stored_workflow {
-    std::vector<step_info> steps; ///< by number
+    std::vector<stored_step> steps; ///< by number
     std::int64_t priority = 0;
 };
 
@@ -116,6 +121,11 @@ public:
     /// Removes the value from a wait for a signal, which then has not ended.
     [[nodiscard]] virtual runtime::request<bool> reopen_wait(std::shared_ptr<job_lease> lease,
                                                              std::int64_t step_number) const = 0;
+
+    /// Notes that this claim has bypassed a step; see `step_info::reached_instead`.
+    [[nodiscard]] virtual runtime::request<bool> note_bypassed(std::shared_ptr<job_lease> lease,
+                                                               std::int64_t step_number,
+                                                               std::string reached) const = 0;
 
     /// Makes these jobs, and no others, the awaited dependencies of the leased job. It begins the
     /// step unless that exists, and makes it one that has not ended while any of the jobs is live.

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <limits>
 
@@ -49,5 +51,17 @@ enum class suspect_rule {
     take_one, ///< the claim ends with the first one
     skip,
 };
+
+/// Returns the pause of a job or message that this worker's code cannot handle. Among several old
+/// workers, it needs many claims to reach a new one. So the pause grows by a small step with each
+/// claim, instead of doubling. Without the jitter of `random`, from 0 to 1, such jobs would stay
+/// together, and one worker would claim them all each time.
+[[nodiscard]] inline std::chrono::duration<double> pause_for_other_worker(std::int64_t claims,
+                                                                          double random) noexcept
+{
+    constexpr std::chrono::duration<double> step = std::chrono::milliseconds{50};
+    constexpr std::chrono::duration<double> longest = std::chrono::seconds{30};
+    return (1 + random) / 2 * std::min(static_cast<double>(claims) * step, longest);
+}
 
 } // namespace skein::core

@@ -41,6 +41,22 @@ step_kind step_kind_of(std::string_view name) noexcept
                                                 : static_cast<step_kind>(index);
 }
 
+std::string describe_step(step_kind kind, std::string_view name)
+{
+    const char* const what = kind == step_kind::sleep      ? "the sleep '"
+                             : kind == step_kind::signal   ? "the wait for the signal '"
+                             : kind == step_kind::jobs     ? "the wait for '"
+                             : kind == step_kind::children ? "the children '"
+                                                           : "the step '";
+    return what + std::string(name) + "'";
+}
+
+std::string order_error(std::string_view reached, std::string_view stored)
+{
+    return "its handler has reached " + std::string(reached) + " where the job has stored " +
+           std::string(stored);
+}
+
 std::string dependency_error(std::int64_t dependency_id, job_outcome outcome)
 {
     return absl::StrCat(std::string(dependency_error_prefix), "job ", dependency_id,

@@ -17,7 +17,17 @@ struct step_key {
     std::int64_t number = 0;
     step_kind kind = step_kind::function;
     std::string name;
+    /// The number of the step that the handler had passed last, or 0 at its start. Absent for a job
+    /// whose steps have no order; see `backend::step_order`.
+    std::optional<std::int64_t> follows = {};
 };
+
+/// Returns, for example: the sleep 'pause'.
+[[nodiscard]] std::string describe_step(step_kind kind, std::string_view name);
+
+/// Returns why a job is given back whose handler has not kept the order of its steps. Both
+/// arguments come from `describe_step`.
+[[nodiscard]] std::string order_error(std::string_view reached, std::string_view stored);
 
 /// A step that has ended.
 struct finished_step {

@@ -79,7 +79,8 @@ std::shared_ptr<const core::suspended_wait> job_task::overrule(handled& outcome)
                          "outlive the process; pass a time limit to wait_for or wait_all instead";
         return nullptr;
     }
-    outcome.how = way_of(ending->what);
+    outcome.how =
+        held()->steps->is_out_of_order ? handled::way::out_of_order : way_of(ending->what);
     outcome.reason = ending->error;
     outcome.delay = ending->delay;
     return ending->wait;

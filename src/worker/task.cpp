@@ -164,6 +164,7 @@ verdict decide(handled&& outcome, cancel_reason reason, const backoff& retry_pol
         return decision;
     case handled::way::snoozed:
     case handled::way::kind_unknown:
+    case handled::way::out_of_order:
         decision.type = verdict::kind::snooze;
         decision.delay = outcome.delay;
         decision.permit_wait = std::move(outcome.permit_wait);

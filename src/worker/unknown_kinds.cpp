@@ -1,5 +1,6 @@
 #include "worker/unknown_kinds.hpp"
 
+#include "core/attempts.hpp"
 #include "core/error.hpp"
 #include "runtime/errors.hpp"
 
@@ -11,11 +12,6 @@ namespace skein::worker {
 
 namespace {
 
-// Among several old workers, a task needs many claims to reach a new one. So its pause grows by a
-// small step with each claim, instead of doubling.
-constexpr duration refusal_pause_step = std::chrono::milliseconds{50};
-constexpr duration longest_refusal_pause = std::chrono::seconds{30};
-
 constexpr std::chrono::minutes refusal_log_interval{1};
 
 } // namespace
@@ -26,10 +22,8 @@ duration unknown_kinds::on_refused(const task& refused, std::string_view reason)
     log(refused, reason, now);
     refusing_since_ = refusing_since_.value_or(now);
 
-    const auto claims = static_cast<double>(run_.source->count_refusal(refused));
-    // Without jitter, tasks would stay together, and one worker would claim them all each time.
-    const double jitter = (1 + run_.random()) / 2;
-    const duration pause = jitter * std::min(claims * refusal_pause_step, longest_refusal_pause);
+    const duration pause =
+        core::pause_for_other_worker(run_.source->count_refusal(refused), run_.random());
     if (run_.settings.mode == run_mode::endless) {
         return pause;
     }

@@ -275,16 +275,17 @@ void worker_run::conclude(std::shared_ptr<task> claimed, handled&& outcome, canc
 
 verdict worker_run::decide_call(task& claimed, handled& outcome, cancel_reason reason)
 {
-    if (outcome.how == handled::way::kind_unknown) {
+    const bool has_unwound = outcome.how == handled::way::suspended;
+    std::shared_ptr<const core::suspended_wait> wait = claimed.overrule(outcome);
+    const bool is_kind_unknown = outcome.how == handled::way::kind_unknown;
+    if (is_kind_unknown || outcome.how == handled::way::out_of_order) {
         outcome.delay = unknown_kinds_.on_refused(claimed, outcome.reason);
-        if (reporter_) {
-            reporter_->record_unknown_kind(claimed);
-        }
     } else {
         unknown_kinds_.on_accepted();
     }
-    const bool has_unwound = outcome.how == handled::way::suspended;
-    std::shared_ptr<const core::suspended_wait> wait = claimed.overrule(outcome);
+    if (is_kind_unknown && reporter_) {
+        reporter_->record_unknown_kind(claimed);
+    }
     if (wait && !has_unwound) {
         warn(runtime::in_one_line("the handler of " + claimed.name() +
                                   " has caught its suspension; the job is suspended anyway"));

@@ -45,7 +45,8 @@ struct handled {
         unavailable,
         suspended,
         suspended_in_race, ///< in one branch of Asio's `||` or `&&`
-        kind_unknown
+        kind_unknown,
+        out_of_order ///< it has not kept the order of its job's steps
     };
 
     way how = way::failed;

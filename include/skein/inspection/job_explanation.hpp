@@ -26,6 +26,7 @@ enum class reason_kind {
     queue_at_limit, ///< its queue runs as many jobs as `queue_settings::concurrency` allows
     no_worker,      ///< no live worker is registered for its queue
     unknown_kind,   ///< its queue has live workers, but none of them knows its kind
+    out_of_order,   ///< its handler does not pass its stored steps in their order
     unavailable,    ///< a worker of its queue pauses, because a handler has thrown `unavailable`
     disk_full,      ///< the disk of the file is full, which can delay its claim and its steps
     queued,         ///< it can be claimed, after the jobs ahead of it

@@ -42,6 +42,11 @@ struct step_info {
     /// Whether the job is suspended in this wait now. A wait that a new version of the handler no
     /// longer reaches never ends, and is not awaited.
     bool is_awaited = false;
+
+    /// Set if the job's latest claim has given it back, because its handler did not keep the order
+    /// of the steps. It describes, for people, the step that the handler has reached in place of
+    /// this one.
+    std::optional<std::string> reached_instead = {};
 };
 
 /// A job whose end another job needs to know: a child, or one that was named in `job::wait_all` or

@@ -324,7 +324,9 @@ std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surround
     if (facts.is_paused) {
         reasons.push_back({reason_kind::paused, queue + " is paused", "resume the queue"});
     }
-    if (!is_due) {
+    if (std::optional<job_reason> disorder = reason_for_order(facts.workflow)) {
+        reasons.push_back(*std::move(disorder));
+    } else if (!is_due) {
         reasons.push_back(reason_for_delay(job, facts));
         mention_unset_clock(reasons.back(), job, facts.now);
     }

@@ -1,6 +1,7 @@
 #include "api/inspection/wait_reasons.hpp"
 
 #include "api/inspection/wording.hpp"
+#include "core/workflow.hpp"
 #include "runtime/time.hpp"
 #include "text/workflows.hpp"
 
@@ -77,6 +78,19 @@ job_reason reason_for_dependencies(const job_info& job, const workflow_info& wor
         reason.advice = "wait, ask what keeps an awaited job from ending, or end the wait";
     }
     return reason;
+}
+
+std::optional<job_reason> reason_for_order(const workflow_info& workflow)
+{
+    for (const step_info& step : workflow.steps) {
+        if (step.reached_instead) {
+            return job_reason{
+                reason_kind::out_of_order,
+                core::order_error(*step.reached_instead, core::describe_step(step.kind, step.name)),
+                "roll back the deploy that has changed the handler, or start the job over"};
+        }
+    }
+    return std::nullopt;
 }
 
 } // namespace skein::api

@@ -7,6 +7,8 @@
 
 // The reasons that `database::explain_job` gives for a suspended job.
 
+#include <optional>
+
 namespace skein::api {
 
 /// Explains a sleep, or a wait for a signal.
@@ -15,5 +17,8 @@ namespace skein::api {
 /// Explains a wait for other jobs.
 [[nodiscard]] job_reason reason_for_dependencies(const job_info& job, const workflow_info& workflow,
                                                  clock::wall_time now);
+
+/// Returns a reason if the job's latest claim has not kept the order of its steps.
+[[nodiscard]] std::optional<job_reason> reason_for_order(const workflow_info& workflow);
 
 } // namespace skein::api

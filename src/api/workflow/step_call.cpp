@@ -3,6 +3,7 @@
 #include "api/arguments/deadlines.hpp"
 #include "api/arguments/jobs.hpp"
 #include "backend/events.hpp"
+#include "core/attempts.hpp"
 #include "core/hash.hpp"
 #include "runtime/decision.hpp"
 #include "runtime/errors.hpp"
@@ -90,6 +91,19 @@ backend::job_action failed_attempt(const backend::job_lease& lease, const std::s
     return arguments::job_actions::retry(backoff().delay(lease.attempt, 1), reason);
 }
 
+/// Returns a number from 0 to 1, for jitter that a test can repeat.
+double fraction_of(const std::string& text)
+{
+    return static_cast<double>(core::stable_hash(text) % 500) / 500;
+}
+
+void warn_occasionally(runtime::engine& database, std::string text)
+{
+    database.post([&database, warning = runtime::in_one_line(std::move(text))] {
+        database.warn_occasionally(warning);
+    });
+}
+
 /// Ends the claim with `action`, and throws `suspension`.
 [[noreturn]] void unwind(backend::job_lease& lease, backend::job_action action)
 {
@@ -151,6 +165,9 @@ asio::awaitable<void> step_call::run(leased_job lease, step_kind kind, std::stri
             co_await current.store_caught_failure();
         }
         lease->steps->require_running();
+        if (const core::step_key* const bypassed = current.find_bypassed()) {
+            co_await current.refuse_order(*bypassed);
+        }
         current.begin();
         co_await work(&current);
         current.pass();
@@ -237,6 +254,27 @@ void step_call::suspend(std::optional<std::int64_t> time_left) const
     unwind(*lease, std::move(action));
 }
 
+/// Gives the job back for a worker with the handler that has stored its steps. Under `run`, the
+/// worker chooses the pause and logs the warning, as it does for an unknown kind.
+asio::awaitable<void> step_call::refuse_order(core::step_key bypassed)
+{
+    const std::string reached = core::describe_step(key().kind, key().name);
+    const auto note = workflows->note_bypassed(lease, bypassed.number, reached);
+    const bool is_held = co_await perform(note);
+    require_fence(is_held);
+
+    const std::string job = backend::name_of_job(lease->queue->name(), lease->fence.id);
+    const std::int64_t claims = lease->fence.attempts.value_or(1);
+    backend::job_action action = arguments::job_actions::snooze(
+        core::pause_for_other_worker(claims, fraction_of(job + std::to_string(claims))));
+    action.error = core::order_error(reached, core::describe_step(bypassed.kind, bypassed.name));
+    if (!lease->handler.has_worker) {
+        warn_occasionally(lease->engine(), job + " is given back: " + action.error);
+    }
+    lease->steps->is_out_of_order = true;
+    unwind(*lease, std::move(action));
+}
+
 void step_call::fail_attempt(const std::exception_ptr& failure) const
 {
     unwind(*lease, failed_attempt(*lease, runtime::text_of(failure)));
@@ -254,13 +292,12 @@ duration step_call::pause_after(const std::exception_ptr& obstacle) const
     const std::int64_t count =
         database.count_failure_of(step) - (runtime::is_queue_full(obstacle) ? 0 : 3);
     if (count > silent_pauses) {
-        const std::string warning = runtime::in_one_line(
-            "jobs of '" + lease->queue->name() +
-            "' keep being given back by a step: " + runtime::text_of(obstacle));
-        database.post([&database, warning] { database.warn_occasionally(warning); });
+        warn_occasionally(database,
+                          "jobs of '" + lease->queue->name() +
+                              "' keep being given back by a step: " + runtime::text_of(obstacle));
     }
-    const auto jitter = static_cast<double>(core::stable_hash(step + std::to_string(count)) % 500);
-    return count > 0 ? pauses.delay(count, 1 - jitter / 500) : duration::zero();
+    return count > 0 ? pauses.delay(count, 1 - fraction_of(step + std::to_string(count)))
+                     : duration::zero();
 }
 
 void step_call::end_claim_after(const std::exception_ptr& failure) const

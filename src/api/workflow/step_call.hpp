@@ -75,6 +75,7 @@ private:
 
     asio::awaitable<void> load();
     asio::awaitable<void> store_caught_failure();
+    asio::awaitable<void> refuse_order(core::step_key bypassed);
     [[noreturn]] void end_claim_after(const std::exception_ptr& failure) const;
     [[nodiscard]] duration pause_after(const std::exception_ptr& obstacle) const;
 

@@ -107,8 +107,8 @@ asio::awaitable<void> wait_for_signal(step_call* call, wait_limit limit,
 
 // ---- Waits for jobs -----------------------------------------------------------------------------
 
-/// Returns the name of a wait. Waits for other ids must not share it, so that a new version of a
-/// handler can reorder them: a list with gaps therefore gets a checksum. `ids` is sorted.
+/// Returns the name of a wait. Waits for other ids must not share it, so a list with gaps gets a
+/// checksum. `ids` is sorted.
 std::string name_of_wait(const job_id_list& ids)
 {
     if (ids.size() == 1) {

@@ -21,6 +21,7 @@
 #include "postgres/sql/tables/workers.hpp"
 #include "postgres/sql/upgrade/checks.hpp"
 #include "postgres/sql/upgrade/from_rc_1.hpp"
+#include "postgres/sql/upgrade/from_rc_2.hpp"
 #include "postgres/sql/upgrade/prepare.hpp"
 #include "postgres/wire/call.hpp"
 
@@ -36,7 +37,7 @@ namespace skein::postgres {
 namespace {
 
 // Each release that changes a table or a function raises this.
-constexpr std::int64_t schema_version = 101;
+constexpr std::int64_t schema_version = 102;
 
 // Programs whose `schema_version` is lower than this are refused.
 constexpr std::int64_t min_program_version = 101;
@@ -185,7 +186,8 @@ std::vector<std::string> installation_statements(const std::vector<shared_module
                                          checks::refuse_partial_upgrade, checks::lock_tables}) {
         statements.push_back(with_versions(check, names));
     }
-    append_scripts(statements, {sql::upgrade::from_rc_1::statements});
+    append_scripts(statements,
+                   {sql::upgrade::from_rc_1::statements, sql::upgrade::from_rc_2::statements});
     for (const shared_module& next : modules) {
         const std::size_t first = statements.size();
         append_scripts(statements, next->tables, next->prefix);

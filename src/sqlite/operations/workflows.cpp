@@ -32,19 +32,21 @@ std::optional<clock::wall_time> time_of_step(std::optional<std::int64_t> microse
     return microseconds ? std::optional(time_of_step(*microseconds)) : std::nullopt;
 }
 
-std::vector<step_info> read_steps(session& db, std::int64_t job_id)
+std::vector<backend::stored_step> read_steps(session& db, std::int64_t job_id)
 {
-    std::vector<step_info> steps;
+    std::vector<backend::stored_step> steps;
     for (auto& row : workflow_sql::steps::list(db, {.job_id = job_id})) {
-        steps.push_back({.number = row.number,
-                         .kind = core::step_kind_of(row.kind),
-                         .name = std::move(row.name),
-                         .began_at = time_of_step(row.began_at),
-                         .ended_at = time_of_step(row.ended_at),
-                         .deadline = time_of_step(row.deadline),
-                         .value = std::move(row.value),
-                         .error = std::move(row.error),
-                         .is_awaited = row.is_awaited});
+        step_info info{.number = row.number,
+                       .kind = core::step_kind_of(row.kind),
+                       .name = std::move(row.name),
+                       .began_at = time_of_step(row.began_at),
+                       .ended_at = time_of_step(row.ended_at),
+                       .deadline = time_of_step(row.deadline),
+                       .value = std::move(row.value),
+                       .error = std::move(row.error),
+                       .is_awaited = row.is_awaited,
+                       .reached_instead = std::move(row.reached_instead)};
+        steps.push_back({std::move(info), row.follows});
     }
     return steps;
 }
@@ -54,7 +56,9 @@ workflow_info read_workflow(session& db, std::int64_t job_id)
     namespace inspect = workflow_sql::inspect;
     constexpr auto limit = static_cast<std::int64_t>(workflow_info::max_listed_jobs);
     workflow_info info;
-    info.steps = read_steps(db, job_id);
+    for (backend::stored_step& step : read_steps(db, job_id)) {
+        info.steps.push_back(std::move(step.info));
+    }
     for (const auto& row : inspect::list_dependencies(db, {.job_id = job_id, .limit = limit})) {
         info.dependencies.push_back(
             {row.id, row.is_child, row.is_open, store::parse_outcome(row.outcome)});
@@ -192,6 +196,17 @@ public:
             return store::poll_wait(db, fence, wait, now);
         };
         return make_step_op(std::move(lease), std::move(poll));
+    }
+
+    runtime::request<bool> note_bypassed(std::shared_ptr<backend::job_lease> lease,
+                                         std::int64_t step_number,
+                                         std::string reached) const override
+    {
+        auto note = [step_number, reached = std::move(reached)](
+                        session& db, const core::job_fence& fence, core::exact_time /*now*/) {
+            return store::note_bypassed(db, fence, step_number, reached);
+        };
+        return make_step_op(std::move(lease), std::move(note));
     }
 
     runtime::request<bool> reopen_wait(std::shared_ptr<backend::job_lease> lease,

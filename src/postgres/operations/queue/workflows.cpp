@@ -61,7 +61,7 @@ to_stored_workflow(std::vector<workflow_sql::load_row> steps)
     backend::stored_workflow workflow{{}, steps.front().priority};
     for (workflow_sql::load_row& row : steps) {
         if (row.has_step) {
-            workflow.steps.push_back(take_step(row));
+            workflow.steps.push_back({take_step(row), row.follows});
         }
     }
     return workflow;
@@ -94,6 +94,7 @@ workflow_info to_workflow_info(std::vector<workflow_sql::workflow_row> parts)
         if (row.part == "step") {
             info.steps.push_back(take_step(row));
             info.steps.back().is_awaited = row.is_awaited;
+            info.steps.back().reached_instead = std::move(row.reached_instead);
         } else if (row.part == "dependency") {
             info.dependencies.push_back(
                 {row.number, row.is_child, row.is_awaited,
@@ -258,6 +259,7 @@ private:
         arguments.durations.add(step_.elapsed);
         arguments.errors.add_optional(optional_view(step_.error));
         arguments.are_repeated.add(step_.is_repeated);
+        arguments.follows.add_optional(step_.key.follows);
         for (const std::int64_t child_id : step_.children) {
             arguments.parent_numbers.add(number);
             arguments.child_ids.add(child_id);
@@ -305,7 +307,8 @@ public:
                                              .number = wait.key.number,
                                              .kind = core::text_of(wait.key.kind),
                                              .name = wait.key.name,
-                                             .limit = wait.limit});
+                                             .limit = wait.limit,
+                                             .follows = wait.key.follows});
         return make_step_query(std::move(lease), std::move(poll), to_wait_status);
     }
 
@@ -320,7 +323,8 @@ public:
                                               .number = wait.key.number,
                                               .name = wait.key.name,
                                               .limit = wait.limit,
-                                              .ids = to_id_array(ids)});
+                                              .ids = to_id_array(ids),
+                                              .follows = wait.key.follows});
         return make_step_query(std::move(lease), std::move(look), to_awaited_jobs);
     }
 
@@ -332,6 +336,18 @@ public:
                                                  .attempt = lease->fence.attempts,
                                                  .number = step_number});
         return make_step_query(std::move(lease), std::move(reopen), to_flag);
+    }
+
+    runtime::request<bool> note_bypassed(std::shared_ptr<backend::job_lease> lease,
+                                         std::int64_t step_number,
+                                         std::string reached) const override
+    {
+        auto note = workflow_sql::note_bypassed({.id = lease->fence.id,
+                                                 .worker = lease->fence.worker_id,
+                                                 .attempt = lease->fence.attempts,
+                                                 .number = step_number,
+                                                 .reached = reached});
+        return make_step_query(std::move(lease), std::move(note), to_flag);
     }
 
     runtime::request<bool> end_wait(std::int64_t job_id) const override

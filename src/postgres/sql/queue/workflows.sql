@@ -4,23 +4,33 @@
 
 -- name: save_steps(clock: real?, ids: int[], workers: text[], attempts: int[], numbers: int[],
 --     kinds: text[], names: text[], new_values: text[], durations: int[], errors: text[],
---     are_repeated: bool[], parent_numbers: int[], child_ids: int[], are_created: bool[])
---     -> exists
+--     are_repeated: bool[], parent_numbers: int[], child_ids: int[], are_created: bool[],
+--     follows: int[]) -> exists
 SELECT * FROM _skein_save_steps(:clock, :ids, :workers, :attempts, :numbers, :kinds, :names,
-    :new_values, :durations, :errors, :are_repeated, :parent_numbers, :child_ids, :are_created);
+    :new_values, :durations, :errors, :are_repeated, :parent_numbers, :child_ids, :are_created,
+    :follows);
 
 -- name: poll_wait(clock: real?, id: int, worker: text, attempt: int?, number: int, kind: text,
---     name: text, limit: int?) -> one (has_ended: bool, value: text?, time_left: int?)
-SELECT * FROM _skein_poll_wait(:clock, :id, :worker, :attempt, :number, :kind, :name, :limit);
+--     name: text, limit: int?, follows: int?)
+--     -> one (has_ended: bool, value: text?, time_left: int?)
+SELECT * FROM _skein_poll_wait(:clock, :id, :worker, :attempt, :number, :kind, :name, :limit,
+    :follows);
 
 -- name: await_jobs(clock: real?, id: int, worker: text, attempt: int?, number: int, name: text,
---     limit: int?, ids: int[])
+--     limit: int?, ids: int[], follows: int?)
 --     -> many (is_over: bool, unknown_id: int?, time_left: int?, outcome: int?, result: text?,
 --     last_error: text?, died_at: int?)
-SELECT * FROM _skein_await_jobs(:clock, :id, :worker, :attempt, :number, :name, :limit, :ids);
+SELECT * FROM _skein_await_jobs(:clock, :id, :worker, :attempt, :number, :name, :limit, :ids,
+    :follows);
 
 -- name: reopen_wait(id: int, worker: text, attempt: int?, number: int) -> one bool
 SELECT _skein_reopen_wait(:id, :worker, :attempt, :number);
+
+-- name: note_bypassed(id: int, worker: text, attempt: int?, number: int, reached: text) -> one bool
+UPDATE skein_steps SET bypassed_attempt = :attempt, reached_instead = :reached
+WHERE job_id = :id AND number = :number
+    AND (SELECT _skein_lock_for_step(:id, :worker, :attempt)) IS NOT NULL
+RETURNING true;
 
 -- name: end_wait(clock: real?, id: int) -> one bool
 SELECT _skein_end_wait(:clock, :id);
@@ -67,22 +77,25 @@ NOT EXISTS (SELECT FROM skein_dependency_ends e
 
 -- row: workflow_row(part: text, number: int, kind: text, name: text, began_at: int, ended_at: int?,
 --     deadline: int?, value: text?, is_awaited: bool, is_child: bool, outcome: int?,
---     dependency_count: int, awaited_count: int, error: text?)
+--     dependency_count: int, awaited_count: int, error: text?, reached_instead: text?)
 -- `part` says what the row describes. `number` is that of a step, or else the id of the other job.
 
 -- fragment: select_steps
 SELECT 'step' AS part, s.number, s.kind, s.name, s.began_at, s.ended_at, s.deadline, s.value,
     EXISTS (SELECT FROM skein_jobs j WHERE j.id = :id AND {{is_suspended}} OFFSET 0) AS is_awaited,
     false AS is_child, NULL::bigint AS outcome, 0::bigint AS dependency_count,
-    0::bigint AS awaited_count, s.error
+    0::bigint AS awaited_count, s.error,
+    (SELECT s.reached_instead FROM skein_jobs j
+        WHERE j.id = :id AND (j.attempts = s.bypassed_attempt) IS TRUE) AS reached_instead
 FROM skein_steps s WHERE s.job_id = :id ORDER BY s.number
 
 -- name: load(ids: int[], workers: text[], attempts: int[])
 --     -> many (fence_number: index, priority: int, has_step: bool, number: int, kind: text,
---     name: text, began_at: int, ended_at: int?, deadline: int?, value: text?, error: text?)
+--     name: text, began_at: int, ended_at: int?, deadline: int?, value: text?, error: text?,
+--     follows: int?)
 -- Returns at least one row for each fence that holds.
 SELECT f.fence_number, j.priority, s.number IS NOT NULL AS has_step, s.number, s.kind, s.name,
-    s.began_at, s.ended_at, s.deadline, s.value, s.error
+    s.began_at, s.ended_at, s.deadline, s.value, s.error, s.follows
 FROM unnest(:ids::bigint[], :workers::text[], :attempts::bigint[]) WITH ORDINALITY
     AS f (id, worker, attempt, fence_number)
 CROSS JOIN LATERAL (SELECT priority FROM skein_jobs
@@ -107,13 +120,15 @@ UNION ALL
 (SELECT 'dependency', dependency_id, NULL, NULL, NULL, NULL, NULL, NULL, is_awaited
     AND outcome IS NULL,
     is_child, outcome, count(*) OVER (),
-    count(*) FILTER (WHERE is_awaited AND outcome IS NULL) OVER (), NULL
+    count(*) FILTER (WHERE is_awaited AND outcome IS NULL) OVER (), NULL, NULL
 FROM dependencies ORDER BY is_awaited AND outcome IS NULL DESC, dependency_id LIMIT :limit)
 UNION ALL
-(SELECT 'parent', id, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL
+(SELECT 'parent', id, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL,
+    NULL
 FROM parent)
 UNION ALL
-(SELECT 'dependent', job_id, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL
+(SELECT 'dependent', job_id, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL,
+    NULL, NULL
 FROM dependents WHERE job_id IS DISTINCT FROM (SELECT id FROM parent) ORDER BY job_id LIMIT :limit);
 
 -- name: waits(limit: int)

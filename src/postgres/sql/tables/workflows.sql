@@ -16,6 +16,9 @@ CREATE TABLE IF NOT EXISTS skein_steps (
     suspended_attempt BIGINT,
     error TEXT, -- the message of a failure that the handler has caught
     refused_value TEXT, -- of a signal that the job could not decode
+    follows BIGINT, -- NULL if the job's steps may come in any order; see backend/step_order.hpp
+    bypassed_attempt BIGINT, -- the job's `attempts` when its handler reached another step instead
+    reached_instead TEXT, -- describes that step
     PRIMARY KEY (job_id, number)
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
 

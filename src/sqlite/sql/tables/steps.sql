@@ -6,7 +6,11 @@
 -- of a step that has failed.
 --
 -- suspended_attempt is the job's column attempts when the job was last suspended in this step. So
--- it has not been claimed since for as long as the two are equal.
+-- it has not been claimed since for as long as the two are equal. bypassed_attempt is the same for
+-- the claim whose handler has reached another step instead, which reached_instead describes.
+--
+-- follows is the number of the step before this one, or 0. It is NULL in a job whose steps may come
+-- in any order; see backend/step_order.hpp.
 CREATE TABLE IF NOT EXISTS _skein_steps (
     job_id INTEGER NOT NULL,
     number INTEGER NOT NULL,
@@ -18,6 +22,9 @@ CREATE TABLE IF NOT EXISTS _skein_steps (
     suspended_attempt INTEGER,
     value BLOB,
     error TEXT,
+    follows INTEGER,
+    bypassed_attempt INTEGER,
+    reached_instead TEXT,
     PRIMARY KEY (job_id, number)
 );
 

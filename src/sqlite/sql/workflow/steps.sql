@@ -5,12 +5,14 @@
 EXISTS (SELECT 1 FROM _honker_live WHERE id = job_id AND attempts = suspended_attempt)
 
 -- row: step_row(number: int, kind: text, name: text, began_at: int, ended_at: int?, deadline: int?,
---     is_awaited: bool, value: text?, error: text?)
+--     is_awaited: bool, value: text?, error: text?, follows: int?, reached_instead: text?)
 
 -- fragment: step_columns
 number, kind, name, began_at, ended_at, deadline,
     ended_at IS NULL AND {{is_suspended}} AS is_awaited,
-    value, error
+    value, error, follows,
+    (SELECT reached_instead FROM _honker_live WHERE id = job_id AND attempts = bypassed_attempt)
+        AS reached_instead
 
 -- name: list(job_id: int) -> many step_row
 SELECT {{step_columns}} FROM _skein_steps WHERE job_id = :job_id ORDER BY number;
@@ -28,21 +30,27 @@ SELECT 1 FROM _skein_steps WHERE job_id = :job_id LIMIT 1;
 SELECT priority FROM _honker_live WHERE id = :job_id;
 
 -- name: save(job_id: int, number: int, kind: text, name: text, began_at: int, ended_at: int?,
---     value: text?, error: text?)
+--     value: text?, error: text?, follows: int?)
 -- Changes no row if another handle of the claim has used the number for another step.
-INSERT INTO _skein_steps (job_id, number, kind, name, began_at, ended_at, value, error)
-VALUES (:job_id, :number, :kind, :name, :began_at, :ended_at, CAST(:value AS BLOB), :error)
+INSERT INTO _skein_steps (job_id, number, kind, name, began_at, ended_at, value, error, follows)
+VALUES (:job_id, :number, :kind, :name, :began_at, :ended_at, CAST(:value AS BLOB), :error,
+    :follows)
 ON CONFLICT (job_id, number) DO UPDATE SET ended_at = excluded.ended_at, value = excluded.value
 WHERE kind = :kind AND name = :name AND kind NOT IN ('function', 'children');
 
--- name: begin_wait(job_id: int, number: int, kind: text, name: text, time: int, limit: int?)
-INSERT INTO _skein_steps (job_id, number, kind, name, began_at, deadline)
-VALUES (:job_id, :number, :kind, :name, :time, :time + :limit)
+-- name: begin_wait(job_id: int, number: int, kind: text, name: text, time: int, limit: int?,
+--     follows: int?)
+INSERT INTO _skein_steps (job_id, number, kind, name, began_at, deadline, follows)
+VALUES (:job_id, :number, :kind, :name, :time, :time + :limit, :follows)
 ON CONFLICT (job_id, number) DO NOTHING;
 
 -- name: reopen_wait(job_id: int, number: int)
 UPDATE _skein_steps SET ended_at = NULL, value = NULL
 WHERE job_id = :job_id AND number = :number AND kind = 'signal';
+
+-- name: note_bypassed(job_id: int, number: int, attempt: int?, reached: text)
+UPDATE _skein_steps SET bypassed_attempt = :attempt, reached_instead = :reached
+WHERE job_id = :job_id AND number = :number;
 
 -- name: end_wait(job_id: int, time: int)
 -- A redriven job may be held in its wait for jobs without having been suspended again.

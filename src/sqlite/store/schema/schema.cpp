@@ -169,7 +169,7 @@ script script_of(optional_triggers triggers, std::string_view table_prefix)
     case optional_triggers::holds:
         return {"holds", table_sql::holds::statements, version_row{"holds"}};
     case optional_triggers::steps:
-        return {"steps", table_sql::steps::statements, version_row{"steps"}};
+        return {"steps", table_sql::steps::statements, version_row{"steps"}, 1};
     case optional_triggers::dependencies:
         return {"dependencies", table_sql::dependencies::statements, version_row{"dependencies"}};
     case optional_triggers::capacities:

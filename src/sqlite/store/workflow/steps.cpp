@@ -61,7 +61,8 @@ bool write_step(session& db, std::int64_t job_id, const core::step_key& key, std
                                      .began_at = began_at,
                                      .ended_at = ended_at,
                                      .value = value,
-                                     .error = error});
+                                     .error = error,
+                                     .follows = key.follows});
 }
 
 void begin_wait(session& db, std::int64_t job_id, const core::timed_wait& wait, std::int64_t time)
@@ -72,7 +73,8 @@ void begin_wait(session& db, std::int64_t job_id, const core::timed_wait& wait, 
                                .kind = core::text_of(wait.key.kind),
                                .name = wait.key.name,
                                .time = time,
-                               .limit = wait.limit});
+                               .limit = wait.limit,
+                               .follows = wait.key.follows});
 }
 
 /// Checks whether an open wait has received its signal or reached its deadline.
@@ -147,6 +149,18 @@ bool reopen_wait(session& db, const core::job_fence& fence, std::int64_t step_nu
         return false;
     }
     steps_sql::reopen_wait(db, {.job_id = fence.id, .number = step_number});
+    return true;
+}
+
+bool note_bypassed(session& db, const core::job_fence& fence, std::int64_t step_number,
+                   std::string_view reached)
+{
+    if (!job_leased_until(db, fence)) {
+        return false;
+    }
+    steps_sql::note_bypassed(
+        db,
+        {.job_id = fence.id, .number = step_number, .attempt = fence.attempts, .reached = reached});
     return true;
 }
 

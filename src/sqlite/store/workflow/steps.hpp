@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string_view>
 #include <vector>
 
 // The steps and waits of jobs; backend/workflows.hpp has the rules. If the fence does not hold, a
@@ -28,6 +29,8 @@ bool save_step(session& db, const core::job_fence& fence, const core::finished_s
                                                          core::exact_time now);
 
 bool reopen_wait(session& db, const core::job_fence& fence, std::int64_t step_number);
+[[nodiscard]] bool note_bypassed(session& db, const core::job_fence& fence,
+                                 std::int64_t step_number, std::string_view reached);
 
 struct wait_for_jobs {
     std::vector<dependency> jobs;

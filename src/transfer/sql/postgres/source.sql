@@ -174,7 +174,8 @@ SELECT j.id FROM skein_jobs j WHERE {{is_waiting}} ORDER BY j.id;
 -- text: steps
 SELECT job_id, number, kind, name, began_at,
     CASE WHEN signal IS NULL THEN ended_at ELSE greatest(began_at, _skein_exact_now(NULL)) END,
-    deadline, suspended_attempt, coalesce(signal, value), error
+    deadline, suspended_attempt, coalesce(signal, value), error, follows, bypassed_attempt,
+    reached_instead
 FROM (SELECT s.*, {{undelivered_signal}} AS signal FROM skein_steps s) AS steps
 ORDER BY job_id, number;
 

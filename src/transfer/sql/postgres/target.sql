@@ -63,7 +63,7 @@ COPY skein_paused_queues (queue) FROM STDIN;
 
 -- text: steps
 COPY skein_steps (job_id, number, kind, name, began_at, ended_at, deadline,
-    suspended_attempt, value, error)
+    suspended_attempt, value, error, follows, bypassed_attempt, reached_instead)
 FROM STDIN;
 
 -- text: dependencies

@@ -152,7 +152,8 @@ FROM _skein_waiting_lists ORDER BY queue, name;
 SELECT queue FROM _skein_queues WHERE is_paused ORDER BY queue;
 
 -- text: steps
-SELECT job_id, number, kind, name, began_at, ended_at, deadline, suspended_attempt, value, error
+SELECT job_id, number, kind, name, began_at, ended_at, deadline, suspended_attempt, value, error,
+    follows, bypassed_attempt, reached_instead
 FROM _skein_steps ORDER BY job_id, number;
 
 -- text: dependencies

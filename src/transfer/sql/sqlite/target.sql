@@ -107,11 +107,11 @@ ON CONFLICT (id) DO UPDATE SET is_on_hold = 1, hold_reason = :reason, hold_subje
 UPDATE _honker_live SET state = 'scheduled', run_at = :HELD_UNTIL WHERE id = :id;
 
 -- text: steps(job_id, number, kind, name, began_at, ended_at, deadline, suspended_attempt, value,
---     error)
+--     error, follows, bypassed_attempt, reached_instead)
 INSERT INTO _skein_steps (job_id, number, kind, name, began_at, ended_at, deadline,
-    suspended_attempt, value, error)
+    suspended_attempt, value, error, follows, bypassed_attempt, reached_instead)
 VALUES (:job_id, :number, :kind, :name, :began_at, :ended_at, :deadline, :suspended_attempt,
-    CAST(:value AS BLOB), :error);
+    CAST(:value AS BLOB), :error, :follows, :bypassed_attempt, :reached_instead);
 
 -- text: dependencies(job_id, dependency_id, is_child, is_after, is_required, is_awaited, outcome,
 --     died_at, error, result)

@@ -54,7 +54,7 @@ END $$;
 CREATE OR REPLACE FUNCTION _skein_save_steps(clock DOUBLE PRECISION, ids BIGINT[], workers TEXT[],
     all_attempts BIGINT[], step_numbers BIGINT[], kinds TEXT[], names TEXT[], new_values TEXT[],
     durations BIGINT[], new_errors TEXT[], are_repeated BOOLEAN[], parent_numbers BIGINT[],
-    child_ids BIGINT[], are_created BOOLEAN[])
+    child_ids BIGINT[], are_created BOOLEAN[], earlier_steps BIGINT[] DEFAULT NULL)
 RETURNS SETOF BIGINT LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off
 SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off AS $$
 DECLARE
@@ -72,12 +72,13 @@ BEGIN
         RETURNING j.id, j.worker, j.attempts
     ), steps AS (
         SELECT * FROM unnest(ids, workers, all_attempts, step_numbers, kinds, names, new_values,
-                durations, new_errors) WITH ORDINALITY
-            AS s (id, worker, attempt, number, kind, name, value, duration, error, n)
+                durations, new_errors, earlier_steps) WITH ORDINALITY
+            AS s (id, worker, attempt, number, kind, name, value, duration, error, follows, n)
         WHERE ((id, worker, attempt) IN (SELECT * FROM locked)) IS TRUE
     ), inserted AS (
-        INSERT INTO skein_steps (job_id, number, kind, name, began_at, ended_at, value, error)
-        SELECT id, number, kind, name, now - duration, now, value, error FROM steps
+        INSERT INTO skein_steps (job_id, number, kind, name, began_at, ended_at, value, error,
+            follows)
+        SELECT id, number, kind, name, now - duration, now, value, error, follows FROM steps
         ON CONFLICT DO NOTHING RETURNING job_id, number
     )
     SELECT ARRAY(SELECT n FROM steps), ARRAY(SELECT job_id FROM inserted),
@@ -109,15 +110,15 @@ END $$;
 -- Begins a wait of a locked job unless its step exists, and returns that step. Times are in
 -- microseconds.
 CREATE OR REPLACE FUNCTION _skein_begin_wait(leased_id BIGINT, step_number BIGINT, step_kind TEXT,
-    step_name TEXT, max_wait BIGINT, now BIGINT)
+    step_name TEXT, max_wait BIGINT, now BIGINT, earlier_step BIGINT)
 RETURNS skein_steps LANGUAGE plpgsql AS $$
 DECLARE
     step skein_steps;
 BEGIN
     SELECT * INTO step FROM skein_steps s WHERE s.job_id = leased_id AND s.number = step_number;
     IF NOT FOUND THEN
-        INSERT INTO skein_steps (job_id, number, kind, name, began_at, deadline)
-        VALUES (leased_id, step_number, step_kind, step_name, now, now + max_wait)
+        INSERT INTO skein_steps (job_id, number, kind, name, began_at, deadline, follows)
+        VALUES (leased_id, step_number, step_kind, step_name, now, now + max_wait, earlier_step)
         RETURNING * INTO step;
         PERFORM _skein_note_new_steps(ARRAY[leased_id]);
     END IF;
@@ -128,7 +129,7 @@ END $$;
 -- `max_wait` and `time_left` are in microseconds. Returns no row if the fence is stale.
 CREATE OR REPLACE FUNCTION _skein_poll_wait(clock DOUBLE PRECISION, leased_id BIGINT,
     job_worker TEXT, attempt BIGINT, step_number BIGINT, step_kind TEXT, step_name TEXT,
-    max_wait BIGINT)
+    max_wait BIGINT, earlier_step BIGINT DEFAULT NULL)
 RETURNS TABLE (has_ended BOOLEAN, value TEXT, time_left BIGINT) LANGUAGE plpgsql AS $$
 DECLARE
     queue_name CONSTANT TEXT := _skein_lock_for_step(leased_id, job_worker, attempt);
@@ -138,7 +139,8 @@ BEGIN
     IF queue_name IS NULL THEN
         RETURN;
     END IF;
-    step := _skein_begin_wait(leased_id, step_number, step_kind, step_name, max_wait, now);
+    step := _skein_begin_wait(leased_id, step_number, step_kind, step_name, max_wait, now,
+        earlier_step);
     has_ended := step.ended_at IS NOT NULL;
     value := step.value;
     IF NOT has_ended THEN
@@ -172,7 +174,7 @@ END $$;
 -- is unknown, it returns a single row; if the fence is stale, none.
 CREATE OR REPLACE FUNCTION _skein_await_jobs(clock DOUBLE PRECISION, leased_id BIGINT,
     job_worker TEXT, attempt BIGINT, step_number BIGINT, step_name TEXT, max_wait BIGINT,
-    ids BIGINT[])
+    ids BIGINT[], earlier_step BIGINT DEFAULT NULL)
 RETURNS TABLE (is_over BOOLEAN, unknown_id BIGINT, time_left BIGINT, outcome BIGINT, result TEXT,
     last_error TEXT, died_at BIGINT)
 LANGUAGE plpgsql AS $$
@@ -198,7 +200,8 @@ BEGIN
     PERFORM _skein_add_dependencies(clock,
         ROW(leased_id, NULL, queue_name, false, true, false, false), ids);
 
-    step := _skein_begin_wait(leased_id, step_number, 'jobs', step_name, max_wait, now);
+    step := _skein_begin_wait(leased_id, step_number, 'jobs', step_name, max_wait, now,
+        earlier_step);
     -- One statement decides and reads, since a redrive may remove an end at any time.
     RETURN QUERY
     SELECT true, NULL::BIGINT, NULL::BIGINT, e.outcome,
