@@ -41,9 +41,7 @@ namespace skein::inline v1_0 {
 /// Throws: what the operation throws, except for the `operation_aborted` of the stop.
 /// Cancellation: cancels the operation as a stop does, but `operation_aborted` is thrown.
 /// Threads: any thread may request the stop. The operation runs on a strand, on which it is also
-/// cancelled, so the caller may have any executor. Outside a `task_group`'s task, write
-/// `until(stop, a || b)` and not `until(stop, a) || b`, whose cancellation may come too late to
-/// keep `a` from taking an event.
+/// cancelled, so the caller may have any executor.
 template <class Result>
 [[nodiscard]] asio::awaitable<std::optional<Result>> until(std::stop_token stop,
                                                            asio::awaitable<Result> operation)

@@ -5,6 +5,7 @@
 #include <skein/error.hpp>
 #include <skein/until.hpp>
 
+#include <atomic>
 #include <exception>
 #include <memory>
 #include <utility>
@@ -18,8 +19,8 @@ namespace {
 class cancellable_operation : public std::enable_shared_from_this<cancellable_operation> {
 public:
     cancellable_operation(const asio::any_io_executor& executor, asio::awaitable<void> operation)
-        : strand_(runtime::is_task_strand(executor) ? executor
-                                                    : runtime::make_task_strand(executor)),
+        : has_own_strand_(!runtime::is_task_strand(executor)),
+          strand_(has_own_strand_ ? runtime::make_task_strand(executor) : executor),
           operation_(std::move(operation))
     {
     }
@@ -29,17 +30,18 @@ public:
     {
         const auto initiate = [](auto handler, const std::shared_ptr<cancellable_operation>& self) {
             auto slot = asio::get_associated_cancellation_slot(handler);
-            if (slot.is_connected()) {
+            const bool is_cancellable = slot.is_connected();
+            if (is_cancellable) {
                 slot.assign([weak = std::weak_ptr(self)](asio::cancellation_type /*any*/) {
-                    // At once if possible, or the loser of a `||` could still take an event.
                     if (const auto running = weak.lock()) {
-                        asio::dispatch(running->strand_, [running] { running->emit(); });
+                        running->cancel_for_caller();
                     }
                 });
             }
-            asio::dispatch(self->strand_, [self, handler = std::move(handler)]() mutable {
-                self->begin(std::move(handler));
-            });
+            asio::dispatch(self->strand_,
+                           [self, is_cancellable, handler = std::move(handler)]() mutable {
+                               self->begin(self->executor_for(is_cancellable), std::move(handler));
+                           });
         };
         return asio::async_initiate<const asio::use_awaitable_t<>, void(std::exception_ptr)>(
             initiate, asio::use_awaitable, shared_from_this());
@@ -52,6 +54,35 @@ public:
     }
 
 private:
+    /// The operation must see this before anything else happens to it. Otherwise the loser of a
+    /// `||` could still take an event, and have it discarded.
+    void cancel_for_caller()
+    {
+        is_emission_due_ = true;
+        asio::dispatch(strand_, [self = shared_from_this()] { self->emit_if_due(); });
+    }
+
+    /// On a strand that the caller does not share, the operation's completion may be queued ahead
+    /// of the cancellation. So each function there looks for one first.
+    [[nodiscard]] asio::any_io_executor executor_for(bool is_cancellable)
+    {
+        if (!is_cancellable || !has_own_strand_) {
+            return strand_;
+        }
+        return runtime::with_prologue(strand_, [weak = weak_from_this()] {
+            if (const auto running = weak.lock()) {
+                running->emit_if_due();
+            }
+        });
+    }
+
+    void emit_if_due()
+    {
+        if (is_emission_due_.exchange(false)) {
+            emit();
+        }
+    }
+
     void emit()
     {
         is_cancelled_ = true;
@@ -59,13 +90,13 @@ private:
     }
 
     template <class Handler>
-    void begin(Handler handler)
+    void begin(const asio::any_io_executor& executor, Handler handler)
     {
         auto end = [self = shared_from_this(),
                     handler = std::move(handler)](std::exception_ptr failure) mutable {
             self->resume(std::move(handler), std::move(failure));
         };
-        asio::co_spawn(strand_, std::move(operation_),
+        asio::co_spawn(executor, std::move(operation_),
                        asio::bind_cancellation_slot(signal_.slot(), std::move(end)));
         if (is_cancelled_) {
             emit();
@@ -91,10 +122,12 @@ private:
         }
     }
 
+    const bool has_own_strand_;
     const asio::any_io_executor strand_;
     asio::awaitable<void> operation_;
     asio::cancellation_signal signal_;
     bool is_cancelled_ = false;
+    std::atomic<bool> is_emission_due_ = false;
 };
 
 } // namespace

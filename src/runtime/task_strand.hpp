@@ -8,6 +8,8 @@
 // group must still use all threads, so they get strands beside it instead of strands over it. A
 // strand that the user has made is always respected.
 
+#include <functional>
+
 namespace skein::runtime {
 
 /// Makes a strand for one task, over `without_task_strand(executor)`.
@@ -17,5 +19,9 @@ namespace skein::runtime {
 
 /// Returns the executor beneath a task's strand, and any other executor as it is.
 [[nodiscard]] asio::any_io_executor without_task_strand(const asio::any_io_executor& executor);
+
+/// Returns a task strand that is `inner`, but calls `prologue` there before each of its functions.
+[[nodiscard]] asio::any_io_executor with_prologue(asio::any_io_executor inner,
+                                                  std::function<void()> prologue);
 
 } // namespace skein::runtime
