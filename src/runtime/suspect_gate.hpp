@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace skein::runtime {
 
@@ -57,18 +58,28 @@ public:
     }
 
     /// Reserves a pass for a claim that is sent to a server, before its result is known. Returns
-    /// null if the gate is closed. If others have closed it, `claimant` is the next to enter, so
+    /// null if the gate is closed. Claimants that others have kept out enter in their order, so
     /// that busy workers cannot starve the one that has a suspect in its queue.
     [[nodiscard]] pass try_reserve(const std::string& claimant, steady_time now)
     {
-        const bool is_promised = now < promised_until_;
-        if (is_open(claimant, now) && (!is_promised || promised_to_ == claimant)) {
-            promised_until_ = steady_time::min();
-            return enter(claimant, now);
+        // One that has skipped a suspect asks again soon. The others must not hold up the line.
+        std::erase_if(line_,
+                      [&](const auto& entry) { return now - entry.asked_at >= 2 * poll_interval; });
+        const auto place = std::ranges::find(line_, claimant, &refused_claimant::name);
+        if (place == line_.begin() && is_open(claimant, now)) {
+            pass issued = enter(claimant, now);
+            if (!line_.empty()) {
+                line_.erase(place);
+            }
+            return issued;
         }
-        if (!is_promised && !has_own_suspect(claimant, now)) {
-            promised_to_ = claimant;
-            promised_until_ = now + 2 * poll_interval;
+        if (has_own_suspect(claimant, now)) {
+            return nullptr;
+        }
+        if (place == line_.end()) {
+            line_.push_back({claimant, now});
+        } else {
+            place->asked_at = now;
         }
         return nullptr;
     }
@@ -84,6 +95,11 @@ private:
         }
     };
 
+    struct refused_claimant {
+        std::string name;
+        steady_time asked_at; ///< last
+    };
+
     [[nodiscard]] bool has_own_suspect(const std::string& claimant, steady_time now) const noexcept
     {
         const auto own = passes_.find(claimant);
@@ -91,8 +107,7 @@ private:
     }
 
     std::map<std::string, issued_pass> passes_; ///< the latest one of each claimant
-    std::string promised_to_;
-    steady_time promised_until_ = steady_time::min();
+    std::vector<refused_claimant> line_;
 };
 
 } // namespace skein::runtime
