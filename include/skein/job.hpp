@@ -186,7 +186,8 @@ public:
     /// waits for another attempt keeps the first 1024; see `job_info::errors`. If empty, a dead
     /// letter says "max attempts exceeded".
     /// Returns: the outcome; the lease is over either way.
-    /// Throws, cancellation: the same as for `ack`; dropping the handle then gives the job back.
+    /// Throws, cancellation: the same as for `ack`; dropping the handle then tries the same
+    /// decision again.
     [[nodiscard]] asio::awaitable<retry_outcome> retry(std::optional<duration> delay = {},
                                                        std::string_view error = {});
 

@@ -142,8 +142,8 @@ public:
     /// `delay`: zero or negative means at once.
     /// Returns: true when this call gave it back; false when the lease no longer belongs to this
     /// claim (see `ack`). The lease is over either way.
-    /// Throws, cancellation: the same as for `ack`; dropping the handle then tries again to give it
-    /// back.
+    /// Throws, cancellation: the same as for `ack`; dropping the handle then tries the same
+    /// decision again.
     [[nodiscard]] asio::awaitable<bool> nack(duration delay = duration::zero());
 
     /// Gives the message back like `nack`, but without counting the attempt.

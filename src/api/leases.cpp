@@ -85,6 +85,11 @@ std::string error_of_step(const backend::job_lease& lease)
 void give_back(const std::shared_ptr<backend::job_lease>& lease)
 {
     namespace actions = arguments::job_actions;
+    if (lease->unwritten_decision) {
+        backend::job_updates updates{{lease, *lease->unwritten_decision}};
+        std::make_shared<job_decision>(lease->queue, std::move(updates))->start();
+        return;
+    }
     const backend::job_action* const ending = lease->ending();
     const bool is_decided = ending != nullptr && ending->what != backend::job_action::kind::retry;
     drop_verdict verdict = is_decided ? drop_verdict() : judge_drop(*lease, error_of_step(*lease));
@@ -105,6 +110,11 @@ void give_back(const std::shared_ptr<backend::job_lease>& lease)
 void give_back(const std::shared_ptr<backend::message_lease>& lease)
 {
     namespace actions = arguments::message_actions;
+    if (lease->unwritten_decision) {
+        backend::message_updates updates{{lease, *lease->unwritten_decision}};
+        std::make_shared<message_decision>(lease->transport, std::move(updates))->start();
+        return;
+    }
     const drop_verdict verdict = judge_drop(*lease);
     backend::message_updates updates{{lease, verdict.is_failure ? actions::nack(verdict.delay)
                                                                 : actions::snooze(verdict.delay)}};
@@ -259,6 +269,11 @@ void lease_decision<Source, Update, if_stale>::on_end(bool is_committed) noexcep
     }
     if (is_committed) {
         warn_of_late_decisions();
+    }
+    for (Update& update : updates_) {
+        if (update.lease && !is_committed) {
+            update.lease->unwritten_decision = std::move(update.action);
+        }
     }
     forget_leases();
 }

@@ -348,6 +348,8 @@ struct job_lease final : lease {
     const std::int64_t visibility;          ///< seconds
     std::atomic<std::int64_t> leased_until; ///< epoch seconds
     pending_progress progress;
+    /// The holder's last decision, if its write has failed. Read it only while none is under way.
+    std::optional<job_action> unwritten_decision;
     std::shared_ptr<step_log> steps; ///< null until the holder calls a step or a wait
     /// Whether the holder has read or saved a checkpoint, which rules out steps.
     bool uses_checkpoint = false;

@@ -252,6 +252,8 @@ struct message_lease final : lease {
     const std::optional<std::int64_t> attempt; ///< absent if the claim did not count as one
     const double visibility;                   ///< seconds
     std::atomic<double> leased_until;          ///< epoch seconds
+    /// See `job_lease::unwritten_decision`.
+    std::optional<message_action> unwritten_decision;
 };
 
 } // namespace skein::backend

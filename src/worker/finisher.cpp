@@ -119,7 +119,7 @@ void finisher::on_write_failed(std::vector<ended_task> tasks, bool is_retry,
             submit_detached(std::move(task));
         } else if (is_last_try) {
             ++unlogged_.given_up;
-            run_.stop_extending(*task.claimed);
+            give_up(task);
         } else {
             // If the database refuses only this outcome, heartbeats would keep the lease forever.
             if (is_refusal) {
@@ -132,6 +132,16 @@ void finisher::on_write_failed(std::vector<ended_task> tasks, bool is_retry,
         run_.on_fatal_error(failure);
     }
     set_pause();
+}
+
+/// Lets the lease lapse. Dropping the task must not write another outcome, but may try again to
+/// give it back.
+void finisher::give_up(const ended_task& ended)
+{
+    run_.stop_extending(*ended.claimed);
+    if (ended.decision.type != verdict::kind::give_back || ended.claimed->is_crash_suspect()) {
+        ended.claimed->lease().advance_to(backend::lease_stage::left);
+    }
 }
 
 /// Logs one line for all the tasks that were tried together.

@@ -68,6 +68,7 @@ private:
     void retry_all(std::vector<ended_task> tasks);
     void retry_alone(ended_task ended);
     void submit_detached(ended_task ended);
+    void give_up(const ended_task& ended);
     void log_failures();
     void retry();
     void set_pause();

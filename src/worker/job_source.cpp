@@ -222,7 +222,9 @@ finish_request job_source::finish(const std::vector<ended_task>& ended,
     jobs.reserve(ended.size());
     kinds.reserve(ended.size());
     for (const ended_task& entry : ended) {
-        jobs.emplace_back(lease_of(*entry.claimed), action_for(entry.decision));
+        const std::shared_ptr<backend::job_lease>& lease = lease_of(*entry.claimed);
+        jobs.emplace_back(lease, entry.decision.is_handlers_own ? *lease->unwritten_decision
+                                                                : action_for(entry.decision));
         kinds.push_back(entry.decision.type);
     }
     const backend::queue& queue = *jobs.front().lease->queue;

@@ -78,13 +78,17 @@ bool has_due_message(const transport_group& group, const core::claim_filter& fil
 bool message_task::should_move(const verdict& decision) const noexcept
 {
     const bool was_last = max_attempts_ != 0 && attempt_ >= max_attempts_;
-    return can_be_moved() && (decision.type == verdict::kind::dead_letter ||
-                              (decision.type == verdict::kind::retry && was_last));
+    return can_be_moved() && !decision.is_handlers_own &&
+           (decision.type == verdict::kind::dead_letter ||
+            (decision.type == verdict::kind::retry && was_last));
 }
 
 backend::message_action message_task::action_for(const verdict& decision) const
 {
     using kind = backend::message_action::kind;
+    if (decision.is_handlers_own) {
+        return *held()->unwritten_decision;
+    }
     backend::message_action action;
     if (should_move(decision)) {
         action.what = kind::fail;

@@ -122,6 +122,19 @@ verdict interrupted()
     return decision;
 }
 
+verdict repeated_decision(backend::lease_stage outcome, std::string error)
+{
+    using enum backend::lease_stage;
+    verdict decision;
+    decision.type = outcome == acked     ? verdict::kind::done
+                    : outcome == retried ? verdict::kind::retry
+                    : outcome == failed  ? verdict::kind::dead_letter
+                                         : verdict::kind::snooze;
+    decision.reason = std::move(error);
+    decision.is_handlers_own = true;
+    return decision;
+}
+
 task_end end_of(verdict::kind type) noexcept
 {
     switch (type) {

@@ -63,6 +63,8 @@ struct verdict {
     double random = 0;                                    ///< the jitter; see `backoff::delay`
     std::shared_ptr<const core::permit_wait> permit_wait; ///< of a snooze by `throttled`
     std::shared_ptr<const core::suspended_wait> wait;     ///< of a snooze that suspends a job
+    /// Whether it stands for the lease's `unwritten_decision`, which is written in its place.
+    bool is_handlers_own = false;
 
     /// Returns the delay of a retry after this many failures.
     [[nodiscard]] duration pause_after(std::int64_t failures) const noexcept
@@ -73,6 +75,9 @@ struct verdict {
 
 /// Returns the verdict for a task that is given back because it cannot run here now.
 [[nodiscard]] verdict interrupted();
+
+/// Returns the verdict that repeats a decision of the handler, which leads to `outcome`.
+[[nodiscard]] verdict repeated_decision(backend::lease_stage outcome, std::string error);
 
 /// What recording a verdict has done. `lost` means that the fence was stale and nothing changed.
 enum class task_end { lost, finished, retried, dead, snoozed, given_back };
@@ -99,6 +104,9 @@ public:
 
     /// Whether the handler has moved the handle away, and so taken over finishing it.
     [[nodiscard]] virtual bool is_moved_away() const noexcept = 0;
+
+    /// Returns the decision that the handler has made, if its write has failed.
+    [[nodiscard]] virtual std::optional<verdict> unwritten_decision() const = 0;
 
     /// Returns its name in log lines: "job 3 of 'mail'".
     [[nodiscard]] virtual std::string name() const = 0;
@@ -164,6 +172,12 @@ public:
 
     backend::lease& lease() const noexcept override { return *lease_; }
     bool is_moved_away() const noexcept override { return !handle_; }
+    std::optional<verdict> unwritten_decision() const override
+    {
+        const auto& action = lease_->unwritten_decision;
+        return action ? std::optional(repeated_decision(action->final_stage(), action->error))
+                      : std::nullopt;
+    }
     std::string_view payload() const noexcept override { return lease_->payload; }
 
 private:

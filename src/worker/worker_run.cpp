@@ -266,6 +266,9 @@ void worker_run::conclude(std::shared_ptr<task> claimed, handled&& outcome, canc
             reporter_->record(*claimed, {}, end_of(stage));
         }
         heartbeat_->remove(claimed->lease());
+    } else if (std::optional<verdict> decided = claimed->unwritten_decision()) {
+        watch_for_outage(*claimed, outcome);
+        finish(std::move(claimed), *std::move(decided));
     } else {
         verdict decision = decide_call(*claimed, outcome, reason);
         finish(std::move(claimed), std::move(decision));
@@ -335,7 +338,9 @@ void worker_run::on_recorded(const task& claimed, const verdict& decision, task_
             warn(*std::move(warning));
         }
     }
-    source->on_recorded(claimed, decision, end);
+    if (!decision.is_handlers_own) {
+        source->on_recorded(claimed, decision, end);
+    }
     if (reporter_) {
         reporter_->record(claimed, decision, end);
     }

@@ -173,12 +173,7 @@ void ledger::on_job_retried(item_record& job, duration delay)
 {
     ++job.retries;
     const std::int64_t doublings = job.retries + job.lost_claims - 1;
-    // A stopped worker that gives up an outcome drops the job, which gets the default backoff.
-    const item_record::claim& last = job.claims.back();
-    const bool may_be_dropped = last.runner != nullptr && last.runner->stopper.stop_requested() &&
-                                last.holder->was_impaired_since(last.at);
-    if (delay > std::min<instant>(first_backoff * (1 << doublings), longest_backoff) &&
-        !may_be_dropped) {
+    if (delay > std::min<instant>(first_backoff * (1 << doublings), longest_backoff)) {
         world_.fail(name_of_job(job.id) + " backs off for too long", {name_of_job(job.id)});
     }
     job.delay = delay_from_now(world_, delay);
