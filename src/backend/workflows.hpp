@@ -159,6 +159,8 @@ public:
     find_signal(std::string name) const = 0;
     /// See `inventory::waits`.
     [[nodiscard]] virtual runtime::request<std::vector<queue_waits>> waits() const = 0;
+    /// See `inventory::out_of_order`.
+    [[nodiscard]] virtual runtime::request<std::vector<out_of_order_jobs>> out_of_order() const = 0;
 };
 
 } // namespace skein::backend

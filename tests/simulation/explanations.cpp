@@ -105,6 +105,7 @@ bool is_true(const stage& parts, const std::list<worker>& workers, const item_re
                });
     case reason_kind::disk_full:
         return may_wait && clocks.is_disk_full();
+    case reason_kind::out_of_order: // no deploy changes a step
     case reason_kind::unknown:
         break;
     }

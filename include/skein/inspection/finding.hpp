@@ -40,6 +40,7 @@ enum class finding_kind {
     crashing_workers, ///< the workers of a queue or a transport die one after the other
     lapsed_leases,    ///< leases have lapsed, and no worker takes over
     unknown_kind,     ///< no live worker has a handler for a kind
+    out_of_order,     ///< handlers do not pass the stored steps of jobs in their order
     paused,           ///< a paused queue has jobs
     queue_full,       ///< a queue has reached its capacity
     dropped_jobs,     ///< a bounded queue has dropped jobs or dead letters

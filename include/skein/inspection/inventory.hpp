@@ -145,6 +145,7 @@ struct inventory {
     std::int64_t last_job = 0;
     /// The jobs that wait for signals or for other jobs, ordered by queue and kind.
     std::vector<queue_waits> waits;
+    std::vector<out_of_order_jobs> out_of_order; ///< ordered by queue
 
     /// The vitals of each queue by its name, and of each transport by its prefix. A queue without
     /// jobs and a transport without messages may be missing.

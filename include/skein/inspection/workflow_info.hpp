@@ -120,4 +120,12 @@ struct queue_waits {
     bool is_deadlocked = false;
 };
 
+/// The jobs of one queue that were given back because their handler has not kept the order of their
+/// steps; see `step_info::reached_instead`.
+struct out_of_order_jobs {
+    std::string queue;
+    std::size_t count = 0; ///< at least 1. At most 5,000 jobs of all queues are counted.
+    std::int64_t first_job = 0;
+};
+
 } // namespace skein::inline v1_0

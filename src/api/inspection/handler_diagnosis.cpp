@@ -1,6 +1,7 @@
-// The findings about jobs and messages whose handlers hang or crash.
+// The findings about jobs and messages whose handlers hang, crash or have changed.
 
 #include "api/inspection/diagnosis.hpp"
+#include "api/inspection/wait_reasons.hpp"
 #include "api/inspection/wording.hpp"
 #include "runtime/time.hpp"
 
@@ -61,6 +62,13 @@ public:
                           vitals.running_since);
         }
         check_deaths();
+        for (const out_of_order_jobs& jobs : inventory_.out_of_order) {
+            warn(finding_kind::out_of_order, {finding_subject::queue, jobs.queue},
+                 "a handler does not keep the order of the stored steps of " +
+                     counted(jobs.count, "job") + ", the first of which is job " +
+                     std::to_string(jobs.first_job),
+                 out_of_order_advice, jobs.first_job);
+        }
     }
 
 private:

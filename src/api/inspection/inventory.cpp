@@ -99,6 +99,9 @@ asio::awaitable<void> complete(shared_driver driver, inventory* contents)
     if (const auto workflows = driver->make_workflows()) {
         const auto count_waits = workflows->waits();
         contents->waits = co_await runtime::await_request(driver->engine(), count_waits);
+        const auto count_out_of_order = workflows->out_of_order();
+        contents->out_of_order =
+            co_await runtime::await_request(driver->engine(), count_out_of_order);
     }
     for (queue_waits& waits : contents->waits) {
         if (waits.kind == step_kind::jobs && age_in(*contents, waits.since) > max_unattended_time) {

@@ -87,7 +87,7 @@ std::optional<job_reason> reason_for_order(const workflow_info& workflow)
             return job_reason{
                 reason_kind::out_of_order,
                 core::order_error(*step.reached_instead, core::describe_step(step.kind, step.name)),
-                "roll back the deploy that has changed the handler, or start the job over"};
+                out_of_order_advice};
         }
     }
     return std::nullopt;

@@ -5,11 +5,14 @@
 #include <skein/inspection/workflow_info.hpp>
 #include <skein/job_info.hpp>
 
-// The reasons that `database::explain_job` gives for a suspended job.
-
 #include <optional>
 
+// The reasons that `database::explain_job` gives for a suspended job.
+
 namespace skein::api {
+
+inline constexpr const char* out_of_order_advice =
+    "roll back the deploy that has changed the handler, or start the job over";
 
 /// Explains a sleep, or a wait for a signal.
 [[nodiscard]] job_reason reason_for_timed_wait(const step_info& step, clock::wall_time now);

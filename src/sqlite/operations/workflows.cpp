@@ -90,6 +90,16 @@ std::vector<queue_waits> read_waits(session& db, core::exact_time now)
     return waits;
 }
 
+std::vector<out_of_order_jobs> read_out_of_order(session& db, core::exact_time /*now*/)
+{
+    std::vector<out_of_order_jobs> queues;
+    for (auto& row :
+         workflow_sql::inspect::count_out_of_order(db, {.limit = backend::max_examined_rows})) {
+        queues.push_back({std::move(row.queue), to_size(row.count), row.first_job});
+    }
+    return queues;
+}
+
 std::optional<backend::stored_workflow> load_workflow(session& db, const core::job_fence& fence)
 {
     if (!store::job_leased_until(db, fence)) {
@@ -307,6 +317,11 @@ public:
     runtime::request<std::vector<queue_waits>> waits() const override
     {
         return make_scan_op(engine_, &read_waits);
+    }
+
+    runtime::request<std::vector<out_of_order_jobs>> out_of_order() const override
+    {
+        return make_scan_op(engine_, &read_out_of_order);
     }
 
 private:

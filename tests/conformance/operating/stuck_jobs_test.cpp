@@ -128,6 +128,8 @@ protected:
         case reason_kind::unknown_kind:
             worker_.emplace(start(handlers(on("email", conformance::act))));
             return incident{enqueue(of_kind("sms", "0")), 0s, "unknown_kind"};
+        case reason_kind::out_of_order:
+            return incident{rename_passed_sleep(), 0s, "out_of_order.* 1 job, .* job 1\n"};
         case reason_kind::unavailable:
             worker_.emplace(start(handler_type(
                 [](job&) -> asio::awaitable<void> { throw unavailable("no uplink"); })));
@@ -157,6 +159,16 @@ protected:
             return incident{7, 999h, ""};
         }
         return std::nullopt;
+    }
+
+    std::int64_t rename_passed_sleep()
+    {
+        const std::int64_t id = suspend([](job& held) -> asio::awaitable<void> {
+            co_await held.sleep("trial", 0s);
+            co_await held.sleep("grace", 1s);
+        });
+        worker_.emplace(start(handler_type([](job& held) { return held.sleep("test", 0s); })));
+        return id;
     }
 
     std::int64_t deadlock()

@@ -148,6 +148,17 @@ std::vector<queue_waits> to_queue_waits(std::vector<workflow_sql::waits_row> gro
     return waits;
 }
 
+std::vector<out_of_order_jobs> to_out_of_order(std::vector<workflow_sql::out_of_order_row> rows)
+{
+    std::vector<out_of_order_jobs> queues;
+    queues.reserve(rows.size());
+    for (workflow_sql::out_of_order_row& row : rows) {
+        queues.push_back(
+            {std::move(row.queue), static_cast<std::size_t>(row.count), row.first_job});
+    }
+    return queues;
+}
+
 bool to_flag(std::optional<bool> answer) noexcept
 {
     return answer.value_or(false);
@@ -426,6 +437,14 @@ public:
         return make_read(queue_schema(),
                          workflow_sql::waits.unprepared({.limit = backend::max_examined_rows}),
                          to_queue_waits);
+    }
+
+    runtime::request<std::vector<out_of_order_jobs>> out_of_order() const override
+    {
+        return make_read(
+            queue_schema(),
+            workflow_sql::out_of_order.unprepared({.limit = backend::max_examined_rows}),
+            to_out_of_order);
     }
 
 private:

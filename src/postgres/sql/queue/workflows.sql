@@ -131,6 +131,14 @@ UNION ALL
     NULL, NULL
 FROM dependents WHERE job_id IS DISTINCT FROM (SELECT id FROM parent) ORDER BY job_id LIMIT :limit);
 
+-- name: out_of_order(limit: int) -> many (queue: text, count: int, first_job: int)
+SELECT queue COLLATE "C" AS queue, count(*) AS count, min(id) AS first_job
+FROM (SELECT j.queue, j.id FROM skein_steps s CROSS JOIN LATERAL (
+        SELECT j.id, j.queue FROM skein_jobs j
+        WHERE j.id = s.job_id AND (j.attempts = s.bypassed_attempt) IS TRUE OFFSET 0) AS j
+    WHERE (s.bypassed_attempt IS NOT NULL) IS TRUE LIMIT :limit::bigint) AS given_back
+GROUP BY 1 ORDER BY 1;
+
 -- name: waits(limit: int)
 --     -> many (queue: text, kind: text, count: int, id: int, since: int, signal: text,
 --     awaited_job: int, is_partial: bool, has_deadline: bool)

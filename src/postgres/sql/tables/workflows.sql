@@ -31,6 +31,9 @@ WHERE (kind = 'signal' AND ended_at IS NULL) IS TRUE;
 CREATE INDEX IF NOT EXISTS skein_steps_awaiting_jobs ON skein_steps (began_at)
 WHERE (kind = 'jobs' AND ended_at IS NULL AND deadline IS NOT NULL) IS TRUE;
 
+CREATE INDEX IF NOT EXISTS skein_steps_bypassed ON skein_steps (bypassed_attempt)
+WHERE (bypassed_attempt IS NOT NULL) IS TRUE;
+
 -- A row lasts as long as its child is live or a dead letter, even if its ancestors have ended.
 CREATE TABLE IF NOT EXISTS skein_children (
     id BIGINT PRIMARY KEY,

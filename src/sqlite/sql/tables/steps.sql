@@ -34,6 +34,9 @@ ON _skein_steps (name) WHERE kind = 'signal' AND ended_at IS NULL;
 CREATE INDEX IF NOT EXISTS _skein_steps_timed_waits
 ON _skein_steps (job_id) WHERE kind = 'jobs' AND ended_at IS NULL AND deadline IS NOT NULL;
 
+CREATE INDEX IF NOT EXISTS _skein_steps_bypassed
+ON _skein_steps (job_id) WHERE bypassed_attempt IS NOT NULL;
+
 -- value is JSON. sent_at is in epoch microseconds. expires_at is in epoch seconds, and NULL for a
 -- signal that is kept forever.
 CREATE TABLE IF NOT EXISTS _skein_signals (

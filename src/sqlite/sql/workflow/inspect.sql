@@ -37,6 +37,13 @@ WHERE is_live OR EXISTS (SELECT 1 FROM _honker_dead WHERE id = :id);
 SELECT job_id FROM _skein_dependencies WHERE dependency_id = :id AND job_id IS NOT :parent
 ORDER BY job_id LIMIT :limit;
 
+-- name: count_out_of_order(limit: int) -> many (queue: text, count: int, first_job: int)
+SELECT queue, count(*) AS count, min(id) AS first_job
+FROM (SELECT queue, id FROM _skein_steps CROSS JOIN _honker_live
+    WHERE bypassed_attempt IS NOT NULL AND id = job_id AND attempts = bypassed_attempt
+    LIMIT :limit)
+GROUP BY queue ORDER BY queue;
+
 -- name: count_waits(time: int, limit: int)
 --     -> many (queue: text, kind: text, count: int, oldest_job: int, since: int, signal: text,
 --     awaited_job: int, is_partial: bool, has_deadline: bool)
