@@ -20,6 +20,8 @@ CONTROL = ROOT / "tests/postgres_server"
 JOBS = "_honker_live" if ENGINE == "sqlite" else "skein_jobs"
 ODD_TEXT = r"""'a\'b\\ ? %s $& \u00fc'"""  # a literal of both languages
 FAILS_WHEN_STOPPED = {"python": "stop.wait() and 1 / 0", "node": "once(signal, 'abort').then(() => { throw 1; })"}
+RETURNS_WHEN_STOPPED = {"python": "stop.wait()", "node": "once(signal, 'abort').then(() => true)"}
+UNSTORABLE = "its result cannot be stored"
 RETURNS_AFTER_INPUT = {"python": "input() and stop.is_set()", "node": "input().then(() => signal.aborted)"}
 
 # The handler in Python and in JavaScript, the attempts of its job, the outcome, and its result or a part of its error.
@@ -28,10 +30,11 @@ OUTCOMES = [
     ("None", "undefined", 3, "finished", None),
     ("0", "0", 3, "finished", 0),
     (ODD_TEXT, ODD_TEXT, 3, "finished", eval(ODD_TEXT)),
-    ("datetime.date.today()", "1n", 3, "finished", None),
-    ("float('nan')", "globalThis", 3, "finished", None),
-    (r"'\ud800'", r"'\ud800'", 3, "finished", None),
-    ("[" * 129 + "]" * 129, "[" * 129 + "]" * 129, 3, "finished", None),
+    ("datetime.date.today()", "1n", 3, "dead", UNSTORABLE),
+    ("{'cycle': globals()}", "globalThis", 3, "dead", UNSTORABLE),
+    ("[float('nan')]", "[NaN]", 3, "dead", UNSTORABLE),
+    (r"'\ud800'", r"'\ud800'", 3, "dead", UNSTORABLE),
+    ("[" * 129 + "]" * 129, "[" * 129 + "]" * 129, 3, "dead", UNSTORABLE),
     (f"throw(ValueError({ODD_TEXT}))", f"throw new Error({ODD_TEXT})", 1, "dead", eval(ODD_TEXT)),
     (r"throw(ValueError('\0\ud800 odd' * 9999))", r"throw new Error('\0\ud800 odd'.repeat(9999))", 1, "dead", "odd"),
     ("throw(type('Mute', (Exception,), {'__str__': None})())", "throw Object.create(null)", 1, "dead", ""),
@@ -136,6 +139,13 @@ class Workers(WorkerFixture):
         first_end = self.records("show", job)[0]["lease_ends_at"]
         wait_until(lambda: self.records("show", job)[0].get("lease_ends_at") != first_end)
         self.assertTrue(self.value("skein_cancel_job(?)", job))
+        self.shut_down(worker)
+
+    def test_do_not_finish_a_job_whose_handler_returns_at_its_stop(self):
+        worker = self.start_worker()
+        job = self.start_job(worker, RETURNS_WHEN_STOPPED)
+        self.skein("stop", job)
+        self.assertEqual(self.end_of(job), ("dead", None, "the job was asked to stop"))
         self.shut_down(worker)
 
     def test_shut_down_in_stages(self):

@@ -13,6 +13,7 @@ const { inspect } = require("node:util");
 // The first row is a job, or else says when to claim again. A pooler cannot split one statement.
 const CLAIM = `SELECT id, claim_number, payload, 0 FROM skein_claim(?, ?, 1, ?)
                UNION ALL SELECT NULL, NULL, NULL, skein_next_claim_in()`;
+const ACK = "skein_ack(?, ?, ?, ?)";
 
 const now = () => performance.now() / 1000;
 const sleepUnless = (signal, seconds) => sleep(Math.ceil(seconds * 1000), null, { signal }).catch(() => {});
@@ -91,7 +92,7 @@ class PermanentFailure extends Error {}
 // Awaits `handle(payload, signal)` for one job at a time, and saves what it returns as the result.
 //
 // The signal aborts when an operator stops the job, when the lease is lost, and at the soft deadline. The
-// handler must then end soon, with an exception unless its work is done. It must not block the event loop.
+// handler must then end soon, and its job is not done, even if it returns. It must not block the event loop.
 class Worker {
   softDeadline = 20; // in seconds after SIGTERM or SIGINT
   hardDeadline = 25;
@@ -153,13 +154,18 @@ class Worker {
     if (this.shutdown.signal.aborted || now() >= this.leaseEnd) return this.record("skein_release(?, ?, ?)", fence);
     const done = new AbortController();
     const heartbeats = this.keepLease(fence, done.signal);
-    const handler = async () => this.handle(decode(payload), this.stop.signal);
-    const [{ status, value, reason: error }] = await Promise.allSettled([handler()]);
+    let [{ status, value, reason: error }] = await Promise.allSettled([this.callHandler(payload)]);
     done.abort();
     const isStopRequested = await heartbeats;
     if (status === "fulfilled") {
-      if (await this.record("skein_ack(?, ?, ?, ?)", fence, encode(value))) ++this.counts.finished;
-    } else if (this.stop.signal.aborted && !isStopRequested) {
+      try {
+        if (await this.record(ACK, fence, value)) ++this.counts.finished;
+        return;
+      } catch (refusal) {
+        error = refusal;
+      }
+    }
+    if (this.stop.signal.aborted && !isStopRequested) {
       await this.record("skein_release(?, ?, ?)", fence);
     } else {
       warn(`job ${fence[0]} has failed`, error);
@@ -172,6 +178,12 @@ class Worker {
         if (outcome === "dead") ++this.counts.dead;
       }
     }
+  }
+
+  async callHandler(payload) {
+    const result = await this.handle(decode(payload), this.stop.signal);
+    this.stop.signal.throwIfAborted();
+    return encode(result);
   }
 
   // Sends heartbeats until the handler is done. Returns whether an operator has stopped the job.
@@ -193,7 +205,7 @@ class Worker {
     return state === "stop_requested";
   }
 
-  // Repeats a call, which its fence makes safe. Leaves out a result or an error that is refused.
+  // Repeats a call, which its fence makes safe. Leaves out an error text that is refused.
   async record(call, fence, ...text) {
     for (;;) {
       try {
@@ -201,6 +213,7 @@ class Worker {
       } catch (error) {
         warn(`the outcome of job ${fence[0]} was not stored`, error);
         const isRefused = !this.database.isOutage(error);
+        if (isRefused && text[0] && call === ACK) throw unstorable(error);
         if (isRefused && text[0]) text = [null];
         else if (isRefused && now() >= this.leaseEnd) return false;
         else await sleep(500);
@@ -231,13 +244,19 @@ function decode(payload) {
 }
 
 function encode(result) {
+  const refuseNonFinite = (_, value) => {
+    if (typeof value === "number" && !Number.isFinite(value)) throw new RangeError(`JSON has no ${value}`);
+    return value;
+  };
   try {
-    return JSON.stringify(result) ?? null;
+    return JSON.stringify(result, refuseNonFinite) ?? null;
   } catch (error) {
-    warn("the job is done, but its result cannot be encoded", error);
-    return null;
+    throw unstorable(error);
   }
 }
+
+const unstorable = (error) =>
+  new PermanentFailure(`the handler has returned, but its result cannot be stored: ${describe(error)}`);
 
 const connect = (name, extension) => (extension ? new File(name, extension) : new Server(name));
 
@@ -245,7 +264,6 @@ async function deliver(email, signal) {
   console.log("sending to", email.to.trim());
   await sleepUnless(signal, email.seconds ?? 0); // stands for slow work that takes the signal, such as fetch
   if (signal.aborted) console.log("interrupted");
-  signal.throwIfAborted();
   return { sent_to: email.to };
 }
 

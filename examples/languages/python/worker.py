@@ -26,6 +26,7 @@ from concurrent import futures
 # The first row is a job, or else says when to claim again. A pooler cannot split one statement.
 CLAIM = """SELECT id, claim_number, payload, 0 FROM skein_claim(?, ?, 1, ?)
            UNION ALL SELECT NULL, NULL, NULL, skein_next_claim_in()"""
+ACK = "skein_ack(?, ?, ?, ?)"
 
 
 class File:
@@ -105,7 +106,7 @@ class Worker:
     """Calls `handle(payload, stop)` for one job at a time, and saves what it returns as the result.
 
     The event `stop` is set when an operator stops the job, when the lease is lost, and at the soft
-    deadline. The handler must then end soon, with an exception unless its work is done.
+    deadline. The handler must then end soon, and its job is not done, even if it returns.
     """
 
     soft_deadline, hard_deadline = 20, 25  # in seconds after SIGTERM or SIGINT
@@ -167,12 +168,16 @@ class Worker:
         if self.is_shutting_down or time.monotonic() >= self.lease_end:
             return self.record("skein_release(?, ?, ?)", fence)
         with futures.ThreadPoolExecutor() as thread:
-            handler = thread.submit(lambda: self.handle(decode(payload), self.stop))
+            handler = thread.submit(self.call_handler, payload)
             is_stop_requested = self.keep_lease(fence, handler)
         error = handler.exception()
         if error is None:
-            self.counts["finished"] += self.record("skein_ack(?, ?, ?, ?)", fence, encode(handler.result()))
-        elif self.stop.is_set() and not is_stop_requested:
+            try:
+                self.counts["finished"] += self.record(ACK, fence, handler.result())
+                return
+            except PermanentFailure as refusal:
+                error = refusal
+        if self.stop.is_set() and not is_stop_requested:
             self.record("skein_release(?, ?, ?)", fence)
         else:
             warn(f"job {fence[0]} has failed", error)
@@ -182,6 +187,12 @@ class Worker:
             else:
                 outcome = self.record("skein_retry(?, ?, ?, ?)", fence, reason)
                 self.counts.update(retried=int(outcome == "waiting"), dead=int(outcome == "dead"))
+
+    def call_handler(self, payload):
+        result = self.handle(decode(payload), self.stop)
+        if self.stop.is_set():
+            raise InterruptedError
+        return encode(result)
 
     def keep_lease(self, fence, handler):
         """Sends heartbeats until the handler ends. Returns whether an operator has stopped the job."""
@@ -200,7 +211,7 @@ class Worker:
         return state == "stop_requested"
 
     def record(self, call, fence, *text):
-        """Repeats a call, which its fence makes safe. Leaves out a result or an error that is refused."""
+        """Repeats a call, which its fence makes safe. Leaves out an error text that is refused."""
         while True:
             try:
                 return self.database.query("SELECT " + call, *fence, *text)[0][0]
@@ -208,6 +219,8 @@ class Worker:
                 warn(f"the outcome of job {fence[0]} was not stored", error)
                 is_refused = not self.database.is_outage(error)
                 if is_refused and any(text):
+                    if call == ACK:
+                        raise unstorable(error)
                     text = [None]
                 elif is_refused and time.monotonic() >= self.lease_end:
                     return False
@@ -232,8 +245,14 @@ def decode(payload):
 
 
 def encode(result):
-    with warning_on_error("the job is done, but its result cannot be encoded"):
+    try:
         return None if result is None else json.dumps(result, allow_nan=False)
+    except (TypeError, ValueError, RecursionError) as error:
+        raise unstorable(error)
+
+
+def unstorable(error):
+    return PermanentFailure(f"the handler has returned, but its result cannot be stored: {describe(error)}")
 
 
 def describe(error):
@@ -268,7 +287,7 @@ def deliver(email, stop):
     print("sending to", email["to"], flush=True)
     if stop.wait(email.get("seconds", 0)):  # stands for slow work that looks at `stop` now and then
         print("interrupted", flush=True)
-        raise InterruptedError
+        return None
     return {"sent_to": email["to"]}
 
 
