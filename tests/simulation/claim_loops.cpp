@@ -14,21 +14,26 @@ using namespace std::chrono_literals;
 
 constexpr std::ptrdiff_t loops_per_source = 2;
 constexpr instant longest_loop_work = 200ms;
-constexpr instant loop_lease = 40s;
+constexpr instant named_loop_lease = 40s;
 
 /// Covers the work in progress, and a pause after a failure of the database.
 constexpr instant time_to_stop = 2s;
 
 struct loop_failure {};
 
-queue queue_of_loops(const process& host)
+std::optional<duration> visibility_in(const scenario& plan)
 {
-    return host.db().queue(loop_source, {.visibility = loop_lease, .max_attempts = 1});
+    return plan.renews_loop_leases ? std::nullopt : std::optional<duration>(named_loop_lease);
 }
 
-transport transport_of_loops(const process& host)
+queue queue_of_loops(const process& host, const scenario& plan)
 {
-    return host.db().transport({.prefix = loop_source, .visibility = loop_lease});
+    return host.db().queue(loop_source, {.visibility = visibility_in(plan), .max_attempts = 1});
+}
+
+transport transport_of_loops(const process& host, const scenario& plan)
+{
+    return host.db().transport({.prefix = loop_source, .visibility = visibility_in(plan)});
 }
 
 std::string name_in_loop(const job& held)
@@ -80,8 +85,8 @@ asio::awaitable<void> claim_loops::produce(process* host)
 {
     const std::string group = loop_source + std::to_string(stage_.surroundings.below(4));
     const std::vector<new_job> jobs(3, new_job{"1"});
-    const queue target = queue_of_loops(*host);
-    const transport groups = transport_of_loops(*host);
+    const queue target = queue_of_loops(*host, stage_.plan);
+    const transport groups = transport_of_loops(*host, stage_.plan);
     co_await groups.publish(group, "1");
     co_await target.enqueue_many(jobs);
 }
@@ -126,8 +131,8 @@ asio::awaitable<void> claim_loops::run_until_stopped(loop* self)
 /// Neither a locked file nor an absent server may reach the loop as an error.
 asio::awaitable<void> claim_loops::run_loop(loop* self, std::stop_token stop)
 {
-    const queue jobs = queue_of_loops(*self->host);
-    const transport messages = transport_of_loops(*self->host);
+    const queue jobs = queue_of_loops(*self->host, stage_.plan);
+    const transport messages = transport_of_loops(*self->host, stage_.plan);
     instant pause{};
     while (!self->has_ended) {
         try {
@@ -169,6 +174,10 @@ asio::awaitable<void> claim_loops::handle_next(loop* self, Source source, std::s
     item& record = begin(name, *self->host);
     auto work = self->host->sleep(chance.one_in(2) ? 0s : chance.up_to(longest_loop_work));
     co_await std::move(work);
+    if (stage_.plan.renews_loop_leases && !stage_.plan.is_winding_down && self->can_go_on() &&
+        chance.one_in(10)) {
+        co_await outlast_lease(self, &record);
+    }
     record.is_running = false;
     record.active_at = chance.now();
     if (stage_.plan.has_failures && !stage_.plan.is_winding_down && chance.one_in(8)) {
@@ -182,6 +191,28 @@ asio::awaitable<void> claim_loops::handle_next(loop* self, Source source, std::s
         co_await until(stop, held.ack());
     } else {
         co_await held.ack();
+    }
+}
+
+/// The stop of a task lets it finish its work. The other stops cancel its next `co_await`.
+bool claim_loops::loop::can_go_on() const
+{
+    return host->state() != condition::closing &&
+           (method == stop_method::task_group || !stopper.stop_requested());
+}
+
+asio::awaitable<void> claim_loops::outlast_lease(loop* self, item* record)
+{
+    world& chance = stage_.surroundings;
+    const instant end = chance.now() + (self->takes_messages ? 35s : 305s);
+    while (self->can_go_on() && chance.now() < end) {
+        record->active_at = chance.now();
+        self->stopped_at = chance.now(); // the time to stop counts from the end of the work
+        auto work = self->host->sleep(longest_loop_work);
+        co_await std::move(work);
+    }
+    if (chance.now() >= end && !record->is_excused) {
+        chance.reach("the work of a loop outlasts its lease");
     }
 }
 
@@ -213,7 +244,8 @@ void claim_loops::on_event(const process& host, const std::string& name, const s
     }
 }
 
-/// Closing is no fault, unless it has to give up beside a locked file.
+/// Closing is no fault, unless it has to give up beside a locked file. A step of the clock ends
+/// only a lease that is not renewed.
 void claim_loops::note_faults(bool is_locked)
 {
     const instant now = stage_.surroundings.now();
@@ -222,7 +254,11 @@ void claim_loops::note_faults(bool is_locked)
         const condition state = lease.first->state();
         const bool is_able =
             state == condition::healthy || (state == condition::closing && !is_locked);
-        return lease.second != 0 && (!is_able || stage_.surroundings.stepped_at() + tick > now);
+        const bool may_lapse =
+            stage_.plan.renews_loop_leases
+                ? state == condition::healthy && lease.first->was_impaired_since(now - tick)
+                : stage_.surroundings.stepped_at() + tick > now;
+        return lease.second != 0 && (!is_able || may_lapse);
     };
     for (auto& [name, record] : items_) {
         record.is_excused = record.is_excused || std::ranges::any_of(record.leases, is_at_risk);

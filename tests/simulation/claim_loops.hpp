@@ -14,8 +14,8 @@
 namespace skein::simulation {
 
 /// Plain claim loops on a queue and a transport of their own, which are stopped and replaced all
-/// the time, and the invariants of a clean stop. Their leases have no heartbeats, so the loops keep
-/// their own books instead of the ledger's.
+/// the time, and the invariants of a clean stop. They have no worker, so the loops keep their own
+/// books instead of the ledger's.
 class claim_loops {
 public:
     explicit claim_loops(const stage& parts);
@@ -40,6 +40,8 @@ private:
         std::stop_source stopper;
         instant stopped_at{};
         asio::cancellation_signal cancellation;
+
+        [[nodiscard]] bool can_go_on() const;
     };
 
     /// A job or a message.
@@ -59,6 +61,7 @@ private:
     template <class Source>
     [[nodiscard]] asio::awaitable<void> handle_next(loop* self, Source source,
                                                     std::stop_token stop);
+    [[nodiscard]] asio::awaitable<void> outlast_lease(loop* self, item* record);
     [[nodiscard]] item& begin(const std::string& name, const process& host);
     void on_event(const process& host, const std::string& name, const std::string& what);
 

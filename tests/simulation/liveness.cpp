@@ -107,7 +107,7 @@ instant liveness::patience_with(const item_record& job) const
 
 /// On a server, only one claim of a process at a time may take a crash suspect. The claim of
 /// another worker skips the suspect, which keeps the slot of its key, and looks again a second
-/// later. That wait begins only once the job's other waits are over.
+/// later.
 bool liveness::may_await_suspect_pass(const item_record& job) const
 {
     const auto is_suspect_ahead = [&](const item_record* other) {
@@ -134,8 +134,7 @@ const item_record* liveness::find_late_job()
             current.since = before.since;
         }
         const instant waited = now - std::max(current.since, *free_since);
-        if (waited >= current.patience &&
-            (waited >= current.patience + patience || !may_await_suspect_pass(*job))) {
+        if (waited >= current.patience && (waited >= patience || !may_await_suspect_pass(*job))) {
             late_job = job;
         }
     }

@@ -61,11 +61,24 @@ public:
         return ignores_cancellation_ ? std::stop_token() : stop_;
     }
 
-    /// Ends the call in the ledger. Returns only if it succeeds.
+    /// Ends the call in the ledger, before an ack or a mark. Returns only if it succeeds.
     void conclude()
     {
         throw_unless_successful();
         end(ending::succeeds);
+    }
+
+    /// Ends the call in the ledger, before the handler returns. Once its token has fired, a handler
+    /// has not succeeded, whether it gives up by returning or has ignored the token.
+    void conclude_by_returning()
+    {
+        if (heeded_stop().stop_requested() && host_.state() != condition::killed &&
+            chance_.one_in(2)) {
+            chance_.reach("a handler returns at its stop");
+        } else {
+            throw_unless_successful();
+        }
+        end(stop_.stop_requested() ? ending::is_interrupted : ending::succeeds);
     }
 
     void throw_unless_successful()

@@ -107,7 +107,7 @@ struct scenario : lasting_conditions {
           ticks_per_request(chance.one_of<std::size_t>({3, 20, 200})),
           ticks_per_fault(chance.one_of<std::size_t>({60, 200, 100'000})),
           has_workflows(seed % 3 != 0), has_claim_loops(seed % 2 != 0),
-          has_batches(!has_workflows || chance.one_in(3)),
+          renews_loop_leases(seed % 4 == 1), has_batches(!has_workflows || chance.one_in(3)),
           has_weeks(has_workflows && chance.one_in(2))
     {
         if (is_busy_with_workflows(seed)) {
@@ -150,8 +150,9 @@ struct scenario : lasting_conditions {
     /// Steps, waits, signals and `after`. It is not left to chance, so that the few seeds that run
     /// on a server have them.
     bool has_workflows;
-    bool has_claim_loops; ///< not left to chance either
-    bool has_batches;     ///< workers and relays may take batches
+    bool has_claim_loops;    ///< not left to chance either
+    bool renews_loop_leases; ///< the loops name no visibility
+    bool has_batches;        ///< workers and relays may take batches
     bool has_weeks; ///< waits last for days, the wall clock leaps over them, and maintenance runs
     bool surrounds_workflows = false; ///< with a stored rate, and with faults during their steps
 

@@ -15,6 +15,7 @@
 #include <list>
 #include <span>
 #include <stdexcept>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -69,13 +70,16 @@ asio::awaitable<void> perform(stage parts, call started, Held* held)
     }
     auto work = host.sleep(act.work, act.heeded_stop());
     co_await std::move(work);
+    if (!act.uses_database || host.state() != condition::healthy || started.stop.stop_requested()) {
+        act.conclude_by_returning();
+        co_return;
+    }
     act.conclude();
-    if (act.uses_database && host.state() == condition::healthy) {
-        const auto settle = [held](transaction& tx) { held->ack(tx); };
-        try {
-            co_await host.db().transaction(settle);
-        } catch (const error&) { // NOLINT(bugprone-empty-catch): the worker acknowledges it
-        }
+    const auto settle = [held](transaction& tx) { held->ack(tx); };
+    try {
+        co_await host.db().transaction(settle);
+    } catch (const error&) {
+        std::ignore = held->ack();
     }
 }
 
@@ -97,7 +101,7 @@ asio::awaitable<std::string> perform_workflow(stage parts, call started, job* he
     try {
         auto work = steps.run_script(own_work);
         co_await std::move(work);
-        act.conclude();
+        act.conclude_by_returning();
         co_return steps.state();
     } catch (...) {
         if (!steps.is_suspended() || !chance.one_in(5)) {
@@ -117,7 +121,7 @@ void perform_blocking(const stage& parts, const call& started)
 {
     performance act(parts, started);
     started.runner->host->block(act.work, act.heeded_stop());
-    act.conclude();
+    act.conclude_by_returning();
 }
 
 template <class Payload>

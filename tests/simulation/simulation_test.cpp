@@ -32,6 +32,8 @@ const case_set main_cases{
     "a workflow outlasts its lifetime",
     "a delay of days outlasts a boot in 1970",
     "jobs resume after an outage",
+    "a handler returns at its stop",
+    "the work of a loop outlasts its lease",
 };
 
 /// Those for which only a file is fast enough.
