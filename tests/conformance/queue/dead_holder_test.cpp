@@ -196,8 +196,13 @@ TEST_F(DeadHolder, DoesNotKeepItsScheduleFromGoingOn)
     db_.advance(1min);
     EXPECT_EQ(live_jobs(), 1U) << "it may still run";
     db_.advance(1min);
-    const job next = claim();
-    EXPECT_GT(next.id(), lost);
+    // A server skips a schedule whose row is locked, and tries again only when time passes.
+    std::optional<job> next = db_.run(queue_.try_claim());
+    for (int tries = 0; !next && tries != 50; ++tries) {
+        db_.advance(1s);
+        next = db_.run(queue_.try_claim());
+    }
+    EXPECT_GT(next.value().id(), lost);
     ticking.cancel();
     db_.settle();
 }
