@@ -229,6 +229,34 @@ TEST_F(ClaimLoop, TaskLosesNoEventIfUntilLosesARaceAtAnyStage)
     }
 }
 
+TEST_F(ClaimLoop, LosesNoEventIfUntilLosesARaceOutsideATaskAtAnyStage)
+{
+    using namespace asio::experimental::awaitable_operators;
+    const stream topic = db_.database().stream("t");
+    consumer reader = db_.run(topic.consumer("c"));
+    const std::stop_source stopper;
+    for (const bool is_buffered : {false, true}) {
+        bool has_event = false;
+        for (int handlers = 0; !has_event; ++handlers) {
+            db_.run(topic.publish("1"));
+            if (is_buffered) {
+                db_.run(topic.publish("2"));
+                db_.run(reader.next());
+            }
+            asio::steady_timer rival(db_.context(), asio::steady_timer::time_point::max());
+            asio_error_code woken;
+            auto race =
+                db_.start(until(stopper.get_token(), reader.next()) ||
+                          rival.async_wait(asio::redirect_error(asio::use_awaitable, woken)));
+            db_.poll(handlers);
+            rival.expires_at({});
+            db_.settle();
+            has_event = race.result().index() == 0;
+            ASSERT_NE(db_.run(reader.try_next()).has_value(), has_event) << handlers;
+        }
+    }
+}
+
 TEST_F(ClaimLoop, EndsAnyWaitAtAStop)
 {
     const database& db = db_.database();

@@ -235,4 +235,27 @@ TEST_F(OwnSql, RollsBackRowsAndJobsWhenAStatementFails)
     EXPECT_EQ(db_.run(receipts.counts()).pending, 0U);
 }
 
+TEST_F(OwnSql, CommitsNothingAfterAFailedStatementEvenIfItsErrorIsCaught)
+{
+    for (const char* const refused :
+         {"INSERT INTO orders (id) VALUES (1)", "SELECT * FROM nowhere", "UPDATE orders SET"}) {
+        const auto work = [&](transaction& tx) {
+            tx.execute("INSERT INTO orders (id) VALUES (1)");
+            EXPECT_THROW(tx.execute(refused), error);
+        };
+        EXPECT_THROW(in_transaction(work), error) << refused;
+        EXPECT_TRUE(read("SELECT id FROM orders").empty()) << refused;
+    }
+}
+
+TEST_F(OwnSql, CommitsAfterADuplicateThatItsStatementExpects)
+{
+    in_transaction([](transaction& tx) {
+        for (int count = 0; count != 2; ++count) {
+            tx.execute("INSERT INTO orders (id) VALUES (1) ON CONFLICT DO NOTHING");
+        }
+    });
+    EXPECT_EQ(read("SELECT id FROM orders").size(), 1U);
+}
+
 } // namespace

@@ -115,7 +115,8 @@ TEST_F(PostgresObserver, ReportsMessagesAsWithAFile)
         compare([](const handles& on, skein::testing::manual_clock& time) {
             const headers about{{"tenant", "7"}};
             sync_wait(on.transport.publish("a", "1", {.headers = &about}));
-            const message lost = *sync_wait(on.transport.try_claim({.worker = "w"}));
+            const message lost =
+                *sync_wait(on.transport.try_claim({.worker = "w", .visibility = 30s}));
             time.advance(1h);
             message held = *sync_wait(on.transport.try_claim({.worker = "w"}));
             EXPECT_TRUE(sync_wait(held.nack()));

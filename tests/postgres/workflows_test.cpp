@@ -158,6 +158,7 @@ TEST_P(PostgresWaitRace, LosesNoEndOfTheLastChild)
     const auto look = [&] { return sync_wait(parent_->wait_all(ids_)); };
     race(look, [&] { EXPECT_EQ(other_.sql(ack(ids_[1])), "t"); });
     ASSERT_TRUE(claim_parent());
+    sync_wait(parent_->enqueue_children("children", children_, std::vector<new_job>()));
     EXPECT_EQ(look().at(1).result, "7");
     EXPECT_TRUE(sync_wait(parent_->ack()));
     EXPECT_EQ(rows_left(), "0");

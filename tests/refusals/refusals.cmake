@@ -53,8 +53,9 @@ refusal(publish -DTEMPORARY_PAYLOAD "Name the value first")
 refusal(sync_wait -DTEMPORARY_IN_SYNC_WAIT "Name the value first.*also in sync_wait")
 refusal(enqueue -DTEMPORARY_JOB "Name the value first")
 refusal(change -DTEMPORARY_CHANGE "Name the value first")
-refusal(dangling_key -DDANGLING_KEY "Name the string first")
-refusal(dangling_worker -DDANGLING_WORKER "Name the string first")
+refusal(view_of_key -DVIEW_OF_TEMPORARY_KEY "use of deleted function")
+refusal(view_of_optional_key -DVIEW_OF_TEMPORARY_OPTIONAL_KEY "deleted function|is ambiguous")
+refusal(checked_ack -DCHECKED_ACK_IN_TRANSACTION "could not convert.*void.* to .*bool")
 refusal(dangling_optional -DDANGLING_OPTIONAL "Name the string first")
 refusal(dangling_destination -DDANGLING_DESTINATION "Name the string first")
 refusal(dangling_expression -DDANGLING_EXPRESSION "Name the string first")
@@ -127,7 +128,7 @@ skein_test(
         ${SKEIN_CLANG} -std=c++20 @refusals.flags -DASIO_HAS_CO_AWAIT=1 -fsyntax-only
         ${CMAKE_CURRENT_SOURCE_DIR}/refusals/returned_options.cpp
     PROPERTIES
-        PASS_REGULAR_EXPRESSION "'local_key'.*'local_name'.*'local_ids'.*\n3 warnings generated"
+        PASS_REGULAR_EXPRESSION "'local_ids'.*\n1 warning generated"
 )
 
 # These depend on the order of the includes, so they do without the precompiled headers.

@@ -211,11 +211,14 @@ asio::awaitable<void> use(skein::database database, std::string owned)
     skein::database_options options;
     options.log = [](skein::log_level, std::string_view) -> asio::awaitable<void> { co_return; };
     co_await database.close();
-#elif defined(DANGLING_KEY)
-    const skein::enqueue_options options{.concurrency = {.key = "tenant-" + owned}};
-#elif defined(DANGLING_WORKER)
-    skein::worker_options options;
-    options.worker = owned.substr(1);
+#elif defined(VIEW_OF_TEMPORARY_KEY)
+    const skein::new_job job("1");
+    const std::string_view key = *job.options().unique.key;
+#elif defined(VIEW_OF_TEMPORARY_OPTIONAL_KEY)
+    const skein::new_job job("1");
+    const std::optional<std::string_view> key = job.options().unique.key;
+#elif defined(CHECKED_ACK_IN_TRANSACTION)
+    const auto settle = [](skein::transaction& tx, skein::job& job) { return !job.ack(tx); };
 #elif defined(DANGLING_OPTIONAL)
     const skein::list_options options{.after = std::optional(owned)};
 #elif defined(DANGLING_DESTINATION)

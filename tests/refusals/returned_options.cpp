@@ -14,14 +14,14 @@ skein::enqueue_options with_view(const std::string& of_caller, std::string_view 
 
 skein::enqueue_options with_key()
 {
-    std::string local_key = "order 7";
-    return {.unique = {.key = local_key}};
+    std::string copied_key = "order 7";
+    return {.unique = {.key = copied_key}};
 }
 
 skein::claim_options with_worker()
 {
-    const std::string local_name = "worker 7";
-    return {.worker = local_name};
+    const std::string copied_name = "worker 7";
+    return {.worker = copied_name};
 }
 
 skein::enqueue_options with_ids()

@@ -697,9 +697,9 @@ TEST_F(PostgresTransfer, CanBeCancelledBetweenSlicesAndRepeated)
     const support::plain_connection newer_release(folder_ / "app.db");
     // The closed file refuses every change.
     sqlite3_db_config(newer_release.handle(), SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, nullptr);
-    newer_release.sql("INSERT INTO _skein_meta VALUES ('revision of steps', 1000)");
+    newer_release.sql("REPLACE INTO _skein_meta VALUES ('revision of steps', 1000)");
     expect_refusal(with("app.db").to_server(), errc::schema_too_new, "a newer skein");
-    newer_release.sql("DELETE FROM _skein_meta WHERE name = 'revision of steps'");
+    newer_release.sql("UPDATE _skein_meta SET version = 1 WHERE name = 'revision of steps'");
 
     sync_wait(with("app.db").to_server());
     EXPECT_EQ(sync_wait(db_.queue("q").counts()).pending, 12'000U);

@@ -156,7 +156,9 @@ TEST_F(ObservedJobs, AreReportedWhenTheirHandleIsDropped)
 
 TEST_F(ObservedJobs, AreReportedAsLostOnAStaleExtendOrAck)
 {
-    job slow = claim_new();
+    enqueue();
+    job slow = claim({.visibility = 300s});
+    static_cast<void>(take());
     db_.advance(301s);
     job taken = claim({.worker = "other"});
     EXPECT_THAT(take_deeds(), ElementsAre("lapsed q#1 attempt 1",

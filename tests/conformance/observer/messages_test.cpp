@@ -21,7 +21,7 @@ protected:
         return claimed;
     }
 
-    skein::transport transport_ = db_.database().transport();
+    skein::transport transport_ = db_.database().transport({.visibility = 30s});
 };
 
 TEST_F(ObservedMessages, AreReportedWhenTheyArePublished)

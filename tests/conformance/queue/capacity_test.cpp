@@ -186,7 +186,7 @@ TEST_F(Capacity, DropsJobsWhoseLeasesHaveLapsed)
     enqueue("1");
     enqueue("2", {.concurrency = {.key = "k"}});
     enqueue("3");
-    std::vector<job> claimed = db_.run(queue_.claim_many(3));
+    std::vector<job> claimed = db_.run(queue_.claim_many(3, {.visibility = 5min}));
     EXPECT_TRUE(db_.run(claimed[0].extend(2h)));
     EXPECT_EQ(db_.run(queue_.enqueue("4")).outcome, enqueue_outcome::dropped);
     db_.advance(1h);

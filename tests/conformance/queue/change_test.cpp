@@ -125,7 +125,7 @@ TEST_F(Changing, ChangesAJobThatWaits)
     EXPECT_EQ(info.priority, 7);
     EXPECT_EQ(info.state, job_state::scheduled);
     db_.advance(5s);
-    job held = claim();
+    job held = claim({.visibility = 5min});
     EXPECT_FALSE(db_.run(queue_.change(id, {.priority = 8})));
     db_.advance(6min);
     EXPECT_TRUE(db_.run(queue_.change(id, {.priority = 8})));

@@ -165,7 +165,7 @@ protected:
 TEST_F(ObservedKind, IsInTheEventsOfAWorker)
 {
     enqueue(mail_, {.max_attempts = 2});
-    job slow = claim({.worker = "w"});
+    job slow = claim({.worker = "w", .visibility = 300s});
     db_.advance(301s);
     job last = claim({.worker = "w"});
     EXPECT_FALSE(db_.run(slow.save_checkpoint("1")));

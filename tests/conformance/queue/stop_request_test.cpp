@@ -58,7 +58,7 @@ TEST_F(StopRequests, ApplyOnlyToTheCurrentClaim)
 TEST_F(StopRequests, DoNotReachAHolderThatHasLostTheJob)
 {
     const std::int64_t id = enqueue("1");
-    job first = claim();
+    job first = claim({.visibility = 5min});
     EXPECT_TRUE(db_.run(queue_.request_stop(id)));
     db_.advance(1h);
     const job second = claim();

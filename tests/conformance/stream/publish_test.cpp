@@ -58,14 +58,16 @@ TEST_F(StreamPublishing, TakesKeysOfAnyKindOfText)
     db_.run(stream_.publish("1", {.key = text}));
     db_.run(stream_.publish("1", {.key = view}));
     db_.run(stream_.publish("1", {.key = owned}));
-    const std::string long_key(70'000, 'k');
+    const std::string long_key(1000, 'k');
     db_.run(stream_.publish("1", {.key = long_key}));
+    const std::string too_long = long_key + 'k';
+    EXPECT_THROW(db_.run(stream_.publish("1", {.key = too_long})), error);
     const std::vector<stream_event> events = read();
     ASSERT_EQ(events.size(), 4U);
     EXPECT_EQ(events[0].key, "text");
     EXPECT_EQ(events[1].key, "view");
     EXPECT_EQ(events[2].key, "owned");
-    EXPECT_EQ(events[3].key, std::string(70'000, 'k'));
+    EXPECT_EQ(events[3].key, long_key);
 }
 
 TEST_F(StreamPublishing, GivesTheTopicsOneSequenceOfOffsets)

@@ -431,7 +431,8 @@ TEST_F(Relay, DeliversNothingWhileASinkOutlastsItsTimeLimit)
     EXPECT_THAT(db_.warnings(), ElementsAre(HasSubstr("has not ended after its cancellation")));
     broker.open();
     db_.settle();
-    EXPECT_THAT(calls_, ElementsAre("orders:1", "orders:2"));
+    db_.advance(1s);
+    EXPECT_THAT(calls_, ElementsAre("orders:1", "orders:1", "orders:2"));
     EXPECT_EQ(saved("r"), 2);
 }
 

@@ -237,8 +237,10 @@ TEST_F(MessageHandle, DroppingItLeavesAParkedMessageParked)
     EXPECT_EQ(peek(), "m");
 }
 
-TEST_F(MessageHandle, LeaseCanBeShortenedOrMadeUnlimited)
+TEST_F(MessageHandle, NamedLeaseCanBeShortenedOrMadeUnlimited)
 {
+    message_ = message();
+    message_ = claim({.visibility = 30s});
     EXPECT_TRUE(db_.run(message_.extend(std::chrono::hours::max())));
     EXPECT_EQ(message_.leased_until(), skein::clock::wall_time::max());
     EXPECT_TRUE(db_.run(message_.extend(0s)));

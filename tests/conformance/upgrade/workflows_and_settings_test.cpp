@@ -40,6 +40,20 @@ TEST_P(StoredWorkflowsAndSettings, SuspendedJobsContinueAfterTheirStoredSteps)
     }
 }
 
+TEST_P(StoredWorkflowsAndSettings, JobsThatHaveStepsMayStillPassThemInAnyOrder)
+{
+    const queue parts = database_.queue("parts");
+    const auto reordered = [parts](job& held) -> asio::awaitable<int> {
+        co_await held.step("added in front", [] {});
+        co_return co_await continue_stored_order(held, parts);
+    };
+    db_.advance(1h);
+    EXPECT_EQ(db_.run(testing::drain(database_.queue("orders"), reordered)).finished, 1U);
+    EXPECT_TRUE(db_.run(database_.signal("approval", "2")));
+    EXPECT_EQ(db_.run(testing::drain(database_.queue("orders"), reordered)).finished, 1U);
+    EXPECT_THAT(db_.warnings(), IsEmpty());
+}
+
 TEST_P(StoredWorkflowsAndSettings, SuspendedJobsHaveBegunAndKnowTheirChildren)
 {
     const queue orders = database_.queue("orders");

@@ -22,7 +22,10 @@ protected:
                     co_await db_.database().channel("c").notify("1");
                 }
             }
-            reached_ = steps;
+            const asio::cancellation_state state = co_await asio::this_coro::cancellation_state;
+            if (state.cancelled() == asio::cancellation_type::none) {
+                reached_ = steps;
+            }
         };
     }
 

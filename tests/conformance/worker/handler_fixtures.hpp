@@ -12,12 +12,12 @@
 
 namespace skein::conformance {
 
-/// The return value of a handler is kept as the result of its job, and never undoes the work.
+/// The return value of a handler is kept as the result of its job, and never repeats the work.
 class handler_result_fixture : public worker_fixture {
 protected:
     /// Runs a handler that returns this value, and expects that it is called only once.
     template <class Result>
-    void work(const Result& returned)
+    void call_once(const Result& returned)
     {
         id_ = enqueue("7", {.max_attempts = 3});
         int calls = 0;
@@ -30,8 +30,15 @@ protected:
             db_.advance(std::chrono::milliseconds{100});
         }
         EXPECT_EQ(calls, 1);
-        EXPECT_EQ(state_of(id_), "gone");
         stop(run);
+    }
+
+    /// Also expects that the job has finished.
+    template <class Result>
+    void work(const Result& returned)
+    {
+        call_once(returned);
+        EXPECT_EQ(state_of(id_), "gone");
     }
 
     std::string kept() { return db_.run(db_.database().results().get(id_)).value_or("nothing"); }

@@ -119,7 +119,7 @@ TEST_F(WorkerLease, ReportsThatTheJobIsAskedToStop)
     stop(run);
 }
 
-TEST_F(WorkerLease, HandlerThatReturnsAfterAStopRequestFinishesItsJob)
+TEST_F(WorkerLease, HandlerThatReturnsAfterAStopRequestStoresNoResult)
 {
     enqueue();
     const auto handler = [this](job& held) -> asio::awaitable<int> {
@@ -134,8 +134,8 @@ TEST_F(WorkerLease, HandlerThatReturnsAfterAStopRequestFinishesItsJob)
     db_.advance(10s);
     gate_.open();
     db_.settle();
-    EXPECT_EQ(live_jobs(), 0U);
-    EXPECT_EQ(db_.run(db_.database().results().get(1)), "7");
+    EXPECT_EQ(state_of(1), "dead: the job was asked to stop");
+    EXPECT_EQ(db_.run(db_.database().results().get(1)), std::nullopt);
     stop(run);
 }
 

@@ -300,11 +300,12 @@ TEST_F(Outcome, TimeLimitCountsFromTheStartOfTheHandler)
     stop(run);
 }
 
-TEST_F(Outcome, HandlerThatIgnoresItsTimeLimitCanStillSucceed)
+TEST_F(Outcome, HandlerThatIgnoresItsTimeLimitCanStillAcknowledge)
 {
-    const auto handler = [this](job&) -> asio::awaitable<void> {
+    const auto handler = [this](job& held) -> asio::awaitable<void> {
         co_await asio::this_coro::reset_cancellation_state(asio::disable_cancellation());
         co_await gate_.pass();
+        co_await held.ack();
     };
     const std::int64_t id = work(handler, {.max_attempts = 1}, {.time_limit = 30s});
     db_.advance(60s);
@@ -367,7 +368,7 @@ TEST_F(Outcome, HandlerThatOutlastsItsTimeLimitIsRecordedWhenItEnds)
     gate_.open();
     db_.settle();
     EXPECT_THAT(seen_, ElementsAre("1", "2"));
-    EXPECT_EQ(state_of(id), "gone");
+    EXPECT_EQ(state_of(id), "dead: the time limit has passed");
     stop(run);
 }
 

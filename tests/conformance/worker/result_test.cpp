@@ -34,9 +34,23 @@ namespace {
 
 using namespace std::chrono_literals;
 using namespace skein;
+using ::testing::AllOf;
+using ::testing::HasSubstr;
 using ::testing::IsEmpty;
+using ::testing::StartsWith;
 
-class HandlerResult : public conformance::handler_result_fixture {};
+class HandlerResult : public conformance::handler_result_fixture {
+protected:
+    template <class Result>
+    void expect_dead_letter(const Result& returned, const std::string& why)
+    {
+        call_once(returned);
+        EXPECT_THAT(state_of(id_), AllOf(StartsWith("dead: the handler has returned, but its "
+                                                    "result cannot be stored: "),
+                                         HasSubstr(why)));
+        EXPECT_EQ(kept(), "nothing");
+    }
+};
 
 TEST_F(HandlerResult, StringIsKeptByteForByte)
 {
@@ -84,24 +98,20 @@ TEST_F(HandlerResult, ValueIsStoredAsJson)
     EXPECT_EQ(kept(), R"({"pages":[1,2]})");
 }
 
-TEST_F(HandlerResult, NonFiniteNumberIsNotKept)
+TEST_F(HandlerResult, NonFiniteNumberMakesADeadLetter)
 {
-    work(std::numeric_limits<double>::quiet_NaN());
-    expect_not_kept("a NaN or an infinity");
+    expect_dead_letter(std::numeric_limits<double>::quiet_NaN(), "a NaN or an infinity");
 }
 
-TEST_F(HandlerResult, IsNotKeptWhenItsCodecThrows)
+TEST_F(HandlerResult, MakesADeadLetterWhenItsCodecThrows)
 {
-    work(unwritable());
-    expect_not_kept("unknown exception");
-    work(std::vector<std::string>{"\xff"});
-    expect_not_kept("UTF-8");
+    expect_dead_letter(unwritable(), "unknown exception");
+    expect_dead_letter(std::vector<std::string>{"\xff"}, "UTF-8");
 }
 
-TEST_F(HandlerResult, IsNotKeptWhenItsCodecMakesNoJson)
+TEST_F(HandlerResult, MakesADeadLetterWhenItsCodecMakesNoJson)
 {
-    work(braces());
-    expect_not_kept("JSON");
+    expect_dead_letter(braces(), "JSON");
 }
 
 } // namespace

@@ -8,6 +8,7 @@
 #include <stdexcept>
 #include <stop_token>
 #include <string>
+#include <tuple>
 #include <vector>
 
 namespace {
@@ -30,14 +31,15 @@ protected:
         return start(handler, options);
     }
 
-    /// A handler that ignores every cancellation.
+    /// A handler that ignores every cancellation, and finishes its job.
     operation<void> start_deaf(const worker_options& options = {})
     {
         enqueue();
-        const auto handler = [this](std::string_view) -> asio::awaitable<void> {
+        const auto handler = [this](job& held) -> asio::awaitable<void> {
             co_await asio::this_coro::reset_cancellation_state(asio::disable_cancellation());
             co_await gate_.pass();
             co_await queue_.enqueue("8"); // the database is still open for it
+            std::ignore = held.ack();
             ++deaf_ends_;
         };
         return start(handler, options);
@@ -223,19 +225,6 @@ TEST_F(WorkerStop, ExtendsTheLeaseOfAHandlerThatIsLeftBehindUntilItEnds)
     EXPECT_EQ(db_.clock().alarms(), alarms);
 }
 
-TEST_F(WorkerStop, HandlerThatStillReturnsFinishesItsJob)
-{
-    enqueue();
-    const auto handler = [this](job&) -> asio::awaitable<void> {
-        asio_error_code ignored;
-        asio::steady_timer never(db_.context(), asio::steady_timer::time_point::max());
-        co_await never.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
-    };
-    auto run = start(handler, {.soft_deadline = 0s});
-    stop(run);
-    EXPECT_EQ(live_jobs(), 0U);
-}
-
 TEST_F(WorkerStop, LetsAHandlerEnqueueAndAckUntilItReturns)
 {
     enqueue("7");
@@ -284,7 +273,8 @@ TEST_F(WorkerStop, LeavesNoOrphanedLeaseWheneverItHappens)
         for (int step = 0; step < std::stoi(std::string(steps)); ++step) {
             co_await db_.database().channel("c").notify("1");
         }
-        ++ends[held.id()];
+        const asio::cancellation_state state = co_await asio::this_coro::cancellation_state;
+        ends[held.id()] += state.cancelled() == asio::cancellation_type::none ? 1 : 0;
     };
     const std::size_t rounds = db_.storage().is_on_server() ? 100 : 1000;
     for (std::size_t round = 0; round < rounds; ++round) {

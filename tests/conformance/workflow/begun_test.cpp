@@ -267,7 +267,7 @@ TEST_F(BegunJob, ThatPollsStarvesNoNewJob)
 // There are enough jobs to raise the low watermark of the key on a server.
 TEST_F(BegunJob, IsTakenOverAfterALapseThoughItsLifetimeIsOver)
 {
-    const job lost = begin({.expires_in = 5s, .concurrency = tenant});
+    const job_fence lost = begin({.expires_in = 5s, .concurrency = tenant}).detach();
     db_.advance(1h);
     EXPECT_THAT(take(), ElementsAre(lost.id()));
 }

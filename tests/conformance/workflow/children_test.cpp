@@ -93,8 +93,10 @@ TEST_F(Children, MayEndBeforeTheWaitOrWhileTheHandlerUnwinds)
     fail_other();
     EXPECT_TRUE(is_empty());
     held = job();
-    EXPECT_EQ(work(), one_finished);
-    EXPECT_THAT(ends_, ElementsAre("finished", "dead broken"));
+    held = claim();
+    db_.run(held.enqueue_children("pages", others_, children_));
+    db_.run(held.wait_all(first));
+    EXPECT_THAT(describe(db_.run(held.wait_all(ids))), ElementsAre("finished", "dead broken"));
 }
 
 TEST_F(Children, DoNotHoldTheirParentUnlessAwaited)

@@ -41,6 +41,7 @@ TEST_F(WorkflowLifetime, ResultsOfChildrenOutlastASlowSiblingAndTheDeathOfThePar
 
     EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(parent_)));
     held_ = claim();
+    db_.run(held_.enqueue_children("pages", others_, children));
     std::string results;
     for (const job_end& end : db_.run(held_.wait_all(ids))) {
         results += end.result.value_or("none") + ' ';

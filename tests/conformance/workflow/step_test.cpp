@@ -77,6 +77,7 @@ TEST_F(Steps, TwoHandlesOfOneClaimDoNotOverwriteEachOthersSteps)
     job held = claim();
     EXPECT_EQ(count_in(held, "first"), 1);
     job second_handle = db_.run(queue_.attach(held.fence())).value();
+    EXPECT_EQ(count_in(second_handle, "first"), 1);
     EXPECT_EQ(count_in(second_handle, "theirs"), 2);
     expect_refused(errc::lease_lost, "'ours'", [&] { return count_in(held, "ours"); });
     EXPECT_EQ(workflow_of(held.id()).steps.at(1).value, "2");
@@ -93,20 +94,6 @@ TEST_F(Steps, RepeatedNameInALoopIsNumbered)
         EXPECT_EQ(count_in(held, "page"), page);
     }
     EXPECT_EQ(runs_, 3);
-}
-
-TEST_F(Steps, MayBeReorderedRemovedAndRenamedByANewVersion)
-{
-    enqueue();
-    job held = claim();
-    for (const char* name : {"first", "removed", "second", "old name"}) {
-        count_in(held, name);
-    }
-    held = retry_and_claim(std::move(held));
-    EXPECT_EQ(count_in(held, "second"), 3);
-    EXPECT_EQ(count_in(held, "first"), 1);
-    EXPECT_EQ(count_in(held, "new name"), 5) << "a renamed step is a new one";
-    EXPECT_THROW(db_.run(held.sleep("removed", 1s)), suspension) << "and so is one of another kind";
 }
 
 TEST_F(Steps, ChangedTypeFailsWithTheStepsNameAndDoesNotRerunIt)

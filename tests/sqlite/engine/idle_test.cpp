@@ -101,10 +101,10 @@ TEST_F(Idle, DatabaseSetsNoAlarm)
 {
     EXPECT_EQ(db_.clock().alarms(), 0u);
     publish("m");
-    auto message = db_.run(queue_.claim());
+    auto message = db_.run(queue_.claim({.visibility = 30s})); // otherwise it would be renewed
     EXPECT_FALSE(db_.run(queue_.try_claim()));
     EXPECT_EQ(db_.clock().alarms(), 0u);
-    auto waiting = start_claim();
+    auto waiting = start_claim({.visibility = 30s});
     db_.settle();
     EXPECT_GT(db_.clock().alarms(), 0u);
     EXPECT_TRUE(db_.run(message.nack()));

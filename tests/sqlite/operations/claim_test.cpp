@@ -170,7 +170,7 @@ TEST_F(JobLease, IsKeptAfterAFailedAck)
     EXPECT_EQ(attempts(), "processing 1 of 3") << "the work may have been done";
 }
 
-TEST_F(JobLease, IsReleasedWhenDroppedAfterAFailedRetry)
+TEST_F(JobLease, RepeatsAFailedRetryWhenItIsDropped)
 {
     enqueue();
     other_.sql("CREATE TRIGGER refuse BEFORE UPDATE ON _honker_live WHEN new.state = 'scheduled'"
@@ -179,9 +179,10 @@ TEST_F(JobLease, IsReleasedWhenDroppedAfterAFailedRetry)
         job claimed = claim();
         EXPECT_THROW(static_cast<void>(db_.run(claimed.retry(10s))), error);
         EXPECT_EQ(attempts(), "processing 1 of 3");
+        other_.sql("DROP TRIGGER refuse");
     }
     db_.settle();
-    EXPECT_EQ(attempts(), "pending 1 of 4");
+    EXPECT_EQ(attempts(), "scheduled 1 of 3");
 }
 
 TEST_F(JobLease, IsUnchangedWhenASavepointRollsBackExtendAndAck)

@@ -86,7 +86,7 @@ constexpr std::array successors{
               " UNION SELECT 'notifications', * FROM _skein_notification_headers",
               "* FROM _skein_entry_headers"},
     successor{"* FROM _honker_live", "* FROM _honker_live"},
-    successor{"* FROM _skein_steps", "* FROM _skein_steps"},
+    successor{"*, NULL, NULL, NULL FROM _skein_steps", "* FROM _skein_steps"},
     successor{"* FROM _skein_dependencies", "* FROM _skein_dependencies"},
     successor{"* FROM _skein_bounded_jobs", "* FROM _skein_bounded_jobs"},
     successor{"* FROM _skein_lock_fences", "* FROM _skein_lock_fences"},

@@ -321,7 +321,7 @@ TEST_F(WorkerOnALockedFile, LeavesAHandlerBehindAtItsHardDeadline)
     EXPECT_EQ(count("processing"), "1");
     gate_.open();
     pass(1s);
-    EXPECT_EQ(left(), "0");
+    EXPECT_EQ(count("pending"), "1");
 }
 
 TEST_F(WorkerOnALockedFile, PendingAckIsWrittenOnceTheLockIsFree)

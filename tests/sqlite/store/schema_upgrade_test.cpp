@@ -41,7 +41,7 @@ TEST_P(EachSchema, IsCurrentOnlyAfterUpgrade)
     EXPECT_TRUE(is_current(worker_schema()));
     EXPECT_THAT(file_.sql("SELECT name FROM _skein_meta"),
                 ::testing::UnorderedElementsAre(target_.record.name, file_version().name,
-                                                "revision of workers"));
+                                                "revision of steps", "revision of workers"));
 }
 
 TEST_P(EachSchema, SecondUpgradeWritesNothing)
