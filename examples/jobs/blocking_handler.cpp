@@ -11,7 +11,6 @@
 #include <cstdint>
 #include <exception>
 #include <iostream>
-#include <stdexcept>
 #include <stop_token>
 
 using namespace std::chrono_literals;
@@ -33,7 +32,7 @@ std::int64_t count_primes(std::int64_t limit, const std::stop_token& stop)
     std::int64_t primes = 0;
     for (std::int64_t number = 2; number < limit; ++number) {
         if (stop.stop_requested()) {
-            throw std::runtime_error("interrupted"); // returning would mean that the job is done
+            break; // the worker knows that the count is incomplete, and does not store it
         }
         primes += is_prime(number) ? 1 : 0;
     }

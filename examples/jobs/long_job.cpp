@@ -39,9 +39,10 @@ asio::awaitable<void> import_pages(skein::job& job)
 // Any process that uses the database can follow the progress of a job.
 asio::awaitable<void> follow(skein::results results, std::int64_t id)
 {
-    std::optional<skein::job_progress> progress;
-    while ((progress = co_await results.next_progress(id, progress))) {
+    std::optional<skein::job_progress> shown;
+    while (const auto progress = co_await results.next_progress(id, shown)) {
         std::cout << "at least " << progress->fraction * 100 << " % done\n";
+        shown = progress;
     }
 }
 

@@ -179,10 +179,10 @@ public:
     /// Throws: `errc::lease_lost` in two cases. The transaction then cannot commit, even if the
     /// callback catches that error, and you need a new consumer:
     /// - The saved offset is not the one that this consumer has last read or written, because
-    /// another consumer has booked events, or the name was forgotten. After a start below the saved
-    /// offset, call `stream::forget_consumer` to book those events again.
+    ///   another consumer has booked events, or the name was forgotten. After a start below the
+    ///   saved offset, call `stream::forget_consumer` to book those events again.
     /// - An earlier call of `next` has returned events that this consumer has not saved. So also
-    /// save the events that you ignore. A skip among the events of one `next_many` is not detected.
+    ///   save the events that you ignore. A skip within one `next_many` is not detected.
     ///
     /// It throws `errc::invalid_argument` for a transaction of another database.
     void save(transaction& tx, std::optional<std::int64_t> offset = {});

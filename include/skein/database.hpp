@@ -79,7 +79,8 @@ enum class engine_kind {
 /// `close()`, or the destruction of the last copy, closes the database. If the database has its own
 /// thread, the destructor waits for that. The operations of all handles then end with
 /// `errc::closed`, with one exception: the jobs, messages and locks that you still hold can be
-/// settled or released, and a consumer can save its offset. The connection stays open for them.
+/// settled or released, and a consumer can save its offset. The connection stays open for them, and
+/// the leases of the jobs and messages are still renewed.
 ///
 /// **Waits and decisions outlast transient errors:** a locked file, a disk that is full or fails,
 /// and a server that is out of reach, is read-only or cancels the call. Calls that wait for
@@ -154,7 +155,9 @@ public:
 
     /// Opens or creates the file, and serves it on a strand over the caller's executor. Only calls
     /// that count or list, `read_long`, `check` and `backup` use threads of their own. SQLite's
-    /// reads and writes block the executor's thread; waiting for a lock does not.
+    /// reads and writes block the executor's thread; waiting for a lock does not. One more thread
+    /// only keeps the time while you hold a job or a message, so that no timer keeps the context
+    /// running.
     ///
     /// The executor's context may be destroyed before or after the database. But the database
     /// works only while that context runs: after `io_context::stop`, the jobs that coroutines still
@@ -541,10 +544,11 @@ public:
     /// takes the transaction instead, or await the operation after `function` has returned. Only
     /// `close` may be started there, but not waited for.
     /// Returns: what `function` returns.
-    /// Throws: on PostgreSQL, `errc::outcome_unknown` if the connection is lost in the commit, and
-    /// `errc::unavailable` if it is lost before; `errc::busy` after a deadlock, or a conflict in
-    /// the isolation level of your choice. `function` is never called twice. To retry, call
-    /// `transaction` again.
+    /// Throws: what `function` throws, or an error that has failed the transaction although
+    /// `function` has caught it; see `transaction`. On PostgreSQL, `errc::outcome_unknown` if the
+    /// connection is lost in the commit, and `errc::unavailable` if it is lost before; `errc::busy`
+    /// after a deadlock, or a conflict in the isolation level of your choice. `function` is never
+    /// called twice. To retry, call `transaction` again.
     /// Cancellation: possible until the transaction begins; `function` has not been called then.
     /// Cost: on PostgreSQL, two round trips, and one for each statement and each call of a skein
     /// function.

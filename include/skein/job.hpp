@@ -70,10 +70,10 @@ class queue;
 /// waits return at once. So any code that has a side effect, or whose result may vary, belongs in a
 /// step. All steps and waits:
 /// - are identified by their `step_kind` and their name. A name may repeat, as in a loop: the
-/// second call is the second step of that name;
+///   second call is the second step of that name;
 /// - must be passed in the order in which the job has stored them, and all before a new one. A wait
-/// that has not ended may be left out. Otherwise the call runs nothing and throws `suspension`, and
-/// the job is given back with a warning, without using an attempt;
+///   that has not ended may be left out. Otherwise the call runs nothing and throws `suspension`,
+///   and the job is given back with a warning, without using an attempt;
 /// - mean that the job **has begun**, once one of them is stored. Such a job does not expire, and
 ///   is never dropped. Its unique key acts as that of a running job;
 /// - reset the job's attempts and its backoff when they are newly stored;
@@ -215,7 +215,9 @@ public:
     ///
     /// This call only stores the progress in memory. Under `run`, the progress is written within
     /// about a second. It is also written by each renewal, `extend` and `save_checkpoint`, and with
-    /// the outcome of the attempt. Only the latest value is written. `fraction`: from 0 to 1.
+    /// the outcome of the attempt. Only the latest value is written.
+    ///
+    /// `fraction`: from 0 to 1.
     /// `text`: what the handler is doing; the first 1024 bytes are kept, made valid UTF-8.
     /// Throws: `errc::invalid_argument` if `fraction` is out of range.
     void set_progress(double fraction, std::string_view text = {});

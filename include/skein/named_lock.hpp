@@ -33,8 +33,7 @@ namespace skein::inline v1_0 {
 /// steady clock, even if nobody has taken it. Work that continues after that must not assume that
 /// it runs alone:
 /// - `run` cancels work that runs under the lock;
-/// - `renew(tx)` tells with certainty, inside a transaction, whether this guard still holds the
-///   lock;
+/// - `renew(tx)` lets a transaction commit only if this guard still holds the lock;
 /// - `fence()` has a number that a resource outside the database can compare.
 ///
 /// Move-only. An empty or moved-from guard may only be assigned to, destroyed, or asked

@@ -69,13 +69,10 @@ private:
 /// enqueued the job reads it or waits for it. One object serves all queues of a database.
 ///
 ///     auto finish = [&](skein::transaction& tx) {
-///         const bool is_ours = job.ack(tx);
-///         if (is_ours) {
-///             results.save(tx, job.id(), R"({"pages":3})", 1h);
-///         }
-///         return is_ours;
+///         job.ack(tx);
+///         results.save(tx, job.id(), R"({"pages":3})", 1h);
 ///     };
-///     const bool is_ours = co_await db.transaction(finish);
+///     co_await db.transaction(finish);
 ///
 /// Times are whole seconds of the wall clock. A result is kept for 7 days unless the `ttl` of
 /// `save` says otherwise. Each save also removes up to two expired results, so the database does
@@ -170,9 +167,10 @@ public:
     /// Waits until a job's progress differs from `last`, or the job has ended, in any process (see
     /// `job::set_progress`):
     ///
-    ///     std::optional<skein::job_progress> progress;
-    ///     while ((progress = co_await results.next_progress(id, progress))) {
+    ///     std::optional<skein::job_progress> shown;
+    ///     while (const auto progress = co_await results.next_progress(id, shown)) {
     ///         show(*progress);
+    ///         shown = progress;
     ///     }
     ///
     /// `last`: the progress that the caller knows. Absent: returns any progress.

@@ -63,8 +63,8 @@ public:
     /// transaction then cannot commit, so use `ON CONFLICT` for a duplicate that you expect. A
     /// statement that exceeds `postgres_options::timeout` ends the transaction with
     /// `errc::unavailable`. After `std::bad_alloc`, the statement may have run, so let that
-    /// exception leave the callback. Cost: each call prepares its statement. On PostgreSQL, it
-    /// takes one round trip.
+    /// exception leave the callback.
+    /// Cost: each call prepares its statement. On PostgreSQL, it takes one round trip.
     template <std::convertible_to<sql_value>... Values>
     sql_result execute(std::string_view sql, const Values&... values) const
     {

@@ -27,6 +27,7 @@ ELSEWHERE = {
     "queue_options::visibility": ("src/backend/queue.hpp", r"default_visibility = (\d+)", "s"),
     "sqlite_options::log_size": ("src/sqlite/store/disk_space.cpp", r"default_log = (\d+)'000 \* kilobyte", "MB"),
     "stream::read_since": ("include/skein/stream.hpp", r" read_since\([^;=]*= (\d+)", ""),
+    "transport_options::visibility": ("src/backend/transport.hpp", r"default_message_visibility = (\d+)", "s"),
     "worker_options::concurrency": ("src/worker/run_settings.cpp", r"default_concurrency = (\d+)", ""),
     "worker_options::result_ttl": KEPT,
     "worker_options::visibility": ("src/backend/queue.hpp", r"default_worker_visibility = (\d+)", "s"),
