@@ -55,6 +55,13 @@ file(
     INPUT ${CMAKE_CURRENT_SOURCE_DIR}/support/paths.hpp.in
 )
 
+# What the releases have stored; see conformance/upgrade/README.md.
+file(GLOB archives CONFIGURE_DEPENDS conformance/upgrade/releases/*.tar.gz)
+foreach(archive IN LISTS archives)
+    string(REGEX REPLACE ".*/(.+)\\.tar\\.gz" "\\1" release ${archive})
+    file(ARCHIVE_EXTRACT INPUT ${archive} DESTINATION stored_databases/${release})
+endforeach()
+
 skein_test_program(other_process support/other_process_main.cpp skein_test_platform SQLite::SQLite3)
 file(GLOB sources CONFIGURE_DEPENDS process/*.cpp process/sqlite/*.cpp)
 skein_test_program(skein_process "${sources}" skein_test_platform skein::skein)

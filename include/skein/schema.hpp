@@ -42,8 +42,8 @@ enum class tables {
 /// scheduled, and pending jobs without attempts left become dead letters.
 ///
 /// Throws: the same errors as `create`, also for a null connection; `errc::schema_too_new` if a
-/// newer skein has made the tables incompatible with this version; `errc::storage_failure` if
-/// they are older than 1.0.0-rc.1; and the errors of reading the file.
+/// newer skein has made the tables incompatible with this version; and the errors of reading the
+/// file.
 /// Threads: no other thread may use the connection meanwhile.
 [[nodiscard]] SKEIN_EXPORT std::vector<std::string> upgrade(sqlite3* connection, tables what,
                                                             std::string_view prefix = "harel");

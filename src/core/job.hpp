@@ -226,6 +226,7 @@ struct job_standing {
     std::vector<std::int64_t> key_holders = {};
     /// What a full disk keeps the database from doing, in words. Empty if it has room.
     std::string disk_shortage = {};
+    std::optional<std::string> former_key_rates = {}; ///< see `inventory::former_key_rates`
 };
 
 /// Selects dead letters of one queue that meet every given condition.

@@ -106,7 +106,7 @@ sqlite::session& host_connection::tables()
     if (lacks_shared_tables(plan)) {
         return file.unchecked();
     }
-    if (plan.converts_older_honker) {
+    if (plan.converts_older_honker || plan.converts_preview) {
         throw bad_argument(
             "honker: the tables of this file need an upgrade; run SELECT honker_bootstrap() first");
     }

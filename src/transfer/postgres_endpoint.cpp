@@ -354,7 +354,7 @@ void postgres_endpoint::close(const std::string& reason)
 
 void postgres_endpoint::reopen()
 {
-    // This throws for a release whose refusals may have other names.
+    // This throws for a newer release, whose refusals may have other names.
     static_cast<void>(read_modules().state_of(*postgres::common_schema()));
     execute(server_sql::drop_refusals);
 }

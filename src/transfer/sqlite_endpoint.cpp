@@ -344,7 +344,7 @@ void sqlite_endpoint::close(const std::string& reason)
 
 void sqlite_endpoint::reopen()
 {
-    // This throws for a release whose refusals may have other names.
+    // This throws for a newer release, whose refusals may have other names.
     static_cast<void>(store::file_tables(file_).plan());
     for (const std::string& trigger : read_column(file_sql::list_refusals)) {
         execute(fill(file_sql::drop_refusal, {{"<trigger>", trigger}}));

@@ -86,7 +86,7 @@ class Documents(unittest.TestCase):
         self.assertEqual(central - set(terms), set())
 
     def test_the_diagram_of_a_file_has_a_line_for_each_table(self):
-        scripts = [*ROOT.glob("src/sqlite/sql/**/*.sql"), *ROOT.glob("src/transfer/sql/sqlite/*.sql")]
+        scripts = [*ROOT.glob("src/sqlite/sql/tables/**/*.sql"), *ROOT.glob("src/transfer/sql/sqlite/*.sql")]
         tables = [name for script in scripts
                   for name in re.findall(r"CREATE TABLE IF NOT EXISTS (\w+)", script.read_text("utf-8"))]
         diagram = next(iter(blocks_of(ROOT / "examples/reference/sqlite.md")))["code"]

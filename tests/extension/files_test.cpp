@@ -249,7 +249,8 @@ protected:
     ReleasedFile()
     {
         restore_released_file(file_);
-        file_.sql("DROP INDEX _skein_dead_by_time");
+        file_.sql("DROP INDEX _skein_dead_by_time;"
+                  "UPDATE _skein_due_times SET true_start = NULL"); // or a job would change
     }
 
     void expect_upgrade_by(const std::string& statement) const
@@ -285,9 +286,9 @@ TEST_F(ReleasedFile, IsConvertedOnlyOnce)
 {
     expect_upgrade_by("SELECT * FROM skein_claim('empty', 'w')");
     EXPECT_EQ(file_.value("SELECT queue FROM _skein_paused_queues"), "paused");
-    file_.sql("DELETE FROM _skein_queues");
+    file_.sql("DELETE FROM _skein_queues WHERE NOT is_paused");
     expect_upgrade_by("SELECT honker_bootstrap()");
-    EXPECT_EQ(file_.value("SELECT count(*) FROM _skein_queues"), "0");
+    EXPECT_EQ(file_.value("SELECT count(*) FROM _skein_queues WHERE NOT is_paused"), "0");
     EXPECT_EQ(file_.value("SELECT count(*) FROM sqlite_schema WHERE name = '_skein_paused_queues'"),
               "0");
 }

@@ -1,8 +1,9 @@
-// The upgrade of a file from 1.0.0-rc.1 happens completely or not at all, wherever it is killed.
+// The upgrade of a file happens completely or not at all, wherever it is killed.
 
 #include "support/plain_connection.hpp"
 #include "support/released_file.hpp"
 #include "support/temporary_directory.hpp"
+#include "support/test_name.hpp"
 
 #include <skein/skein.hpp>
 
@@ -57,19 +58,22 @@ int kill_at_statement(unsigned /*event*/, void* beginning, void* statement, void
     std::_Exit(0);
 }
 
-TEST(KilledUpgradeDeathTest, LeavesTheFileAsItWas)
+/// The parameter is the release.
+class KilledUpgradeDeathTest : public ::testing::TestWithParam<const char*> {};
+
+TEST_P(KilledUpgradeDeathTest, LeavesTheFileAsItWas)
 {
     const skein::support::temporary_directory directory;
     const std::filesystem::path killed = directory / "killed.db";
     const std::filesystem::path undisturbed = directory / "undisturbed.db";
-    skein::support::restore_released_file(plain_connection(killed));
+    skein::support::restore_released_file(plain_connection(killed), GetParam());
     std::filesystem::copy_file(killed, undisturbed);
     const std::vector<std::string> before = contents_of(killed);
 
     for (const char* const beginning :
          {"CREATE TABLE IF NOT EXISTS _skein_jobs", "INSERT INTO _skein_job_contents",
           "DROP TABLE IF EXISTS _skein_holds", "CREATE TRIGGER IF NOT EXISTS _skein_end_job",
-          "DELETE FROM _skein_bounded_jobs", "INSERT INTO _skein_meta"}) {
+          "INSERT INTO _skein_meta", "COMMIT"}) {
         EXPECT_EXIT(upgrade_and_exit(killed, beginning), ::testing::KilledBySignal(SIGKILL), "")
             << beginning;
         EXPECT_EQ(contents_of(killed), before) << beginning;
@@ -79,5 +83,9 @@ TEST(KilledUpgradeDeathTest, LeavesTheFileAsItWas)
     EXPECT_NE(contents_of(killed), before);
     EXPECT_EQ(contents_of(killed), contents_of(undisturbed));
 }
+
+INSTANTIATE_TEST_SUITE_P(Release, KilledUpgradeDeathTest,
+                         ::testing::Values("0.1.0", "0.2.0", "0.3.0", "0.4.0", "1.0.0-rc.1"),
+                         skein::support::named_by_text);
 
 } // namespace

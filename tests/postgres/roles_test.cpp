@@ -122,7 +122,7 @@ TEST_F(PostgresRoles, GetTheirGrantsFromTheSchemaTextButNotThoseThatWereRevoked)
 
 TEST_F(PostgresRoles, AnUpgradeBuildsNoStatementFromAForgedModuleName)
 {
-    support::restore_rc_1(server_, owner_);
+    support::restore_release(server_, owner_);
     other_.sql("INSERT INTO skein_parts VALUES ('transport loot AS SELECT 1 /*_', 0, 0)");
     const database as_superuser = postgres::open(server_, {.postgres = {.schema = owner_}});
     EXPECT_NO_THROW(sync_wait(as_superuser.queue("q").enqueue("1")));

@@ -78,8 +78,8 @@ TEST_F(PostgresSearchPath, PathWhoseInstallationIsNotFirstIsRefused)
 
 TEST_F(PostgresSearchPath, PathWithTwoInstallationsUpgradesOnlyTheFirstAndWarns)
 {
-    support::restore_rc_1(server_, first_);
-    support::restore_rc_1(server_, second_);
+    support::restore_release(server_, first_);
+    support::restore_release(server_, second_);
     const std::string before = objects_in(second_);
     sync_wait(open_on_path().queue("new").enqueue("1"));
     EXPECT_EQ(jobs_in(first_), "1");
@@ -91,14 +91,14 @@ TEST_F(PostgresSearchPath, PathWithTwoInstallationsUpgradesOnlyTheFirstAndWarns)
 
 TEST_F(PostgresSearchPath, SchemaScriptUsesOneSchemaAndRestoresThePath)
 {
-    support::restore_rc_1(server_, second_);
+    support::restore_release(server_, second_);
     const std::string before = objects_in(second_);
     const support::plain_server_connection migration(on_path_);
     PQclear(PQexec(migration.handle(), postgres::schema_text().c_str()));
     EXPECT_THAT(PQerrorMessage(migration.handle()), HasSubstr("is installed in " + second_));
     EXPECT_EQ(objects_in(first_), "");
 
-    support::restore_rc_1(server_, first_);
+    support::restore_release(server_, first_);
     EXPECT_EQ(migration.sql(postgres::schema_text({"harel", "second"}) + "SHOW search_path"),
               first_ + ',' + second_);
     EXPECT_EQ(objects_in(second_), before);

@@ -9,17 +9,14 @@
 
 namespace skein::support {
 
-/// Replaces a schema with the one that 1.0.0-rc.1 has filled; see conformance/upgrade/README.md.
+/// Replaces a schema with the one that a release has filled; see conformance/upgrade/README.md.
 /// `schema` must need no quotes.
-inline void restore_rc_1(const std::string& server, const std::string& schema)
+inline void restore_release(const std::string& server, const std::string& schema,
+                            const std::string& release = "1.0.0-rc.1")
 {
+    std::ifstream file(std::filesystem::path(paths::stored_databases) / release / "postgres.sql");
     std::string dump;
-    for (const char* const name : {"postgres.sql", "postgres_preparation.sql"}) {
-        std::ifstream file(std::filesystem::path(paths::stored_databases) / "1.0.0-rc.1" / name);
-        std::string text;
-        std::getline(file, text, '\0');
-        dump += text;
-    }
+    std::getline(file, dump, '\0');
     const std::string stored = "skein_stored";
     for (std::size_t at = dump.find(stored); at != std::string::npos;
          at = dump.find(stored, at + 1)) {

@@ -23,7 +23,7 @@ class PostgresOldSchema : public support::postgres_fixture {
 protected:
     PostgresOldSchema()
     {
-        support::restore_rc_1(server_, old_);
+        support::restore_release(server_, old_);
         other_.sql("SET search_path = " + old_);
     }
 
@@ -59,7 +59,7 @@ protected:
     {
         std::string as_owner = on_path_ + " user=" + old_;
         other_.sql("CREATE ROLE " + old_ + " LOGIN SUPERUSER; CREATE ROLE " + old_ + "_user LOGIN");
-        support::restore_rc_1(as_owner, old_);
+        support::restore_release(as_owner, old_);
         other_.sql("ALTER ROLE " + old_ + " NOSUPERUSER");
         other_.sql("REVOKE ALL ON ALL FUNCTIONS IN SCHEMA " + old_ + " FROM PUBLIC");
         other_.sql(support::guide_sql("grants.sql", old_, old_ + "_user"));
@@ -149,15 +149,10 @@ TEST_F(PostgresOldSchema, StaysUnchangedIfItsLastModuleFails)
     EXPECT_THAT(refused_upgrade().what(), HasSubstr("cannot change return type"));
 }
 
-TEST_F(PostgresOldSchema, IsRefusedIfAnyModuleIsOlderThanRc1)
+TEST_F(PostgresOldSchema, NamesTheViewThatStandsInItsWay)
 {
-    for (const std::string name : {"common", "queues", "transport second_"}) {
-        const std::string row = " WHERE name = '" + name + "'";
-        other_.sql("UPDATE skein_parts SET version = version - 1" + row);
-        EXPECT_THAT(refused_upgrade().what(), HasSubstr("with skein 1.0.0-rc.1"));
-        EXPECT_THAT(run_script(script_), HasSubstr("with skein 1.0.0-rc.1"));
-        other_.sql("UPDATE skein_parts SET version = version + 1" + row);
-    }
+    other_.sql("CREATE VIEW my_jobs AS SELECT * FROM skein_jobs");
+    EXPECT_THAT(refused_upgrade().what(), HasSubstr("view my_jobs depends on column"));
 }
 
 TEST_F(PostgresOldSchema, RefusesAScriptThatLeavesOutATransport)

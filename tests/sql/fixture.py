@@ -9,6 +9,7 @@ import shlex
 import sqlite3
 import subprocess
 import sys
+import tarfile
 import tempfile
 import time
 import unittest
@@ -18,6 +19,17 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 SKEIN, LIBRARY_WAY, ENGINE, ENGINE_FILE, LANGUAGE = (sys.argv.pop(1) for _ in range(5))
 SCHEMA = f"sql_{os.getpid()}"
+
+
+def stored_by_releases(name):
+    """The text of that file for each release that has stored one; see conformance/upgrade/README.md."""
+    texts = {}
+    for path in sorted(ROOT.glob("tests/conformance/upgrade/releases/*.tar.gz")):
+        with tarfile.open(path) as archive:
+            if name in archive.getnames():
+                texts[path.name.removesuffix(".tar.gz")] = archive.extractfile(name).read().decode(errors="surrogateescape")
+    assert texts, name
+    return texts
 
 
 def wait_until(condition):

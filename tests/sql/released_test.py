@@ -11,7 +11,7 @@ import sqlite3
 import unittest
 from pathlib import Path
 
-from fixture import ENGINE, LIBRARY_WAY, ROOT, Fixture
+from fixture import ENGINE, LIBRARY_WAY, ROOT, Fixture, stored_by_releases
 from intended_breaks import LOST_FACTS, REFUSED_RELEASES
 from newer_release import SCRIPTS, column_of, revision_name
 
@@ -217,10 +217,8 @@ class ReleasedInterface(Fixture):
             interface = {"facts": sorted(facts), "parts": parts, "queries": queries}
             Path(folder, FILE_NAME).write_text(json.dumps(interface, indent=1) + "\n")
         not_built = tuple(name for name in ("skein move:", "skein web:") if f"{name} exists" not in facts)
-        files = sorted(ROOT.glob(f"tests/conformance/upgrade/*/{FILE_NAME}"))
-        self.assertTrue(files)
-        for file in files:
-            stored, release = json.loads(file.read_text()), file.parent.name
+        for release, text in stored_by_releases(FILE_NAME).items():
+            stored = json.loads(text)
             lost = [fact for fact in stored["facts"] if fact not in facts and not fact.startswith(not_built)]
             if release in REFUSED_RELEASES:
                 lost = [fact for fact in lost if not re.match("|".join(LOST_FACTS), fact)]

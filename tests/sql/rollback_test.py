@@ -4,12 +4,13 @@
 """
 import contextlib
 import os
+import re
 import sqlite3
 import subprocess
 import tempfile
 import unittest
 
-from fixture import ENGINE, ENGINE_FILE, SKEIN, Fixture
+from fixture import ENGINE, ENGINE_FILE, SCHEMA, SKEIN, Fixture, stored_by_releases
 from intended_breaks import REFUSED_RELEASES
 from newer_release import column_of, imitate_newer_release, schema_of
 
@@ -69,14 +70,13 @@ class Releases(Fixture):
                            "SELECT tablename FROM pg_tables WHERE schemaname = current_schema()")
         return schema_of(self.db) | {f"{table} {row}" for table in tables for row in self.rows(f"* FROM {table}")}
 
-    def expect_refusals(self, program=PREVIOUS, extension=PREVIOUS_EXTENSION, advice="Install that version of skein",
-                        load_error="version"):
+    def expect_refusals(self):
         before = self.contents()
         for line in USES_OF_EVERY_FEATURE:
             with self.subTest(line):
-                self.assertIn(advice, self.call(program, line, codes=[3]))
+                self.assertIn("Install that version of skein", self.call(PREVIOUS, line, codes=[3]))
         if ENGINE == "sqlite":
-            self.assertRaisesRegex(sqlite3.Error, f"initialization.*{load_error}", self.pass_job_through_extension, extension)
+            self.assertRaisesRegex(sqlite3.Error, "initialization.*version", self.pass_job_through_extension, PREVIOUS_EXTENSION)
         self.assertEqual(before ^ self.contents(), set())
 
 
@@ -122,35 +122,58 @@ class ImitatedNewerRelease(Releases):
         self.skein("enqueue", "q", "1")
 
 
-class ImitatedOlderRelease(Releases):
-    """Has the records of skein 0.4 or earlier."""
+class StoredReleases(Releases):
+    """Each test runs on the stored database of every release."""
 
-    def expect_advice(self, options=""):
-        advice = f"init{options}` with skein 1.0.0-rc.1"
-        self.expect_refusals(SKEIN, ENGINE_FILE, advice, advice)
+    def create_tables(self):
+        """`each_release` does that."""
+
+    def each_release(self):
+        for release, dump in stored_by_releases(f"{ENGINE}.sql").items():
+            if ENGINE == "sqlite":
+                self.address[0] = f"{self.enterContext(tempfile.TemporaryDirectory())}/app.db"
+                subprocess.run(["sqlite3", self.address[0]], input=dump.encode(errors="surrogateescape"), check=True,
+                               stdout=subprocess.DEVNULL)
+            else:
+                self.db.execute(f"DROP SCHEMA {SCHEMA} CASCADE;" + re.sub(r"\bskein_stored\b", SCHEMA, dump))
+            self.open_database()
+            yield release
+
+    def expect_stored_work(self):
+        self.assertEqual(len(self.records("jobs", "limited")), 5)
+        self.assertEqual(len(self.records("dead", "ls", "ended")), 1)
+        self.assertEqual(len(self.records("schedule", "ls")), 3)
+
+    def test_the_command_upgrades_it(self):
+        for release in self.each_release():
+            with self.subTest(release):
+                if release.startswith("0."):
+                    self.assertIn("init`", self.call(SKEIN, "ls", codes=[3]))
+                self.call(SKEIN, "init")
+                self.expect_stored_work()
 
     @unittest.skipUnless(ENGINE == "sqlite", "it needs a file")
-    def test_a_file_is_refused_while_1_0_0_rc_1_has_not_upgraded_every_schema(self):
-        for records, options in [
-                ("('notifications', 1)", ""),
-                ("('main', 1), ('transport a', 2), ('transport b', 2)", " --transport a --transport b"),
-                ("('notifications', 2), ('transport harel', 3), ('main', 1)", ""),
-                ("('notifications', 2), ('transport harel', 3), ('queue', 1)", ""),
-                ("('notifications', 2), ('main', 2), ('queue', 1), ('transport a', 2)", " --transport a")]:
-            self.db.executescript(f"DELETE FROM _skein_meta; INSERT INTO _skein_meta VALUES {records}")
-            self.expect_advice(options)
-        self.db.execute("DELETE FROM _skein_meta WHERE name = 'transport a'")
-        self.skein("enqueue", "q", "1")
+    def test_the_extension_upgrades_it(self):
+        for release in self.each_release():
+            with self.subTest(release):
+                if release.startswith("0."):
+                    self.assertRaisesRegex(sqlite3.Error, "honker_bootstrap", self.value, "skein_enqueue('q', '1')")
+                self.value("honker_bootstrap()")
+                self.expect_stored_work()
+                self.pass_job_through_extension(ENGINE_FILE)
 
     @unittest.skipIf(ENGINE == "sqlite", "it needs a server")
-    def test_a_schema_is_refused_also_by_a_move_and_by_the_script(self):
-        self.db.execute("UPDATE skein_parts SET version = 18, min_version = 18")
-        self.expect_advice()
-        before = self.contents()
-        for line in f"move {self.enterContext(tempfile.TemporaryDirectory())}/new.db", "move --undo":
-            self.assertIn("with skein 1.0.0-rc.1", self.call(SKEIN, line, codes=[3]))
-        self.assertRaisesRegex(Exception, "with skein 1.0.0-rc.1", self.db.execute, self.skein("schema"))
-        self.assertEqual(before ^ self.contents(), set())
+    def test_a_killed_script_changes_nothing_and_a_whole_one_upgrades_it(self):
+        script = self.skein("schema", "--transport=harel", "--transport=second")
+        killed = script.replace("-- The module", "PERFORM pg_terminate_backend(pg_backend_pid());\n-- The module", 1)
+        for release in self.each_release():
+            with self.subTest(release):
+                before = self.contents()
+                self.assertRaisesRegex(Exception, "terminating connection", self.db.execute, killed)
+                self.open_database()
+                self.assertEqual(before ^ self.contents(), set())
+                self.db.execute(script)
+                self.expect_stored_work()
 
 
 @unittest.skipUnless(IS_PREVIOUS_REFUSED, "./cmake/dev rollback runs it if the previous release is refused")

@@ -10,7 +10,7 @@ import unittest
 import psycopg
 from psycopg.errors import InsufficientPrivilege
 
-from fixture import ROOT, SCHEMA, SKEIN, Fixture, server_uri
+from fixture import ROOT, SCHEMA, SKEIN, Fixture, server_uri, stored_by_releases
 
 OWNER, SERVICE, WEB, STRANGER = ROLES = [f"{SCHEMA}_{name}" for name in ("owner", "service", "web", "stranger")]
 SHARED = f"{SCHEMA}_shared"  # a schema in which every role may create objects
@@ -44,11 +44,13 @@ DYNAMIC_SQL = {
     "common/installation.sql": (8, "quoted names and privileges from the catalog, and constant comments"),
     "common/wake.sql": (1, "a quoted channel"),
     "interface/messages.sql": (3, "a prefix that has passed _skein_checked_prefix"),
+    "migrations/001_from_0_2.sql": (6, "quoted names from the catalog"),
+    "migrations/003_from_0_4.sql": (3, "quoted names from the catalog"),
+    "migrations/004_from_rc_1.sql": (4, "quoted names from the catalog, and the prefixes that the owner has recorded"),
     "queues/dead_letters.sql": (1, "a stored prefix, inside the quoted name of a function of skein"),
     "queues/inspect.sql": (1, "the options that the owner has given to the view"),
     "transport/low_watermarks.sql": (1, "the quoted schema of the checked table"),
     "upgrade/checks.sql": (1, "quoted names from the catalog"),
-    "upgrade/from_rc_1.sql": (3, "quoted names from the catalog"),
 }
 
 # What C++ fills into statements.
@@ -160,10 +162,9 @@ class DefaultPrivileges(Roles):
         self.assertEqual(self.value("count(*) FROM skein_jobs WHERE queue = 'placed'"), 1)
         self.assertEqual(self.functions_of("public"), CONSTRUCTORS)
 
-    def restore_rc_1(self):
-        folder = ROOT / "tests/conformance/upgrade/1.0.0-rc.1"
-        dump = "".join((folder / name).read_text() for name in ("postgres.sql", "postgres_preparation.sql"))
-        self.admin.execute(f"DROP SCHEMA {SCHEMA}; ALTER ROLE {OWNER} SUPERUSER")
+    def restore(self, release="1.0.0-rc.1"):
+        dump = stored_by_releases("postgres.sql")[release]
+        self.admin.execute(f"DROP SCHEMA {SCHEMA} CASCADE; ALTER ROLE {OWNER} SUPERUSER")
         self.log_in(OWNER).execute(re.sub(r"\bskein_stored\b", SCHEMA, dump))
         self.admin.execute(f"ALTER ROLE {OWNER} NOSUPERUSER; GRANT USAGE ON SCHEMA {SCHEMA} TO PUBLIC")
 
@@ -189,7 +190,7 @@ class DefaultPrivileges(Roles):
         self.assertEqual(self.functions_of("public"), CONSTRUCTORS)
 
     def test_after_an_upgrade_a_trigger_is_safe(self):
-        self.restore_rc_1()
+        self.restore()
         self.skein("init")
         self.expect_a_trigger_to_be_safe()
 
@@ -198,7 +199,7 @@ class DefaultPrivileges(Roles):
         self.assertEqual(self.functions_of("public"), CONSTRUCTORS)
 
     def test_an_upgrade_grants_the_functions_to_the_roles_that_use_a_table(self):
-        self.restore_rc_1()
+        self.restore()
         self.db.execute(f"""GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA {SCHEMA} TO {SERVICE};
             GRANT SELECT (id) ON skein_shown_jobs TO {STRANGER}; GRANT ALL ON harel_transport_groups TO {WEB};
             CREATE FUNCTION skein_mine() RETURNS INT RETURN 1""")
@@ -210,8 +211,24 @@ class DefaultPrivileges(Roles):
         self.assertEqual(self.functions_of(WEB), CONSTRUCTORS | {"skein_mine"})
         self.log_in(SERVICE).execute("SELECT skein_ack(id, 'w', claim_number) FROM skein_claim('waiting', 'w')")
 
+    def test_an_upgrade_of_a_preview_keeps_the_owner_and_the_grants_and_leaves_nothing_public(self):
+        for release in "0.2.0", "0.3.0", "0.4.0":
+            with self.subTest(release):
+                self.restore(release)
+                self.db.execute(f"""GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA {SCHEMA} TO {SERVICE};
+                    GRANT USAGE ON ALL SEQUENCES IN SCHEMA {SCHEMA} TO {SERVICE}""")
+                script = self.skein("schema", "--transport=harel", "--transport=second")
+                self.admin.execute(f"SET search_path = {SCHEMA};" + script)
+                self.expect_all_functions_for(SERVICE)
+                self.assertEqual(self.functions_of("public"), CONSTRUCTORS)
+                service = self.log_in(SERVICE)
+                service.execute("SELECT skein_enqueue('q', '1', concurrency_key => 'k')")
+                self.assertEqual(service.execute("SELECT skein_ack(id, 'w', claim_number) FROM skein_claim('q', 'w')").fetchall(),
+                                 [(True,)])
+                self.db.execute(script)  # only the owner of every object can
+
     def test_an_upgrade_does_not_grant_what_the_owner_has_revoked(self):
-        self.restore_rc_1()
+        self.restore()
         self.db.execute(f"GRANT SELECT ON ALL TABLES IN SCHEMA {SCHEMA} TO {WEB};"
                         f"REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA {SCHEMA} FROM PUBLIC")
         self.skein("init", "--transport", "other")

@@ -103,7 +103,7 @@ class Backlog(Dashboard):
 
         self.stop()
         self.sql("""ALTER TABLE skein_paused_queues RENAME TO unused;
-            CREATE VIEW skein_paused_queues AS SELECT 'q' AS queue FROM pg_sleep(600)""")
+            CREATE VIEW skein_paused_queues AS SELECT 'q' AS queue, '' AS former_key_rates FROM pg_sleep(600)""")
         self.assertIn("the check got no answer", self.skein("check", "--timeout", "1s", code=3))
         self.wait_for_count(OTHER_SESSIONS, 0)
 

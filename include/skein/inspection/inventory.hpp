@@ -135,6 +135,9 @@ struct inventory {
     /// dead letters, is paused or configured, or appears in `workers` or `queue_totals`.
     std::map<std::string, queue_counts> queues;
     std::set<std::string> paused_queues; ///< the names of the paused queues
+    /// The queues that an upgrade has paused because their keys had stored rates, and those rates
+    /// in words. Resuming a queue removes its entry.
+    std::map<std::string, std::string> former_key_rates;
     /// The stored settings of the queues that have any, by name. The settings of keys are not
     /// included.
     std::map<std::string, queue_settings> configured_queues;

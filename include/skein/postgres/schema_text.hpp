@@ -20,8 +20,8 @@ namespace skein::postgres::inline v1_0 {
 /// and its sequences, `SELECT`, `INSERT`, `UPDATE` and `DELETE` on its tables, and `EXECUTE` on its
 /// functions. Objects that a later run adds are granted to the same roles.
 ///
-/// The script fails if a newer release of skein has upgraded the schema, or if the schema is older
-/// than 1.0.0-rc.1. An upgrade also fails if `prefixes` leaves out a transport that the schema has.
+/// The script upgrades the schema of any earlier release. It fails if a newer release has upgraded
+/// the schema, and an upgrade fails if `prefixes` leaves out a transport that the schema has.
 ///
 /// `prefixes`: the prefixes of the transports that you use; see `transport_options`.
 /// Throws: `errc::invalid_argument` for an invalid prefix.

@@ -321,7 +321,10 @@ std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surround
     if (std::optional<job_reason> suspicion = reason_for_suspicion(job)) {
         reasons.push_back(*std::move(suspicion));
     }
-    if (facts.is_paused) {
+    if (const auto& rates = facts.standing.former_key_rates) {
+        reasons.push_back(
+            {reason_kind::paused, paused_by_upgrade(queue, *rates), former_key_rates_advice});
+    } else if (facts.is_paused) {
         reasons.push_back({reason_kind::paused, queue + " is paused", "resume the queue"});
     }
     if (std::optional<job_reason> disorder = reason_for_order(facts.workflow)) {

@@ -82,6 +82,11 @@ private:
     /// A pause is intended, so it gets a warning only when a backlog would be an error.
     void check_pause()
     {
+        if (const auto rates = text::find_named(inventory_.former_key_rates, name_)) {
+            add(finding_kind::paused, log_level::error, paused_by_upgrade(queue_, *rates),
+                former_key_rates_advice);
+            return;
+        }
         const std::size_t waiting = counts_.live() - counts_.processing + counts_.lapsed;
         if (waiting == 0) {
             return;

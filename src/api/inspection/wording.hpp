@@ -22,6 +22,16 @@ inline constexpr const char* hung_handler_advice =
     "restart the worker's process if the handler does not end, and make the handler respond to "
     "cancellation";
 
+inline constexpr const char* former_key_rates_advice =
+    "pace the jobs of those keys with skein::throttled, and then resume the queue";
+
+[[nodiscard]] inline std::string paused_by_upgrade(const std::string& queue,
+                                                   const std::string& rates)
+{
+    return "an upgrade has paused " + queue +
+           ", because keys no longer have stored rates: " + runtime::in_one_line(rates);
+}
+
 [[nodiscard]] inline std::string in_quotes(const std::string& name)
 {
     return '"' + runtime::in_one_line(name) + '"';

@@ -46,22 +46,13 @@ asio::awaitable<bool> has_transport_tables(shared_connection link, std::string p
     co_return sql::schema::has_table.read(rows(answers.front().result)).value_or(false);
 }
 
-/// Runs statements and commits.
-asio::awaitable<void> run_and_commit(shared_connection link, std::vector<std::string> statements)
-{
-    std::vector<call> calls;
-    append_calls(calls, statements);
-    calls.push_back(sql::transaction::commit.unprepared());
-    const std::vector<outcome> outcomes = co_await link->run(std::move(calls));
-    require_success(outcomes);
-}
-
 } // namespace
 
-migrator::migrator(std::string database, const database_options& options, module_finder find_module)
+migrator::migrator(std::string database, const database_options& options, module_finder find_module,
+                   std::function<void(std::string)> warn)
     : database_(std::move(database)), schema_(options.postgres.schema),
       may_create_(options.create_schema), is_read_only_(options.read_only),
-      find_module_(find_module)
+      find_module_(find_module), warn_(std::move(warn))
 {
 }
 
@@ -208,6 +199,19 @@ asio::awaitable<installed_modules> migrator::begin(shared_connection link,
         require_success(outcomes);
     }
     co_return installed_in(outcomes.back());
+}
+
+asio::awaitable<void> migrator::run_and_commit(shared_connection link,
+                                               std::vector<std::string> statements) const
+{
+    std::vector<call> calls;
+    append_calls(calls, statements);
+    calls.push_back(sql::transaction::commit.unprepared());
+    const std::vector<outcome> outcomes = co_await link->run(std::move(calls));
+    require_success(outcomes);
+    for (const outcome& answer : outcomes) {
+        std::ranges::for_each(answer.warnings, warn_);
+    }
 }
 
 /// Upgrades the whole schema in one transaction, and then creates the module if it is missing.

@@ -8,6 +8,7 @@
 #include <skein/error.hpp>
 
 #include <chrono>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -20,8 +21,9 @@ namespace skein::postgres {
 /// Creates or upgrades the modules of a database at their first use. Thread-safe.
 class migrator {
 public:
-    /// `database`: its name, for errors.
-    migrator(std::string database, const database_options& options, module_finder find_module);
+    /// `database`: its name, for errors. `warn` gets the warnings of migrations, on any thread.
+    migrator(std::string database, const database_options& options, module_finder find_module,
+             std::function<void(std::string)> warn);
 
     /// Those of a module and its bases that are not yet known to be current. `needed` may be null.
     [[nodiscard]] std::vector<shared_module> unchecked(shared_module needed) const;
@@ -57,6 +59,8 @@ private:
     [[nodiscard]] installed_modules installed_in(const outcome& versions) const;
     [[nodiscard]] asio::awaitable<installed_modules> begin(shared_connection link,
                                                            std::string new_schema) const;
+    [[nodiscard]] asio::awaitable<void> run_and_commit(shared_connection link,
+                                                       std::vector<std::string> statements) const;
     [[nodiscard]] asio::awaitable<void> install(shared_connection link, shared_module needed,
                                                 std::string new_schema) const;
     [[nodiscard]] asio::awaitable<void>
@@ -70,6 +74,7 @@ private:
     const bool may_create_;
     const bool is_read_only_;
     const module_finder find_module_;
+    const std::function<void(std::string)> warn_;
     mutable std::mutex mutex_;
     std::set<std::string> current_; ///< the names of the modules that are known to be current
     /// When to try again, by the name of the module whose first use has got no lock.

@@ -16,12 +16,11 @@
 #include "postgres/sql/functions/interface/options.hpp"
 #include "postgres/sql/functions/interface/waiting.hpp"
 #include "postgres/sql/functions/interface/workers.hpp"
+#include "postgres/sql/migrations.hpp"
 #include "postgres/sql/schema.hpp"
 #include "postgres/sql/tables/common.hpp"
 #include "postgres/sql/tables/workers.hpp"
 #include "postgres/sql/upgrade/checks.hpp"
-#include "postgres/sql/upgrade/from_rc_1.hpp"
-#include "postgres/sql/upgrade/from_rc_2.hpp"
 #include "postgres/sql/upgrade/prepare.hpp"
 #include "postgres/wire/call.hpp"
 
@@ -41,9 +40,6 @@ constexpr std::int64_t schema_version = 102;
 
 // Programs whose `schema_version` is lower than this are refused.
 constexpr std::int64_t min_program_version = 101;
-
-// The version of 1.0.0-rc.1. Older modules are refused.
-constexpr std::int64_t min_upgraded_version = 100;
 
 void append_scripts(std::vector<std::string>& statements, const std::vector<sql_script>& scripts,
                     const std::string& prefix = {})
@@ -109,11 +105,6 @@ module_state installed_modules::state_of(const schema_module& needed_module) con
     if (entry->second.min_version > schema_version) {
         throw error(errc::schema_too_new,
                     database_ + ": a newer skein has extended the tables of " + needed_module.name);
-    }
-    if (entry->second.version < min_upgraded_version) {
-        throw error(errc::storage_failure,
-                    database_ + ": it has tables of skein 0.4 or earlier; first run `skein init` "
-                                "with skein 1.0.0-rc.1 (commit 4dee5159)");
     }
     if (entry->second.version < schema_version) {
         return module_state::outdated;
@@ -182,12 +173,11 @@ std::vector<std::string> installation_statements(const std::vector<shared_module
     for (const shared_module& next : modules) {
         names += (names.empty() ? "" : ", ") + next->name;
     }
-    for (const std::string_view check : {checks::refuse_downgrade, checks::refuse_before_rc_1,
-                                         checks::refuse_partial_upgrade, checks::lock_tables}) {
+    for (const std::string_view check :
+         {checks::refuse_downgrade, checks::refuse_partial_upgrade, checks::lock_tables}) {
         statements.push_back(with_versions(check, names));
     }
-    append_scripts(statements,
-                   {sql::upgrade::from_rc_1::statements, sql::upgrade::from_rc_2::statements});
+    append_scripts(statements, {sql::migrations::all.begin(), sql::migrations::all.end()});
     for (const shared_module& next : modules) {
         const std::size_t first = statements.size();
         append_scripts(statements, next->tables, next->prefix);

@@ -62,8 +62,7 @@ public:
     /// `versions`: the result of `sql::schema::versions`. `database`: its name, for errors.
     installed_modules(rows versions, std::string database);
 
-    /// Throws: `errc::schema_too_new` if a newer skein has made the module incompatible;
-    /// `errc::storage_failure` if the module is older than 1.0.0-rc.1.
+    /// Throws: `errc::schema_too_new` if a newer skein has made the module incompatible.
     [[nodiscard]] module_state state_of(const schema_module& needed_module) const;
 
     /// Whether this release can use the module, and `common_schema`, without changing them.

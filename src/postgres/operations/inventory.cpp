@@ -108,10 +108,15 @@ asio::awaitable<void> inspect_transports(shared_engine engine, inventory* conten
 
 asio::awaitable<void> inspect_queues(shared_engine engine, inventory* contents)
 {
-    const std::vector<std::string> paused = co_await fetch(engine, sql::inventory::paused_queues);
-    contents->paused_queues.insert(paused.begin(), paused.end());
+    const auto paused = co_await fetch(engine, sql::inventory::paused_queues);
+    for (const auto& row : paused) {
+        contents->paused_queues.insert(row.queue);
+        if (row.former_key_rates) {
+            contents->former_key_rates.emplace(row.queue, *row.former_key_rates);
+        }
+    }
     co_await survey_queues(engine, contents);
-    for (const std::string& name : paused) {
+    for (const std::string& name : contents->paused_queues) {
         contents->queues.try_emplace(name);
     }
     contents->last_job = co_await fetch_last_serial(engine, "skein_jobs", "id");

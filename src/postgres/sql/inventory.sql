@@ -16,8 +16,8 @@ SELECT CASE WHEN has_sequence_privilege(s, 'SELECT, USAGE')
     THEN pg_sequence_last_value(s::regclass) END
 FROM pg_get_serial_sequence(:table_name::text, :column_name::text) AS s;
 
--- name: paused_queues() -> many text
-SELECT queue FROM skein_paused_queues;
+-- name: paused_queues() -> many (queue: text, former_key_rates: text?)
+SELECT queue, former_key_rates FROM skein_paused_queues;
 
 -- name: configured_queues()
 --     -> many (queue: text, concurrency: int?, key_concurrency: int?, permits: int?, per: int,

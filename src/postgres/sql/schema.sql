@@ -9,8 +9,7 @@ FROM pg_catalog.unnest(current_schemas(false)) WITH ORDINALITY AS path (nspname,
 ORDER BY number;
 
 -- name: versions() -> many (name: text, version: int, min_version: int)
--- The oldest schemas lack `min_version`. `to_jsonb` lets this query run, so that they get a clear
--- refusal.
+-- A schema of 0.2 lacks `min_version`, hence the `to_jsonb`.
 SELECT name, version, coalesce((to_jsonb(p) ->> 'min_version')::bigint, version) AS min_version
 FROM skein_parts p;
 

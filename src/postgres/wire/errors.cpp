@@ -2,6 +2,8 @@
 
 #include "runtime/errors.hpp"
 
+#include <absl/strings/str_replace.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <new>
@@ -11,6 +13,8 @@ namespace skein::postgres {
 
 namespace {
 
+constexpr std::string_view dependent_objects_still_exist = "2BP01";
+
 std::string field(const PGresult* result, int code)
 {
     const char* const text = result != nullptr ? PQresultErrorField(result, code) : nullptr;
@@ -19,6 +23,11 @@ std::string field(const PGresult* result, int code)
 
 std::string message_of(const PGresult* refused)
 {
+    // Only the detail names the objects. The hint would advise CASCADE, which drops them.
+    if (state_of(refused) == dependent_objects_still_exist) {
+        return field(refused, PG_DIAG_MESSAGE_PRIMARY) + ": " +
+               absl::StrReplaceAll(field(refused, PG_DIAG_MESSAGE_DETAIL), {{"\n", "; "}});
+    }
     const std::string hint = field(refused, PG_DIAG_MESSAGE_HINT);
     return field(refused, PG_DIAG_MESSAGE_PRIMARY) + (hint.empty() ? "" : " (" + hint + ")");
 }

@@ -143,6 +143,9 @@ void batch::upgrade(const store::schema& target)
     file.upgrade(target, runtime::to_seconds(now()));
     const std::chrono::nanoseconds duration = time_.steady_now() - begin;
 
+    for (const std::string& warning : plan.warnings) {
+        after_commit([&database = owner_, warning] { database.log(log_level::warning, warning); });
+    }
     const auto is_ours = [](const std::string& table) { return table.starts_with("_skein_"); };
     if (std::ranges::all_of(plan.existing_tables, is_ours)) {
         return;

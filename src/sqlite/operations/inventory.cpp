@@ -110,6 +110,9 @@ private:
         for (const std::string& name : sql::queue::held_jobs::list_paused(db)) {
             inventory_.queues.try_emplace(name);
             inventory_.paused_queues.insert(name);
+            if (auto rates = sql::queue::held_jobs::find_former_key_rates(db, {.queue = name})) {
+                inventory_.former_key_rates.emplace(name, *std::move(rates));
+            }
         }
         for (const std::string& name : sql::queue::settings::list_configured_queues(db)) {
             inventory_.queues.try_emplace(name);

@@ -1,8 +1,9 @@
 -- Finds out which tables, columns, indexes and triggers a file has; see store/schema.
 
--- name: list_objects() -> many (name: text, definition: text)
+-- name: list_objects() -> many (name: text, table_name: text, definition: text)
 -- SQLite ignores the case of names.
-SELECT lower(name) AS name, sql AS definition FROM main.sqlite_schema;
+SELECT lower(name) AS name, lower(tbl_name) AS table_name, sql AS definition
+FROM main.sqlite_schema;
 
 -- name: list_columns(table: text) -> many text
 SELECT lower(name) FROM pragma_table_info(:table, 'main') ORDER BY cid;

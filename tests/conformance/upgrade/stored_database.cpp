@@ -2,6 +2,7 @@
 
 #include "support/paths.hpp"
 #include "support/plain_connection.hpp"
+#include "support/released_file.hpp"
 
 #ifdef SKEIN_TESTS_HAVE_POSTGRES
 #include "support/postgres_storage.hpp"
@@ -20,8 +21,10 @@ namespace skein::conformance {
 
 namespace {
 
-std::string read_script(const std::filesystem::path& path)
+std::string read_dump(std::string_view release, const std::string& engine)
 {
+    const auto path =
+        std::filesystem::path(support::paths::stored_databases) / release / (engine + ".sql");
     const std::ifstream file(path);
     if (!file) {
         throw std::runtime_error(path.string() + " cannot be read");
@@ -29,15 +32,6 @@ std::string read_script(const std::filesystem::path& path)
     std::ostringstream script;
     script << file.rdbuf();
     return script.str();
-}
-
-/// The dump of an engine, followed by what a user must do before the upgrade, if anything.
-std::string read_dump(std::string_view release, const std::string& engine)
-{
-    const auto folder = std::filesystem::path(support::paths::stored_databases) / release;
-    const auto preparation = folder / (engine + "_preparation.sql");
-    return read_script(folder / (engine + ".sql")) +
-           (exists(preparation) ? read_script(preparation) : "");
 }
 
 /// Removes comments, white space and the quotes of names.
@@ -198,6 +192,14 @@ private:
 #endif
 
 } // namespace
+
+std::vector<const char*> releases_since(std::string_view first)
+{
+    const auto& all = support::stored_releases;
+    const auto* const oldest =
+        all.begin() + (support::tested_engine() == engine_kind::sqlite ? 0 : 1);
+    return {std::max(oldest, std::find(all.begin(), all.end(), first)), all.end()};
+}
 
 std::unique_ptr<stored_database> make_empty_database()
 {

@@ -2,7 +2,6 @@
 
 #include "support/test_storage.hpp"
 
-#include <array>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -34,7 +33,8 @@ public:
     [[nodiscard]] virtual std::vector<std::string> rows() const = 0;
 };
 
-inline constexpr std::array stored_releases{"1.0.0-rc.1", "1.0.0-rc.2"};
+/// The stored releases from `first` on. 0.1 had only SQLite.
+[[nodiscard]] std::vector<const char*> releases_since(std::string_view first);
 
 [[nodiscard]] std::unique_ptr<stored_database> make_empty_database();
 

@@ -9,6 +9,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <string>
@@ -27,12 +28,20 @@ protected:
                                         std::make_shared<testing::manual_clock>(stored_at));
     }
 
+    static bool is_since(std::string_view first)
+    {
+        return std::ranges::count(releases_since(first), std::string_view(GetParam())) != 0;
+    }
+
+    /// Whether a key of the queue "configured" had a rate, so that the upgrade pauses that queue.
+    static bool had_key_rate() { return is_since("0.4.0") && !is_since("1.0.0-rc.2"); }
+
     static std::unique_ptr<stored_database> restored()
     {
         std::unique_ptr<stored_database> stored = make_empty_database();
         stored->restore(GetParam());
-        if (support::tested_engine() == engine_kind::postgres) {
-            // A server's schema can be read only after its upgrade; see `PostgresOldSchema`.
+        if (support::tested_engine() == engine_kind::postgres || !is_since("1.0.0-rc.1")) {
+            // These can be read only after their upgrade.
             support::manual_database first = open(*stored);
             first.run(first.database().queue("").resume());
         }

@@ -3,7 +3,6 @@
 
 #include "conformance/upgrade/stored_fixture.hpp"
 #include "support/manual_database.hpp"
-#include "support/refusal.hpp"
 #include "support/test_name.hpp"
 #include "support/typed_payloads.hpp"
 
@@ -41,7 +40,8 @@ TEST_P(StoredDatabase, IsReadWithoutAChange)
     EXPECT_EQ(contents.queues.at("limited").held, 2U);
     EXPECT_EQ(contents.queues.at("kept").finished, 1U);
     EXPECT_EQ(contents.queues.at("ended").dead, 1U);
-    EXPECT_THAT(contents.paused_queues, ElementsAre("paused"));
+    EXPECT_TRUE(contents.paused_queues.contains("paused"));
+    EXPECT_EQ(contents.paused_queues.size(), had_key_rate() ? 2U : 1U);
     EXPECT_EQ(contents.transports.at("harel").messages, 8U);
     EXPECT_EQ(contents.transports.at("harel").parked, 1U);
     EXPECT_EQ(contents.transports.at("harel").in_flight, 1U);
@@ -49,7 +49,7 @@ TEST_P(StoredDatabase, IsReadWithoutAChange)
     EXPECT_EQ(contents.channels.at("news"), 1U);
     EXPECT_EQ(contents.active_schedules, 2U);
     EXPECT_TRUE(contents.locks.contains("leader"));
-    EXPECT_EQ(contents.rate_limits.size(), 3U);
+    EXPECT_EQ(contents.rate_limits.size(), is_since("0.3.0") ? 3U : 2U);
     EXPECT_EQ(db_.run(database_.queue("limited").list()).size(), 5U);
     EXPECT_EQ(db_.run(database_.find_job(id_of("dead"))).value().headers, tenant_);
     EXPECT_EQ(db_.run(database_.results().get(id_of("kept"))), "42");
@@ -66,98 +66,6 @@ TEST_P(StoredDatabase, IsReadWithoutAChange)
 
     EXPECT_EQ(stored_->schema(), schema);
     EXPECT_EQ(stored_->rows(), rows);
-}
-
-TEST(DatabaseBeforeRc1, IsRefusedWithoutAChange)
-{
-    const std::unique_ptr<stored_database> stored = make_empty_database();
-    stored->restore("1.0.0-rc.1");
-    stored->change(support::tested_engine() == engine_kind::sqlite
-                       ? "UPDATE _skein_meta SET version = 1"
-                       : "UPDATE skein_parts SET version = 18, min_version = 18");
-    const std::vector<std::string> schema = stored->schema();
-    const std::vector<std::string> rows = stored->rows();
-    support::manual_database db(stored->storage(), support::manual_database::quick());
-    const queue jobs = db.database().queue("waiting");
-
-    const char* const advice = "with skein 1.0.0-rc.1";
-    support::expect_refused(errc::storage_failure, advice, [&] { db.run(jobs.enqueue("1")); });
-    support::expect_refused(errc::storage_failure, advice, [&] { db.run(jobs.claim()); });
-    support::expect_refused(errc::storage_failure, advice, [&] { db.run(jobs.counts()); });
-    EXPECT_EQ(stored->schema(), schema);
-    EXPECT_EQ(stored->rows(), rows);
-}
-
-/// Expects that a database of 1.0.0-rc.1 with this change of a table is refused and stays as it is.
-void expect_refused_after(const std::string& change, const char* advice)
-{
-    const std::unique_ptr<stored_database> stored = make_empty_database();
-    stored->restore("1.0.0-rc.1");
-    stored->change((support::tested_engine() == engine_kind::sqlite ? "UPDATE _" : "UPDATE ") +
-                   change);
-    const std::vector<std::string> schema = stored->schema();
-    const std::vector<std::string> rows = stored->rows();
-    support::manual_database db(stored->storage(), support::manual_database::quick());
-    const queue jobs = db.database().queue("waiting");
-    const transport messages = db.database().transport();
-
-    support::expect_refused(errc::storage_failure, advice, [&] { db.run(jobs.enqueue("1")); });
-    support::expect_refused(errc::storage_failure, advice, [&] { db.run(jobs.claim()); });
-    support::expect_refused(errc::storage_failure, advice,
-                            [&] { db.run(messages.publish("g", "1")); });
-    EXPECT_EQ(stored->schema(), schema);
-    EXPECT_EQ(stored->rows(), rows);
-}
-
-TEST(DatabaseOfRc1, IsRefusedWithoutAChangeIfAKeyHasARate)
-{
-    expect_refused_after("skein_key_settings SET permits = 9, per = 1000000, burst = 1",
-                         "`skein configure 'configured' --concurrency-key 'k' --rate none`");
-}
-
-TEST(DatabaseOfRc1, IsRefusedWithoutAChangeIfABurstIsAbsurd)
-{
-    expect_refused_after("skein_queue_settings SET burst = 9223372036854775807 WHERE permits > 0",
-                         "`skein configure 'configured' --burst COUNT`");
-}
-
-TEST(DatabaseOfRc1, IsRefusedWithoutAChangeIfAClockFrom1970HasRestartedADelay)
-{
-    const std::string table =
-        support::tested_engine() == engine_kind::sqlite ? "skein_due_times" : "skein_jobs";
-    expect_refused_after(table + " SET true_start = delayed_at, delayed_at = 100 WHERE id = 1",
-                         "restarted delays in the queue 'rebooted'; set the clock");
-}
-
-TEST(DatabaseOfRc1, IsRefusedWithoutAChangeIfALiveJobHasStepsAndACheckpoint)
-{
-    const std::string table =
-        support::tested_engine() == engine_kind::sqlite ? "skein_job_notes" : "skein_jobs";
-    expect_refused_after(table + " SET checkpoint = '3' WHERE id = 47",
-                         "let these jobs end, or cancel them: 47");
-}
-
-TEST(DatabaseOfRc1, IsUpgradedWithoutTouchingTheDefinitionsOfTheApplication)
-{
-    const std::unique_ptr<stored_database> stored = make_empty_database();
-    stored->restore("1.0.0-rc.1");
-    stored->change(support::tested_engine() == engine_kind::sqlite
-                       ? R"(CREATE TABLE own_table (x CHECK (x <> "bad"));
-                            CREATE VIEW own_view AS SELECT * FROM a_table_that_is_gone)"
-                       : "CREATE TABLE own_table (x TEXT CHECK (x <> 'bad'))");
-    const auto own_definitions = [&] {
-        std::vector<std::string> definitions = stored->schema();
-        std::erase_if(definitions, [](const std::string& definition) {
-            return definition.find("own_table") == std::string::npos;
-        });
-        return definitions;
-    };
-    const std::vector<std::string> before = own_definitions();
-    ASSERT_THAT(before, ::testing::Not(IsEmpty()));
-    support::manual_database db(stored->storage(), support::manual_database::quick());
-    db.run(db.database().queue("waiting").enqueue("1"));
-    db.run(db.database().transport().publish("g", "1"));
-    EXPECT_EQ(own_definitions(), before);
 }
 
 asio::awaitable<void> do_nothing(job& /*held*/)
@@ -201,7 +109,10 @@ constexpr const char* drop_unused_columns = R"sql(
     ALTER TABLE harel_transport_groups DROP true_start;
     ALTER TABLE second_transport_groups DROP true_start)sql";
 
-TEST_P(StoredDatabase, GetsTheSchemaOfANewOne)
+/// What every format has, including that of 0.1.
+class StoredFormat : public StoredDatabase {};
+
+TEST_P(StoredFormat, GetsTheSchemaOfANewOne)
 {
     const std::unique_ptr<stored_database> fresh = make_empty_database();
     support::manual_database fresh_db = open(*fresh);
@@ -220,6 +131,40 @@ TEST_P(StoredDatabase, GetsTheSchemaOfANewOne)
     EXPECT_THAT(only_in(*stored_, *fresh), IsEmpty());
     EXPECT_THAT(only_in(*fresh, *stored_), IsEmpty());
 }
+
+TEST_P(StoredFormat, HasEveryJobAndMessageProcessed)
+{
+    const inventory stored = db_.run(database_.inspect());
+    db_.advance(25h);
+    for (const auto& [name, counts] : stored.queues) {
+        db_.run(database_.queue(name).replace_settings({}));
+        db_.run(database_.queue(name).resume());
+    }
+    std::size_t served = 0;
+    for (int round = 0; round != 3; ++round) { // parents follow their children
+        for (const auto& [name, counts] : stored.queues) {
+            served += serve(name).size();
+        }
+        db_.advance(25h);
+    }
+    std::size_t live = 0;
+    std::size_t new_letters = 0;
+    for (const auto& [name, counts] : stored.queues) {
+        const queue_counts left = db_.run(database_.queue(name).counts());
+        EXPECT_EQ(left.live(), 0U) << name;
+        live += counts.live();
+        new_letters += left.dead - counts.dead;
+    }
+    EXPECT_EQ(new_letters, 1U) << "one has expired";
+    EXPECT_EQ(served, live - 1);
+    db_.advance(240h); // the longest park
+    for (const auto& [prefix, counts] : stored.transports) {
+        EXPECT_EQ(deliver(database_.transport({.prefix = prefix})).size(), counts.messages);
+    }
+}
+
+INSTANTIATE_TEST_SUITE_P(Release, StoredFormat, ::testing::ValuesIn(releases_since("0.1.0")),
+                         support::named_by_text);
 
 TEST_P(StoredDatabase, ServesJobsByPriorityAndDueTime)
 {
@@ -443,14 +388,14 @@ TEST_P(StoredDatabase, RemembersThePermitsThatWereTaken)
     }
 }
 
-INSTANTIATE_TEST_SUITE_P(Release, StoredDatabase, ::testing::ValuesIn(stored_releases),
+INSTANTIATE_TEST_SUITE_P(Release, StoredDatabase, ::testing::ValuesIn(releases_since("0.2.0")),
                          support::named_by_text);
 
 class StoredWorkers : public StoredDatabase {};
 
 TEST_P(StoredWorkers, KeepTheirHistory)
 {
-    EXPECT_FALSE(db_.run(database_.history()).all_queues.empty());
+    EXPECT_NE(db_.run(database_.history()).all_queues.empty(), is_since("0.4.0"));
 }
 
 TEST_P(StoredWorkers, AreListedWithTheirTotals)
@@ -500,7 +445,7 @@ TEST_P(StoredWorkers, FindTypedJobsAndNamesOfAnyBytes)
     EXPECT_THAT(serve("not UTF-8: \xff"), ElementsAre(R"("odd")"));
 }
 
-INSTANTIATE_TEST_SUITE_P(Release, StoredWorkers, ::testing::ValuesIn(stored_releases),
+INSTANTIATE_TEST_SUITE_P(Release, StoredWorkers, ::testing::ValuesIn(releases_since("0.3.0")),
                          support::named_by_text);
 
 } // namespace

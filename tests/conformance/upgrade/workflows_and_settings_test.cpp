@@ -71,6 +71,7 @@ TEST_P(StoredWorkflowsAndSettings, RatesAndCapacitiesStillApply)
 {
     EXPECT_EQ(db_.run(database_.queue("configured").settings()).key_concurrency, 2);
     EXPECT_EQ(db_.run(database_.queue("configured").settings("k")).concurrency, 1);
+    EXPECT_EQ(db_.run(database_.queue("configured").resume()), had_key_rate());
     EXPECT_THAT(serve("configured"), ElementsAre("2")) << "one permit was left";
 
     const queue bounded = database_.queue("bounded");
@@ -93,8 +94,8 @@ TEST_P(StoredWorkflowsAndSettings, JobsKeepTheirLapsesExactTimesAndOrigins)
                 UnorderedElementsAre("s1", "m1"));
 }
 
-INSTANTIATE_TEST_SUITE_P(Release, StoredWorkflowsAndSettings, ::testing::ValuesIn(stored_releases),
-                         support::named_by_text);
+INSTANTIATE_TEST_SUITE_P(Release, StoredWorkflowsAndSettings,
+                         ::testing::ValuesIn(releases_since("0.4.0")), support::named_by_text);
 
 class StoredProgress : public StoredDatabase {};
 
@@ -158,7 +159,7 @@ TEST_P(StoredProgress, QueuesKeepTheirRetentionTheirLastDropAndTheTrueStartOfADe
     EXPECT_THAT(serve("rebooted"), ElementsAre("1"));
 }
 
-INSTANTIATE_TEST_SUITE_P(Release, StoredProgress, ::testing::ValuesIn(stored_releases),
+INSTANTIATE_TEST_SUITE_P(Release, StoredProgress, ::testing::ValuesIn(releases_since("1.0.0-rc.1")),
                          support::named_by_text);
 
 } // namespace

@@ -98,6 +98,9 @@ protected:
     {
         file_.sql("PRAGMA synchronous = OFF");
         support::restore_released_file(file_);
+        // The conversions of these two have tests of their own.
+        file_.sql("UPDATE _skein_key_settings SET permits = NULL;"
+                  "UPDATE _skein_due_times SET true_start = NULL");
     }
 
     void upgrade() const

@@ -39,9 +39,13 @@ TEST_P(EachSchema, IsCurrentOnlyAfterUpgrade)
     upgrade(file_, target_);
     EXPECT_TRUE(is_current(target_));
     EXPECT_TRUE(is_current(worker_schema()));
+    std::vector<std::string> records{target_.record.name, file_version().name,
+                                     "revision of workers"};
+    if (GetParam().empty()) {
+        records.insert(records.end(), {"revision of queues", "revision of steps"});
+    }
     EXPECT_THAT(file_.sql("SELECT name FROM _skein_meta"),
-                ::testing::UnorderedElementsAre(target_.record.name, file_version().name,
-                                                "revision of steps", "revision of workers"));
+                ::testing::UnorderedElementsAreArray(records));
 }
 
 TEST_P(EachSchema, SecondUpgradeWritesNothing)

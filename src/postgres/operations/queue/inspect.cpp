@@ -179,7 +179,8 @@ core::job_standing to_standing(const std::vector<sql::queue::counts::standing_ro
                                 .is_delayed = first.is_delayed,
                                 .has_been_claimed = first.has_been_claimed,
                                 .may_have_more_ahead = first.may_have_more_ahead,
-                                .claimed_of_queue = first.claimed_of_queue};
+                                .claimed_of_queue = first.claimed_of_queue,
+                                .former_key_rates = first.former_key_rates};
     for (const auto& row : found) {
         if (row.key_holder) {
             standing.key_holders.push_back(*row.key_holder);

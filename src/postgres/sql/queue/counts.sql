@@ -91,7 +91,7 @@ SELECT count(*) FROM skein_jobs j WHERE j.queue = s.queue
 -- name: standing(id: int, clock: real?, limit: int, holders: int)
 --     -> many (slots: int?, limit_key: text?, jobs_ahead: int, may_have_more_ahead: bool,
 --     claimed_of_key: int, claimed_of_queue: int, is_delayed: bool, has_been_claimed: bool,
---     key_holder: int?)
+--     key_holder: int?, former_key_rates: text?)
 -- There is a row for each holder of the job's concurrency key, and at least one.
 SELECT {{slots_of_key}} AS slots, s.limit_key,
     least(pending.ahead + due.ahead, :limit::bigint) AS jobs_ahead,
@@ -102,7 +102,9 @@ SELECT {{slots_of_key}} AS slots, s.limit_key,
         + ({{count_in_queue}} AND (j.state = _skein_pending() AND j.worker IS NOT NULL) IS TRUE)
         AS claimed_of_queue,
     s.state = _skein_scheduled() AS is_delayed, s.attempts > 0 AS has_been_claimed,
-    holder.id AS key_holder
+    holder.id AS key_holder,
+    (SELECT p.former_key_rates FROM skein_paused_queues p WHERE p.queue = s.queue)
+        AS former_key_rates
 FROM ({{subject}}) AS s, LATERAL ({{pending_ahead}}) AS pending, LATERAL ({{due_ahead}}) AS due
     LEFT JOIN LATERAL ({{key_holders}}) AS holder ON true
 ORDER BY holder.is_pending, holder.id LIMIT :holders;

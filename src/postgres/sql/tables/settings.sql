@@ -2,7 +2,8 @@
 -- a row is removed once it holds nothing.
 
 CREATE TABLE IF NOT EXISTS skein_paused_queues (
-    queue TEXT PRIMARY KEY
+    queue TEXT PRIMARY KEY,
+    former_key_rates TEXT -- in words, if an upgrade has paused the queue because its keys had rates
 );
 
 COMMENT ON TABLE skein_paused_queues IS 'Internal: the queues that are paused.';

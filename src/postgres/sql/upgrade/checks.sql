@@ -14,16 +14,6 @@ BEGIN
     END IF;
 END $$;
 
--- text: refuse_before_rc_1
--- The modules of 1.0.0-rc.1 have the version 100.
-DO $$
-BEGIN
-    IF EXISTS (SELECT FROM skein_parts WHERE name = ANY ('{<modules>}') AND version < 100) THEN
-        RAISE 'cannot upgrade the tables of skein 0.4 or earlier'
-            USING HINT = 'First run `skein init` with skein 1.0.0-rc.1 (commit 4dee5159).';
-    END IF;
-END $$;
-
 -- text: refuse_partial_upgrade
 -- `schema_text` has only the transports that its caller has named.
 DO $$

@@ -34,12 +34,16 @@ SELECT 1 FROM _skein_queues WHERE queue = :queue AND is_paused;
 -- The comparison with the empty BLOB excludes names that are not text.
 SELECT queue FROM _skein_queues WHERE is_paused AND queue < x'';
 
+-- name: find_former_key_rates(queue: text) -> one text
+SELECT former_key_rates FROM _skein_queues
+WHERE queue = :queue AND is_paused AND former_key_rates IS NOT NULL;
+
 -- name: pause(queue: text)
 INSERT INTO _skein_queues (queue, is_paused) VALUES (:queue, 1)
 ON CONFLICT (queue) DO UPDATE SET is_paused = 1 WHERE NOT is_paused;
 
 -- name: resume(queue: text)
-UPDATE _skein_queues SET is_paused = 0 WHERE queue = :queue AND is_paused;
+UPDATE _skein_queues SET is_paused = 0, former_key_rates = NULL WHERE queue = :queue AND is_paused;
 
 -- name: hold_pending(queue: text, limit: int)
 INSERT INTO _skein_paused_jobs (id, queue, state, run_at)

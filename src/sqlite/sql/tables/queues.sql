@@ -14,6 +14,9 @@
 --
 -- when_full is the name of an `overflow_policy`, and NULL if the queue has no capacity.
 -- capacities.sql explains the columns that follow it.
+--
+-- former_key_rates describes the rates that the keys of the queue had before an upgrade, which has
+-- paused the queue for that reason. Resuming the queue clears it.
 CREATE TABLE IF NOT EXISTS _skein_queues (
     queue TEXT PRIMARY KEY,
     is_paused INTEGER NOT NULL DEFAULT 0,
@@ -47,7 +50,9 @@ CREATE TABLE IF NOT EXISTS _skein_queues (
     new_letter INTEGER,
     is_deferred INTEGER NOT NULL DEFAULT 0,
     is_change INTEGER NOT NULL DEFAULT 0,
-    written_at INTEGER
+    written_at INTEGER,
+    -- The pause
+    former_key_rates TEXT
 ) WITHOUT ROWID;
 
 CREATE INDEX IF NOT EXISTS _skein_queues_with_capacity

@@ -1,5 +1,6 @@
 #include "sqlite/store/queue/inspect.hpp"
 
+#include "sqlite/sql/queue/held_jobs.hpp"
 #include "sqlite/sql/queue/inspect.hpp"
 #include "sqlite/sql/queue/settings.hpp"
 #include "sqlite/sql/queue/states.hpp"
@@ -157,6 +158,8 @@ core::job_standing find_job_standing(session& db, std::int64_t id, std::int64_t 
         result.is_delayed = job->held_run_at ? inspect_sql::is_paused_with_delay(db, {.id = id})
                                              : job->state == "scheduled";
         result.has_been_claimed = job->attempts > 0;
+        result.former_key_rates =
+            sql::queue::held_jobs::find_former_key_rates(db, {.queue = job->queue});
         if (auto limit = inspect_sql::find_concurrency_key(db, {.id = id})) {
             result.claimed_of_key =
                 sql::queue::settings::count_running(db, {.queue = job->queue, .key = limit->key})

@@ -1,9 +1,9 @@
 #include "sqlite/store/schema/catalog.hpp"
 
 #include "sqlite/sql/catalog.hpp"
-#include "sqlite/sql/upgrade.hpp"
 
 #include <absl/strings/ascii.h>
+#include <absl/strings/numbers.h>
 
 #include <algorithm>
 #include <array>
@@ -65,25 +65,6 @@ std::string as_stored(std::string_view statement)
     return substitute(statement, " IF NOT EXISTS ", " ");
 }
 
-/// Makes `object` a conversion if it copies rows from a table that the script drops.
-void recognize_conversion(declaration& object, const std::vector<declaration>& script)
-{
-    constexpr std::string_view beginning = "INSERT INTO ";
-    if (!object.text.starts_with(beginning)) {
-        return;
-    }
-    const auto removal = std::ranges::find_if(script, [&](const declaration& other) {
-        return other.text.starts_with("DROP TABLE ") &&
-               object.text.find(other.name) != std::string::npos;
-    });
-    if (removal != script.end()) {
-        const std::string_view rest = after(object.text, beginning);
-        object.type = declaration::kind::conversion;
-        object.name = rest.substr(0, rest.find(' '));
-        object.old_table = removal->name;
-    }
-}
-
 } // namespace
 
 declaration::declaration(std::string statement) : text(std::move(statement))
@@ -118,14 +99,17 @@ std::vector<column_definition> declaration::columns() const
     return found;
 }
 
+std::string name_after(std::string_view statement, std::string_view keywords)
+{
+    const std::string_view rest = after(statement, keywords);
+    return {rest.begin(), std::ranges::find_if_not(rest, is_word_character)};
+}
+
 std::vector<declaration> declarations_of(const script& source, std::string_view table_prefix)
 {
     std::vector<declaration> declarations;
     for (const std::string_view statement : source.statements) {
         declarations.emplace_back(substitute(statement, default_table_prefix, table_prefix));
-    }
-    for (declaration& object : declarations) {
-        recognize_conversion(object, declarations);
     }
     return declarations;
 }
@@ -133,7 +117,8 @@ std::vector<declaration> declarations_of(const script& source, std::string_view 
 catalog::catalog(session& db) : db_(&db)
 {
     for (sql::catalog::list_objects_row& object : sql::catalog::list_objects(db)) {
-        definitions_.emplace(std::move(object.name), std::move(object.definition));
+        objects_.emplace(std::move(object.name),
+                         entry{std::move(object.table_name), std::move(object.definition)});
     }
     if (has("_skein_meta")) {
         for (sql::catalog::list_versions_row& row : sql::catalog::list_versions(db)) {
@@ -144,17 +129,18 @@ catalog::catalog(session& db) : db_(&db)
 
 bool catalog::has(std::string_view name) const
 {
-    return definitions_.contains(lower_case(name));
+    return objects_.contains(lower_case(name));
 }
 
 bool catalog::has_as_declared(const declaration& object) const
 {
-    const auto stored = definitions_.find(lower_case(object.name));
-    if (stored == definitions_.end()) {
+    const auto stored = objects_.find(lower_case(object.name));
+    if (stored == objects_.end()) {
         return false;
     }
     const std::string declared = as_stored(object.text);
-    return stored->second == declared || tokens_of(stored->second) == tokens_of(declared);
+    const std::string& definition = stored->second.definition;
+    return definition == declared || tokens_of(definition) == tokens_of(declared);
 }
 
 std::vector<column_definition> catalog::missing_columns(const declaration& table) const
@@ -162,38 +148,59 @@ std::vector<column_definition> catalog::missing_columns(const declaration& table
     if (has_as_declared(table)) {
         return {};
     }
-    const std::vector<std::string> stored = sql::catalog::list_columns(*db_, {.table = table.name});
+    const std::vector<std::string> stored = columns_of(table.name);
     std::vector<column_definition> missing = table.columns();
     std::erase_if(missing,
                   [&](const column_definition& column) { return has_word(stored, column.name); });
     return missing;
 }
 
-bool catalog::awaits(const declaration& conversion) const
+bool catalog::has_column(const std::string& table, std::string_view column) const
 {
-    // The old table alone proves nothing, since the extension may have had to leave it in place.
-    return conversion.type == declaration::kind::conversion && has(conversion.old_table) &&
-           !has(conversion.name);
+    return has(table) && has_word(columns_of(table), column);
 }
 
-std::string catalog::advise_on_rc_1() const
+/// For a table that is only expected, the result has the other words of its definition too.
+std::vector<std::string> catalog::columns_of(const std::string& table) const
 {
-    if (version_of(file_version().name) != 2 || !has("_skein_queue_settings") ||
-        !has_word(sql::catalog::list_columns(*db_, {.table = "_skein_key_settings"}), "permits")) {
-        return "";
-    }
-    sqlite::statement query(db_->connection(), sql::upgrade::advise_on_rc_1);
-    sqlite::execution rows = query.start();
-    return rows.step() ? std::string(rows.text(0)) : "";
+    const entry& known = objects_.at(lower_case(table));
+    std::vector<std::string> columns = known.is_expected
+                                           ? tokens_of(known.definition)
+                                           : sql::catalog::list_columns(*db_, {.table = table});
+    columns.insert(columns.end(), known.expected_columns.begin(), known.expected_columns.end());
+    return columns;
 }
 
-bool catalog::has_side_tables_of_rc_1() const
+void catalog::expect(const std::string& statement)
 {
-    if (has("_skein_jobs") || !has("_skein_uncounted_attempts")) {
-        return false;
+    const declaration object(statement);
+    if (statement.starts_with("DROP ")) {
+        const std::string name =
+            lower_case(object.name.empty() ? name_after(statement, "DROP INDEX ") : object.name);
+        std::erase_if(objects_, [&](const auto& known) {
+            return known.first == name || known.second.table == name;
+        });
+    } else if (statement.starts_with("CREATE ")) {
+        const bool is_table = object.type == declaration::kind::table;
+        const std::string table = is_table ? object.name : name_after(statement, "ON ");
+        objects_.try_emplace(lower_case(object.name),
+                             entry{lower_case(table), as_stored(statement), true});
+    } else if (statement.starts_with("ALTER TABLE ")) {
+        objects_.at(lower_case(name_after(statement, "ALTER TABLE ")))
+            .expected_columns.push_back(name_after(statement, " ADD COLUMN "));
+    } else if (statement.starts_with("INSERT INTO _skein_meta ")) {
+        const std::string_view values = after(statement, "VALUES ('");
+        std::int64_t version = 0;
+        if (absl::SimpleAtoi(name_after(values, "', "), &version)) {
+            versions_[std::string(values.substr(0, values.find('\'')))] = version;
+        }
     }
-    sqlite::statement query(db_->connection(), sql::upgrade::has_side_tables_of_rc_1);
-    return query.start().step();
+}
+
+bool catalog::is_expected(std::string_view name) const
+{
+    const auto known = objects_.find(lower_case(name));
+    return known != objects_.end() && known->second.is_expected;
 }
 
 std::int64_t catalog::version_of(const std::string& name) const

@@ -21,12 +21,11 @@ struct column_definition {
 /// One statement of a script.
 struct declaration {
     enum class kind {
-        table,      ///< CREATE TABLE IF NOT EXISTS, with a line for each column
-        index,      ///< CREATE INDEX IF NOT EXISTS
-        trigger,    ///< CREATE TRIGGER IF NOT EXISTS
-        removal,    ///< DROP … IF EXISTS
-        conversion, ///< INSERT INTO … (columns) SELECT, from a table that its script drops
-        repair,     ///< any other statement; it changes rows
+        table,   ///< CREATE TABLE IF NOT EXISTS, with a line for each column
+        index,   ///< CREATE INDEX IF NOT EXISTS
+        trigger, ///< CREATE TRIGGER IF NOT EXISTS
+        removal, ///< DROP … IF EXISTS
+        repair,  ///< any other statement; it changes rows
     };
 
     /// Reads a statement whose prefix has been filled in.
@@ -37,9 +36,11 @@ struct declaration {
 
     std::string text;
     kind type = kind::repair;
-    std::string name;      ///< of its table, index or trigger; empty for a repair
-    std::string old_table; ///< a table that a conversion reads
+    std::string name; ///< of its table, index or trigger; empty for a repair
 };
+
+/// Returns the name that follows the first `keywords` in a statement; empty if there is none.
+[[nodiscard]] std::string name_after(std::string_view statement, std::string_view keywords);
 
 [[nodiscard]] std::vector<declaration> declarations_of(const script& source,
                                                        std::string_view table_prefix);
@@ -64,15 +65,14 @@ public:
     /// The declared columns that a table of the file lacks.
     [[nodiscard]] std::vector<column_definition> missing_columns(const declaration& table) const;
 
-    /// Whether this is a conversion whose rows are still in their old table.
-    [[nodiscard]] bool awaits(const declaration& conversion) const;
+    [[nodiscard]] bool has_column(const std::string& table, std::string_view column) const;
 
-    /// Why a file of 1.0.0-rc.1 cannot be upgraded, and what to do; empty if it can, or if the file
-    /// is of another version.
-    [[nodiscard]] std::string advise_on_rc_1() const;
+    /// Makes the catalog describe the file as it will be after a statement of an upgrade. That lets
+    /// a plan be made without a change of the file.
+    void expect(const std::string& statement);
 
-    /// Whether 1.0.0-rc.1 has used the tables that become the side rows of jobs.
-    [[nodiscard]] bool has_side_tables_of_rc_1() const;
+    /// Whether the object is only expected.
+    [[nodiscard]] bool is_expected(std::string_view name) const;
 
     /// The version that `_skein_meta` records under this name, or 0.
     [[nodiscard]] std::int64_t version_of(const std::string& name) const;
@@ -82,9 +82,21 @@ public:
         return versions_;
     }
 
+    /// The session that has read the file; null for the catalog of an empty file.
+    [[nodiscard]] session* source() const noexcept { return db_; }
+
 private:
+    struct entry {
+        std::string table; ///< in lower case; that of an index or a trigger, or its own name
+        std::string definition;
+        bool is_expected = false;
+        std::vector<std::string> expected_columns = {}; ///< that a table will get
+    };
+
+    [[nodiscard]] std::vector<std::string> columns_of(const std::string& table) const;
+
     session* db_ = nullptr;
-    std::map<std::string, std::string> definitions_; ///< by name in lower case
+    std::map<std::string, entry> objects_; ///< by name in lower case
     std::map<std::string, std::int64_t> versions_;
 };
 

@@ -5,9 +5,6 @@
 #include "sqlite/sql/tables/capacities.hpp"
 #include "sqlite/sql/tables/dependencies.hpp"
 #include "sqlite/sql/tables/finished_jobs.hpp"
-#include "sqlite/sql/tables/from_rc_1/logs.hpp"
-#include "sqlite/sql/tables/from_rc_1/main.hpp"
-#include "sqlite/sql/tables/from_rc_1/transport.hpp"
 #include "sqlite/sql/tables/held_jobs.hpp"
 #include "sqlite/sql/tables/held_jobs/changes.hpp"
 #include "sqlite/sql/tables/held_jobs/ends.hpp"
@@ -60,10 +57,6 @@ constexpr auto held_jobs_statements =
                  table_sql::held_jobs::turns::statements, table_sql::held_jobs::ends::statements,
                  table_sql::held_jobs::repair::statements);
 
-/// Whichever schema creates these tables must also fill them.
-constexpr auto logs_statements =
-    concatenated(table_sql::logs::statements, table_sql::from_rc_1::logs::statements);
-
 // Several schemas include these scripts, and must agree on their revisions.
 
 script versions_script()
@@ -83,7 +76,7 @@ script lease_graces_script()
 
 script logs_script()
 {
-    return {"logs", logs_statements};
+    return {"logs", table_sql::logs::statements};
 }
 
 script notifications_script()
@@ -108,7 +101,7 @@ const schema& main_schema()
                            {"older_honker", table_sql::older_honker::statements},
                            {"job_ends", table_sql::job_ends::statements},
                            {"finished_jobs", table_sql::finished_jobs::statements},
-                           {"queues", table_sql::queues::statements},
+                           {"queues", table_sql::queues::statements, {}, 1},
                            {"job_keys", table_sql::job_keys::statements},
                            script_of(side_rows),
                            script_of(holds),
@@ -125,8 +118,7 @@ const schema& main_schema()
                            lease_graces_script(),
                            {"rate_limits", table_sql::rate_limits::statements},
                            {"schedules", table_sql::schedules::statements},
-                           workers_script(),
-                           {"from_rc_1", table_sql::from_rc_1::main::statements}}});
+                           workers_script()}});
     return *instance;
 }
 
@@ -139,8 +131,7 @@ schema transport_schema(std::string_view prefix)
                         {"harel_transport", table_sql::transport::statements},
                         script_of(optional_triggers::message_notes, table_prefix),
                         lease_graces_script(),
-                        workers_script(),
-                        {"harel_from_rc_1", table_sql::from_rc_1::transport::statements}},
+                        workers_script()},
             .table_prefix = table_prefix};
 }
 

@@ -1,6 +1,7 @@
 #include "sqlite/store/schema/stand_ins.hpp"
 
 #include "sqlite/sql/upgrade.hpp"
+#include "sqlite/store/schema/migrations.hpp"
 
 #include <absl/strings/str_join.h>
 #include <absl/strings/str_split.h>
@@ -23,10 +24,9 @@ std::string default_of(const column_definition& column)
     return position == std::string::npos ? "NULL" : column.text.substr(position + keyword.size());
 }
 
-/// The rows that a conversion would insert, with all columns of the table.
-std::string converted_rows(const declaration& conversion, const declaration& table)
+/// The rows that an INSERT of a migration would add, with all columns of the table.
+std::string converted_rows(std::string_view text, const declaration& table)
 {
-    const std::string_view text = conversion.text;
     const std::size_t list_begin = text.find('(') + 1;
     const std::size_t list_end = text.find(')');
     const std::string list(text.substr(list_begin, list_end - list_begin));
@@ -41,16 +41,16 @@ std::string converted_rows(const declaration& conversion, const declaration& tab
 }
 
 std::string stand_in_for_table(const catalog& file, const schema& target, const declaration& table,
-                               const std::vector<declaration>& declarations)
+                               const migration_plan& migrations)
 {
     if (table.name == target.with_prefix("harel_transport_groups") &&
         file.has(target.with_prefix("harel_transport_messages"))) {
         return target.with_prefix(sql::upgrade::groups_of_messages);
     }
     std::vector<std::string> selects;
-    for (const declaration& object : declarations) {
-        if (object.name == table.name && file.awaits(object)) {
-            selects.push_back(converted_rows(object, table));
+    for (const std::string& statement : migrations.statements) {
+        if (statement.starts_with("INSERT INTO " + table.name + " (")) {
+            selects.push_back(converted_rows(statement, table));
         }
     }
     if (!selects.empty()) {
@@ -113,6 +113,7 @@ stand_ins::stand_ins(const catalog& file, const schema& target)
             return index.text.find("ON " + stand_in.name + ' ') != std::string::npos;
         });
     };
+    const migration_plan migrations = plan_migrations(file);
     std::vector<declaration> declarations;
     for (const script& source : target.scripts) {
         std::ranges::move(declarations_of(source, target.table_prefix),
@@ -120,8 +121,7 @@ stand_ins::stand_ins(const catalog& file, const schema& target)
     }
     for (const declaration& object : declarations) {
         if (object.type == declaration::kind::table && !file.has(object.name)) {
-            tables_.push_back(
-                {object.name, stand_in_for_table(file, target, object, declarations)});
+            tables_.push_back({object.name, stand_in_for_table(file, target, object, migrations)});
         } else if (object.type == declaration::kind::table) {
             if (std::optional<std::string> select = with_missing_columns(file, target, object)) {
                 tables_.push_back({object.name, *std::move(select)});

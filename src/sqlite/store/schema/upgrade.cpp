@@ -2,11 +2,11 @@
 
 #include "sqlite/sql/catalog.hpp"
 #include "sqlite/sql/upgrade.hpp"
+#include "sqlite/store/schema/migrations.hpp"
 
 #include <absl/strings/ascii.h>
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 namespace skein::sqlite::store {
@@ -30,40 +30,6 @@ void require_known_version(const catalog& file, const version_row& known)
     }
 }
 
-/// The numbers are those of 1.0.0-rc.1, which upgrades each schema of a file by itself. A file that
-/// only honker or harel has written records no versions.
-void refuse_before_rc_1(const catalog& file)
-{
-    const auto is_recorded = [&](const char* name) { return file.version_of(name) != 0; };
-    // Up to 0.3, these parts had their own records instead of "main".
-    constexpr std::array parts{"queue", "streams", "locks", "rate_limits", "schedules"};
-    const bool has_old_main =
-        is_recorded("main") ? file.version_of("main") < 2 : std::ranges::any_of(parts, is_recorded);
-    std::string old_transports;
-    for (const auto& [name, version] : file.versions()) {
-        if (name.starts_with("transport ") && version < 3) {
-            old_transports += " --" + name;
-        }
-    }
-    const bool is_old_file = !file.versions().empty() && file.version_of(file_version().name) < 2;
-    if (is_old_file || has_old_main || !old_transports.empty()) {
-        throw outdated_schema(
-            "it has tables of skein 0.4 or earlier; first run `skein --db FILE init" +
-            old_transports + "` with skein 1.0.0-rc.1 (commit 4dee5159)");
-    }
-}
-
-void require_upgradable(const catalog& file, const schema& target)
-{
-    require_known_version(file, target.record);
-    require_known_version(file, file_version());
-    refuse_before_rc_1(file);
-    // The upgrade of any schema would lock out the release that can still cure the cause.
-    if (const std::string advice = file.advise_on_rc_1(); !advice.empty()) {
-        throw outdated_schema(advice);
-    }
-}
-
 /// The statements that follow all tables and indexes. A trigger may name the tables of any script,
 /// and a repair may fire any trigger.
 struct later_statements {
@@ -78,7 +44,8 @@ void plan_table(const catalog& file, const declaration& table, upgrade_plan& pla
         plan.missing_tables.push_back(table.name);
         return;
     }
-    plan.existing_tables.push_back(table.name);
+    const bool is_migrated = file.is_expected(table.name);
+    (is_migrated ? plan.missing_tables : plan.existing_tables).push_back(table.name);
     for (const column_definition& column : file.missing_columns(table)) {
         plan.statements.push_back("ALTER TABLE " + table.name + " ADD COLUMN " + column.text);
     }
@@ -127,11 +94,10 @@ bool has_installed(const catalog& file, const version_row& record,
     const auto is_installed = [&](const declaration& object) {
         return object.type == declared::trigger && file.has(object.name);
     };
-    return file.version_of(record.name) != 0 || std::ranges::any_of(declarations, is_installed) ||
-           (record.name == "side_rows" && file.has_side_tables_of_rc_1());
+    return file.version_of(record.name) != 0 || std::ranges::any_of(declarations, is_installed);
 }
 
-/// Plans the tables, indexes, conversions and removals of a script. Returns whether there are any.
+/// Plans the tables, indexes and removals of a script. Returns whether there are any.
 bool plan_tables(const catalog& file, const std::vector<declaration>& declarations,
                  upgrade_plan& plan)
 {
@@ -141,8 +107,6 @@ bool plan_tables(const catalog& file, const std::vector<declaration>& declaratio
             plan_table(file, object, plan);
         } else if (object.type == declared::index) {
             plan_index(file, object, plan);
-        } else if (file.awaits(object)) {
-            plan.statements.push_back(object.text);
         } else if (object.type == declared::removal && file.has(object.name)) {
             plan.statements.push_back(object.text);
             plan.converts_older_honker =
@@ -205,38 +169,12 @@ void plan_records(const catalog& file, const std::vector<version_row>& records, 
     }
 }
 
-/// SQLite's own text for a DROP beside a running statement does not say what to do.
-void run_statement(sqlite::connection connection, const std::string& statement)
-{
-    try {
-        connection.execute(statement);
-    } catch (const sqlite::api_error& failure) {
-        if (failure.extended_code() != SQLITE_LOCKED) {
-            throw;
-        }
-        throw sqlite::api_error(
-            SQLITE_LOCKED,
-            std::string(failure.what()) +
-                "; skein's tables need an upgrade that cannot run beside an unfinished statement"
-                " of this connection. Finish or reset that statement first, or run"
-                " `skein --db FILE init`");
-    }
-}
-
-} // namespace
-
-bool upgrade_plan::needs_idle_connection() const
-{
-    return std::ranges::any_of(statements, [](const std::string& statement) {
-        return statement.starts_with("DROP INDEX") || statement.starts_with("DROP TABLE");
-    });
-}
-
-upgrade_plan plan_upgrade(const catalog& file, const schema& target, trigger_choice triggers)
+/// Compares the file with the scripts of one schema.
+upgrade_plan plan_schema(const catalog& file, const schema& target, trigger_choice triggers)
 {
     upgrade_plan plan;
     plan.is_recorded = file.version_of(target.record.name) != 0;
-    require_upgradable(file, target);
+    require_known_version(file, target.record);
     std::vector<version_row> records{target.record, file_version()};
     later_statements later;
     for (const script& source : target.scripts) {
@@ -266,10 +204,60 @@ upgrade_plan plan_upgrade(const catalog& file, const schema& target, trigger_cho
     }
     plan.statements.insert(plan.statements.end(), later.triggers.begin(), later.triggers.end());
     plan.statements.insert(plan.statements.end(), later.repairs.begin(), later.repairs.end());
-    if (file.versions().contains("largest payload")) {
-        plan.statements.emplace_back(sql::upgrade::forget_largest_payload);
-    }
     plan_records(file, records, plan);
+    return plan;
+}
+
+/// SQLite's own text for a DROP beside a running statement does not say what to do.
+void run_statement(sqlite::connection connection, const std::string& statement)
+{
+    try {
+        connection.execute(statement);
+    } catch (const sqlite::api_error& failure) {
+        if (failure.extended_code() != SQLITE_LOCKED) {
+            throw;
+        }
+        throw sqlite::api_error(
+            SQLITE_LOCKED,
+            std::string(failure.what()) +
+                "; skein's tables need an upgrade that cannot run beside an unfinished statement"
+                " of this connection. Finish or reset that statement first, or run"
+                " `skein --db FILE init`");
+    }
+}
+
+} // namespace
+
+bool upgrade_plan::needs_idle_connection() const
+{
+    return std::ranges::any_of(statements, [](const std::string& statement) {
+        return statement.starts_with("DROP INDEX") || statement.starts_with("DROP TABLE");
+    });
+}
+
+upgrade_plan plan_upgrade(const catalog& file, const schema& target, trigger_choice triggers)
+{
+    require_known_version(file, target.record);
+    require_known_version(file, file_version());
+    migration_plan migrations = plan_migrations(file);
+    if (migrations.statements.empty()) {
+        return plan_schema(file, target, triggers);
+    }
+    // A migration may drop the triggers and indexes of any schema.
+    for (const schema& other : migrations.schemas) {
+        if (other.record.name == target.record.name) {
+            continue;
+        }
+        for (std::string& statement :
+             plan_schema(migrations.result, other, trigger_choice::installed).statements) {
+            migrations.add(std::move(statement));
+        }
+    }
+    upgrade_plan plan = plan_schema(migrations.result, target, triggers);
+    plan.statements.insert(plan.statements.begin(), migrations.statements.begin(),
+                           migrations.statements.end());
+    plan.warnings = std::move(migrations.warnings);
+    plan.converts_preview = migrations.converts_preview;
     return plan;
 }
 

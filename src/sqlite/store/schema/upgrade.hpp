@@ -10,8 +10,8 @@
 #include <string>
 #include <vector>
 
-// Creates, upgrades and repairs tables, which are all the same thing: the file is compared with the
-// scripts of a schema, and what differs is changed.
+// Creates, upgrades and repairs tables. First the migrations convert an older format. Then the file
+// is compared with the scripts of a schema, and what differs is changed.
 
 namespace skein::sqlite::store {
 
@@ -30,12 +30,18 @@ struct upgrade_plan {
     /// Empty if the schema is current. They must run in one write transaction.
     std::vector<std::string> statements;
 
+    /// What a user should know once they have run.
+    std::vector<std::string> warnings;
+
     std::vector<std::string> missing_tables;
     std::vector<std::string> existing_tables;
     /// The indexes that the file defines differently.
     std::vector<std::string> altered_indexes;
     /// Whether the file has the indexes of a honker release without the state 'scheduled'.
     bool converts_older_honker = false;
+    /// Whether the file has a format from before 1.0.0-rc.1. It cannot be read before its upgrade,
+    /// and no statement of the plan may be left out.
+    bool converts_preview = false;
     /// Whether `_skein_meta` records the schema, which a skein has then created or upgraded before.
     bool is_recorded = false;
     /// Whether a newer skein has revised one of the scripts. The plan leaves its objects alone.
@@ -52,7 +58,7 @@ enum class trigger_choice {
     all,
 };
 
-/// Throws `schema_too_new`, and `outdated_schema` if any part of the file is older than 1.0.0-rc.1.
+/// If the file needs a migration, the plan upgrades its other schemas too. Throws `schema_too_new`.
 [[nodiscard]] upgrade_plan plan_upgrade(const catalog& file, const schema& target,
                                         trigger_choice triggers = trigger_choice::installed);
 

@@ -109,8 +109,8 @@ ALTER TABLE <table> ENABLE ALWAYS TRIGGER skein_moved_changes;
 SELECT _skein_watch_dependencies(NULL, job_id, '{}', true) FROM skein_watch_requests;
 
 -- text: drop_refusals
--- Drops the triggers with their function.
-DROP FUNCTION IF EXISTS _skein_refuse_moved() CASCADE;
+-- Drops the triggers with their function. It has the second name in a schema from before rc.1.
+DROP FUNCTION IF EXISTS _skein_refuse_moved(), skein_refuse_moved() CASCADE;
 
 -- text: current_schema
 SELECT current_schema();

@@ -210,7 +210,7 @@ FROM skein_jobs WHERE state < _skein_finished() AND limit_key IS NOT NULL
 ORDER BY worker IS NULL, priority DESC, run_at, id;
 
 -- text: paused_queues
-SELECT queue FROM skein_paused_queues ORDER BY queue;
+SELECT queue, former_key_rates FROM skein_paused_queues ORDER BY queue;
 
 -- text: paused_jobs
 SELECT j.id FROM skein_jobs j JOIN skein_paused_queues p ON p.queue = j.queue

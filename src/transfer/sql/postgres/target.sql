@@ -59,7 +59,7 @@ COPY skein_waiting_lists (name, queue, limit_name, spacing, batch, slack, releas
     FROM STDIN;
 
 -- text: paused_queues
-COPY skein_paused_queues (queue) FROM STDIN;
+COPY skein_paused_queues (queue, former_key_rates) FROM STDIN;
 
 -- text: steps
 COPY skein_steps (job_id, number, kind, name, began_at, ended_at, deadline,

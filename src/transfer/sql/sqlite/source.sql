@@ -149,7 +149,7 @@ SELECT name, queue, limit_name, spacing, batch, slack, release_at, set_at
 FROM _skein_waiting_lists ORDER BY queue, name;
 
 -- text: paused_queues
-SELECT queue FROM _skein_queues WHERE is_paused ORDER BY queue;
+SELECT queue, former_key_rates FROM _skein_queues WHERE is_paused ORDER BY queue;
 
 -- text: steps
 SELECT job_id, number, kind, name, began_at, ended_at, deadline, suspended_attempt, value, error,

@@ -142,9 +142,9 @@ SELECT id, queue, :key,
     priority, run_at
 FROM _honker_live WHERE id = :id;
 
--- text: paused_queues(queue)
-INSERT INTO _skein_queues (queue, is_paused) VALUES (:queue, 1)
-ON CONFLICT (queue) DO UPDATE SET is_paused = 1;
+-- text: paused_queues(queue, rates)
+INSERT INTO _skein_queues (queue, is_paused, former_key_rates) VALUES (:queue, 1, :rates)
+ON CONFLICT (queue) DO UPDATE SET is_paused = 1, former_key_rates = :rates;
 
 -- text: paused_jobs(id)
 -- A trigger holds the job. Skips one that its concurrency key holds already.
