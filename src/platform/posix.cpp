@@ -140,6 +140,16 @@ void shut_down_socket(int socket) noexcept
     ::shutdown(socket, SHUT_RDWR);
 }
 
+int duplicate_socket(int socket) noexcept
+{
+    return ::fcntl(socket, F_DUPFD_CLOEXEC, 0);
+}
+
+void close_socket(int socket) noexcept
+{
+    ::close(socket);
+}
+
 std::string host_name()
 {
     std::array<char, 256> name{};

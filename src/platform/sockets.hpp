@@ -16,4 +16,10 @@ namespace skein::platform {
 /// Ends the connection, and thereby the calls that block on it. The descriptor stays open.
 void shut_down_socket(int socket) noexcept;
 
+/// Returns another descriptor of the socket, which no child process inherits; or -1, and sets
+/// `errno`.
+[[nodiscard]] int duplicate_socket(int socket) noexcept;
+
+void close_socket(int socket) noexcept;
+
 } // namespace skein::platform

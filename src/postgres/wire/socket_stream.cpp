@@ -7,6 +7,8 @@
 
 #include <algorithm>
 #include <atomic>
+#include <cerrno>
+#include <system_error>
 #include <utility>
 
 namespace skein::postgres {
@@ -31,9 +33,8 @@ void socket_stream::close() noexcept
         platform::shut_down_socket(socket_.native_handle());
         sender_.join();
     }
-    if (socket_.is_open()) {
-        socket_.release(); // libpq closes the descriptor; this also cancels pending waits
-    }
+    asio_error_code ignored;
+    socket_.close(ignored); // this also cancels pending waits
     watchdog_->clear();
     handle_.reset();
     fatal_state_.clear();
@@ -42,10 +43,20 @@ void socket_stream::close() noexcept
 
 void socket_stream::attach_socket()
 {
-    if (socket_.is_open()) {
-        socket_.release();
+    asio_error_code failure;
+    socket_.close(failure);
+    const int duplicate = platform::duplicate_socket(PQsocket(handle()));
+    if (duplicate < 0) {
+        const std::string reason = std::generic_category().message(errno);
+        close();
+        throw connection_error("could not duplicate the socket: " + reason);
     }
-    socket_.assign(PQsocket(handle()));
+    socket_.assign(duplicate, failure);
+    if (failure) {
+        platform::close_socket(duplicate);
+        close();
+        throw connection_error("could not watch the socket: " + failure.message());
+    }
 }
 
 void socket_stream::cancel_waits()

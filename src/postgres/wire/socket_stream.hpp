@@ -79,6 +79,8 @@ private:
     [[nodiscard]] length time_left() const noexcept;
     void require_time_left();
 
+    /// A duplicate. libpq closes its own descriptor when the connection is lost, and the program's
+    /// next socket gets that number.
     asio::posix::stream_descriptor socket_;
     const std::unique_ptr<alarm> watchdog_;
     std::unique_ptr<PGconn, closer> handle_;
