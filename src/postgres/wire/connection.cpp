@@ -49,6 +49,13 @@ bool is_about_replication(const PGresult* notice) noexcept
     return function != nullptr && std::string_view(function) == "SyncRepWaitForLSN";
 }
 
+/// The server may still raise an error after this tag, for example if it was cancelled meanwhile.
+bool has_committed(const outcome& answer) noexcept
+{
+    return answer.result != nullptr &&
+           std::string_view(PQcmdStatus(answer.result.get())) == "COMMIT";
+}
+
 /// How long the server may be silent while it works on these calls.
 std::chrono::nanoseconds silence_limit_for(std::span<const call> calls,
                                            std::chrono::nanoseconds usual)
@@ -372,6 +379,9 @@ asio::awaitable<outcome> connection::receive(sent_call sent, std::exception_ptr 
     std::exception_ptr failure;
     if (!sent.commits_with_next) {
         failure = co_await next_sync();
+    }
+    if (has_committed(answer)) {
+        answer.failure = failure = nullptr;
     }
     const bool is_unconfirmed = std::exchange(has_unconfirmed_, false);
     answer.log_line = std::exchange(log_line_, {});
