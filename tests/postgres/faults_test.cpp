@@ -253,7 +253,9 @@ class PostgresCrash : public ::testing::Test, protected support::own_server {};
 TEST_F(PostgresCrash, CancelledWaitForTheStandbyReportsAnUnknownOutcome)
 {
     asio::io_context context;
-    const database db = postgres::open(context.get_executor(), connection());
+    // The server reports that only with a warning, which this setting would hide.
+    const database db = postgres::open(context.get_executor(),
+                                       connection() + " options=-cclient_min_messages=error");
     const queue jobs = db.queue("q");
     const auto add_two = [&](const std::function<void()>& meanwhile) {
         auto first = asio::co_spawn(context, jobs.enqueue("1"), asio::use_future);

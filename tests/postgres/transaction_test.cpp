@@ -62,6 +62,33 @@ protected:
     }
 };
 
+/// The server logs the commit after it has sent its tag, and only then notices the cancellation.
+TEST_F(PostgresTransaction, CommitThatIsCancelledTooLateSucceeds)
+{
+    run([](transaction& tx) {
+        tx.execute("CREATE FUNCTION cancel() RETURNS TRIGGER LANGUAGE plpgsql AS 'BEGIN RETURN"
+                   " CASE WHEN pg_cancel_backend(pg_backend_pid()) THEN NULL::orders END; END'");
+        tx.execute("CREATE CONSTRAINT TRIGGER cancel AFTER INSERT ON orders INITIALLY DEFERRED"
+                   " FOR EACH ROW EXECUTE FUNCTION cancel()");
+    });
+    const database logging = postgres::open(server_ + " options=-clog_min_duration_statement=0",
+                                            {.postgres = {.schema = schema_}});
+    const auto work = [](transaction& tx) { add_order(tx, 1); };
+    const std::error_code code = code_of([&] { sync_wait(logging.transaction(work)); });
+    EXPECT_EQ(count_orders(), code ? 0 : 1) << code.message();
+}
+
+TEST_F(PostgresTransaction, WorksIfTheServerReadsNoNullsInArrays)
+{
+    const database db =
+        postgres::open(server_ + " options=-carray_nulls=off", {.postgres = {.schema = schema_}});
+    const queue jobs = db.queue("q");
+    sync_wait(db.transaction([&](transaction& tx) { jobs.enqueue(tx, "1"); }));
+    sync_wait(jobs.enqueue("2", {.concurrency = {.key = "k"}}));
+    EXPECT_TRUE(sync_wait(sync_wait(jobs.claim()).ack()));
+    EXPECT_TRUE(sync_wait(sync_wait(jobs.claim()).ack()));
+}
+
 TEST_F(PostgresTransaction, TakesAndReturnsOtherTypesAsStrings)
 {
     run([](transaction& tx) {

@@ -19,6 +19,7 @@ SET transaction_isolation = 'read committed';
 --   user's statements must still find the user's own tables.
 -- * A stronger `synchronous_commit` is kept, and set explicitly, so that a reload of the server's
 --   configuration cannot weaken it.
+-- * Only a warning says that a commit has stopped waiting for its standby.
 -- * The server ends a statement whose client has gone. On some other systems than Linux it refuses
 --   that setting.
 -- * common/wake.sql, queues/capacity.sql and common/trust.sql explain skein's own settings.
@@ -32,6 +33,8 @@ SELECT pg_catalog.count(set_config(name, value, :is_local::bool)) FROM (VALUES
     ('plan_cache_mode', 'force_generic_plan', :is_engine),
     ('default_transaction_isolation', 'read committed', :is_engine),
     ('extra_float_digits', '3', true),
+    ('array_nulls', 'on', true),
+    ('client_min_messages', 'warning', current_setting('client_min_messages') = 'error'),
     ('search_path', pg_catalog.concat_ws(', ', quote_ident(:schema::text),
         CASE WHEN NOT :is_engine THEN nullif(current_setting('search_path'), '') END),
         :schema <> ''),

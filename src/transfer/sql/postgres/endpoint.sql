@@ -3,12 +3,13 @@
 
 -- text: configure
 -- Only the connection of a transfer sets `skein.is_mover`, see `create_refusal`. Commits wait for
--- the disk, numbers are read with all their digits, and a backslash in a literal is an ordinary
--- character.
+-- the disk and warn if they stop waiting for a standby, numbers are read with all their digits, and
+-- a backslash in a literal is an ordinary character.
 SELECT set_config('skein.is_mover', 'yes', false), set_config('lock_timeout', '10s', false),
     set_config('synchronous_commit', replace(current_setting('synchronous_commit'), 'off', 'on'),
         false),
-    set_config('extra_float_digits', '3', false),
+    set_config('client_min_messages', 'warning', false),
+    set_config('extra_float_digits', '3', false), set_config('array_nulls', 'on', false),
     set_config('standard_conforming_strings', 'on', false);
 
 -- text: lock(schema)
