@@ -23,11 +23,6 @@ public:
         : connection_(file.string(), SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE, 5000),
           outbox_(connection_)
     {
-        // Before SQLite 3.51.3, this connection's checkpoints can lose commits. Use a newer SQLite.
-        // Otherwise leave the checkpoints to skein, provided that a worker is always running.
-        if (SQLite::getLibVersionNumber() < 3'051'003) {
-            connection_.exec("PRAGMA wal_autocheckpoint = 0");
-        }
         connection_.exec("CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY, goods)");
     }
 

@@ -72,9 +72,10 @@ struct outbox_options {
 /// - The connection's busy timeout says how long a call blocks while it waits for the lock. Set
 ///   one: without it, a call fails whenever another connection is committing.
 /// - The connection's `last_insert_rowid()` is preserved.
-/// - The connection runs its own checkpoints, which can lose commits, unless SQLite is 3.51.3 or
-///   newer. With an older one, if a worker is always running, `PRAGMA wal_autocheckpoint = 0`
-///   leaves them to that worker's `database`, whose checkpoints are safe.
+/// - The automatic checkpoints of SQLite before 3.51.3 can lose commits, so the constructor
+/// replaces
+///   them with safe ones, for the life of the connection. Set `PRAGMA wal_autocheckpoint` before
+///   that, if at all: afterwards it would bring SQLite's own checkpoints back.
 ///
 /// An outbox keeps prepared statements, so declare it after its connection, and destroy it before
 /// the connection is closed. Use it from one thread at a time, like the connection. This class is

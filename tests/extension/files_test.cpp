@@ -3,6 +3,7 @@
 #include "extension/contract_fixture.hpp"
 #include "support/older_queue_program.hpp"
 #include "support/released_file.hpp"
+#include "support/wal_race.hpp"
 
 namespace {
 
@@ -312,6 +313,19 @@ TEST_F(Files, FailedUpgradeLeavesNothingInATransactionThatHasTheWriteLock)
     program.sql("COMMIT");
     EXPECT_EQ(value("SELECT count(*) FROM sqlite_schema WHERE name = '_skein_job_contents'"), "0");
     EXPECT_THAT(sql("SELECT payload FROM _honker_live"), ElementsAre("1"));
+}
+
+TEST(CheckpointsOfTheHost, LoseNoCommitThatRestartsTheLog)
+{
+    const temporary_directory directory;
+    const extension_connection program(directory / "test.db");
+    program.sql("PRAGMA journal_mode = WAL; PRAGMA synchronous = OFF");
+    program.sql("SELECT honker_bootstrap()");
+    skein::support::wal_race race(directory / "test.db");
+    program.sql("BEGIN IMMEDIATE; SELECT skein_enqueue('q', json_quote(hex(zeroblob(2500000))))");
+    race.prepare_after_commit_of(program.handle());
+    program.sql("COMMIT");
+    race.expect_nothing_lost();
 }
 
 TEST_F(Files, MayBeReadOnly)

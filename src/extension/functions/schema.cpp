@@ -3,6 +3,7 @@
 #include "extension/functions/functions.hpp"
 
 #include "extension/host.hpp"
+#include "sqlite/c_api/safe_checkpoints.hpp"
 #include "sqlite/c_api/transaction.hpp"
 #include "sqlite/sql/catalog.hpp"
 #include "sqlite/store/schema/file_tables.hpp"
@@ -49,6 +50,8 @@ void bootstrap(function_call& call)
 void bootstrap_schema(function_call& call, const store::schema& target)
 {
     host_connection& host = call.host();
+    // The program may have set its own threshold since it loaded the extension.
+    sqlite::make_checkpoints_safe(host.connection());
     // The kept statements may remember a schema that was current before a table was dropped.
     if (!store::file_tables(host.connection()).is_current(target)) {
         // Inside a write statement, the commit would fail as if the file were locked.

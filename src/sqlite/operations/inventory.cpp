@@ -213,13 +213,11 @@ void check_sqlite_version(sqlite::connection connection, std::vector<finding>& f
         findings.push_back(
             {finding_kind::sqlite_bug, log_level::info,
              "SQLite " + std::string(sqlite3_libversion()) +
-                 " has the WAL-reset bug. skein avoids it, but a checkpoint of any other "
-                 "connection "
-                 "to this file can lose commits, also if that connection has loaded skein's "
-                 "extension",
-             "no action is needed if only skein writes to the file. Otherwise give the other "
-             "programs SQLite 3.51.3 or newer or, if a worker is always running, run PRAGMA "
-             "wal_autocheckpoint = 0 on each of their connections"});
+                 " has the WAL-reset bug. skein avoids it, also on a connection that has its "
+                 "extension or an outbox, but a checkpoint of any other connection to this file "
+                 "can lose commits",
+             "give any other program that writes to the file SQLite 3.51.3 or newer or, if a "
+             "worker is always running, run PRAGMA wal_autocheckpoint = 0 on its connections"});
     }
 }
 

@@ -5,6 +5,7 @@
 #include "runtime/time.hpp"
 #include "sqlite/c_api/connection.hpp"
 #include "sqlite/c_api/file_identity.hpp"
+#include "sqlite/c_api/safe_checkpoints.hpp"
 #include "sqlite/c_api/transaction.hpp"
 #include "sqlite/engine/errors.hpp"
 #include "sqlite/sql/file.hpp"
@@ -142,6 +143,11 @@ outbox_state::outbox_state(sqlite::connection connection, const outbox_options& 
       atomic_(connection, "skein_outbox"), take_write_lock_(connection, sql::file::take_write_lock),
       space_(connection), file_(connection)
 {
+    try {
+        make_checkpoints_safe(connection);
+    } catch (const api_error& failure) {
+        throw engine::to_error(failure, database_file(connection));
+    }
 }
 
 /// Creates or upgrades the schema if it is not current and `create_schema` allows that.

@@ -1,16 +1,19 @@
-// SQLite's "WAL-reset" bug needs a commit at one instant of a checkpoint. These tests force it: if
-// the log's header has changed, SQLite calls the file's `xUnfetch` right after it has read it.
+// No checkpoint that skein can reach loses a commit to SQLite's "WAL-reset" bug.
 
 #include "support/manual_database.hpp"
 #include "support/plain_connection.hpp"
+#include "support/temporary_directory.hpp"
 #include "support/test_name.hpp"
+#include "support/wal_race.hpp"
 
 #include <skein/observer.hpp>
+#include <skein/outbox.hpp>
 
 #include <gtest/gtest.h>
 #include <sqlite3.h>
 
 #include <cstddef>
+#include <filesystem>
 #include <functional>
 #include <memory>
 #include <string>
@@ -18,27 +21,6 @@
 #include <variant>
 
 namespace {
-
-sqlite3_io_methods unfetch_methods;
-int (*original_unfetch)(sqlite3_file*, sqlite3_int64, void*) = nullptr;
-std::function<void()> at_next_unfetch;
-
-int watched_unfetch(sqlite3_file* file, sqlite3_int64 offset, void* page)
-{
-    if (at_next_unfetch) {
-        std::exchange(at_next_unfetch, nullptr)();
-    }
-    return original_unfetch(file, offset, page);
-}
-
-void watch_unfetch(sqlite3* connection)
-{
-    sqlite3_file* file = nullptr;
-    sqlite3_file_control(connection, "main", SQLITE_FCNTL_FILE_POINTER, &file);
-    unfetch_methods = *file->pMethods;
-    original_unfetch = std::exchange(unfetch_methods.xUnfetch, &watched_unfetch);
-    file->pMethods = &unfetch_methods;
-}
 
 /// A batch is reported after its commit, and before its checkpoint.
 struct checkpoint_observer : skein::observer {
@@ -61,8 +43,6 @@ struct checkpoint_observer : skein::observer {
 /// usual size, the checkpoint asks for the write lock.
 class WalReset : public ::testing::TestWithParam<std::size_t> {
 protected:
-    WalReset() { other_.sql("PRAGMA wal_autocheckpoint = 0; CREATE TABLE orders (id)"); }
-
     void cause_checkpoint()
     {
         db_.run(db_.database().transport().publish("g", std::string(GetParam(), 'x')));
@@ -71,7 +51,7 @@ protected:
     const std::shared_ptr<checkpoint_observer> observer_ = std::make_shared<checkpoint_observer>();
     skein::support::manual_database db_{
         {.durability = skein::durability::off, .observer = observer_}};
-    const skein::support::plain_connection other_{db_.path()};
+    skein::support::wal_race race_{db_.path()};
 };
 
 TEST_P(WalReset, LosesNoCommitThatRestartsTheLogDuringACheckpoint)
@@ -79,19 +59,9 @@ TEST_P(WalReset, LosesNoCommitThatRestartsTheLogDuringACheckpoint)
     // After creating tables, the engine reads the file before its checkpoint, and so sees the
     // commit.
     db_.run(db_.database().transport().publish("g", "creates the tables"));
-    watch_unfetch(db_.handle());
-    observer_->after_next_commit = [&] {
-        other_.sql("INSERT INTO orders VALUES (1); PRAGMA wal_checkpoint");
-        other_.sql("BEGIN IMMEDIATE; INSERT INTO orders VALUES (2)");
-        at_next_unfetch = [&] { other_.sql("COMMIT"); };
-    };
+    observer_->after_next_commit = [this, victim = db_.handle()] { race_.prepare(victim); };
     cause_checkpoint();
-    ASSERT_FALSE(std::exchange(at_next_unfetch, nullptr)) << "the instant was not reached";
-
-    other_.sql("INSERT INTO orders VALUES (3); PRAGMA wal_checkpoint(TRUNCATE)");
-    const skein::support::plain_connection reader(db_.path());
-    EXPECT_EQ(reader.value("SELECT count(*) FROM orders"), "3");
-    EXPECT_EQ(reader.value("PRAGMA integrity_check"), "ok");
+    race_.expect_nothing_lost();
 }
 
 TEST_P(WalReset, BatchThatWritesNothingStartsNoCheckpoint)
@@ -105,5 +75,61 @@ TEST_P(WalReset, BatchThatWritesNothingStartsNoCheckpoint)
 
 INSTANTIATE_TEST_SUITE_P(, WalReset, ::testing::Values(18'000'000, 36'000'000),
                          skein::support::named({"BesideWriters", "WithTheWriteLock"}));
+
+class OutboxCheckpoints : public ::testing::Test {
+protected:
+    OutboxCheckpoints() { own_.sql("PRAGMA journal_mode = WAL; PRAGMA synchronous = OFF"); }
+
+    void enqueue_pages(std::size_t count) const
+    {
+        skein::outbox box(own_.handle());
+        own_.sql("BEGIN IMMEDIATE");
+        box.enqueue("q", '"' + std::string(count * 4'096, 'x') + '"');
+        own_.sql("COMMIT");
+    }
+
+    /// Only a checkpoint writes to the file itself.
+    [[nodiscard]] bool has_checkpointed() const { return file_size(path_) > 100 * 4'096UL; }
+
+    skein::support::temporary_directory directory_;
+    const std::filesystem::path path_ = directory_ / "test.db";
+    const skein::support::plain_connection own_{path_};
+};
+
+TEST_F(OutboxCheckpoints, LoseNoCommitThatRestartsTheLog)
+{
+    enqueue_pages(1);
+    skein::support::wal_race race(path_);
+    race.prepare_after_commit_of(own_.handle());
+    enqueue_pages(1'100);
+    race.expect_nothing_lost();
+}
+
+TEST_F(OutboxCheckpoints, KeepTheThresholdOfTheConnection)
+{
+    own_.sql("PRAGMA wal_autocheckpoint = 2000");
+    enqueue_pages(1'100);
+    EXPECT_FALSE(has_checkpointed());
+    enqueue_pages(1'100);
+    EXPECT_TRUE(has_checkpointed());
+}
+
+TEST_F(OutboxCheckpoints, LeaveAHookOfTheProgramAlone)
+{
+    int commits = 0;
+    const auto count = [](void* counter, sqlite3* /*connection*/, const char* /*name*/,
+                          int /*pages*/) { return ++*static_cast<int*>(counter), SQLITE_OK; };
+    sqlite3_wal_hook(own_.handle(), count, &commits);
+    enqueue_pages(1'100);
+    EXPECT_EQ(commits, 1);
+    EXPECT_FALSE(has_checkpointed());
+}
+
+TEST_F(OutboxCheckpoints, RunEvenIfNoSecondConnectionCanRead)
+{
+    own_.sql("PRAGMA locking_mode = EXCLUSIVE");
+    enqueue_pages(1'100);
+    EXPECT_TRUE(has_checkpointed());
+}
 
 } // namespace
