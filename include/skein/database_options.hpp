@@ -77,9 +77,9 @@ struct sqlite_options {
     /// operation that needed the connection. If it fails for `connection_role::checkpoint`, a
     /// warning is logged, and the write-ahead log grows until a later call succeeds.
     ///
-    /// skein sets `PRAGMA secure_delete = FAST` before it calls this function for the main
-    /// connection. The function can choose `ON` instead, to have freed pages overwritten, at the
-    /// cost of more writes.
+    /// skein sets `PRAGMA secure_delete = ON` before it calls this function for the main
+    /// connection, so that finished payloads are overwritten. The function can choose `FAST`, which
+    /// saves writes for large payloads, but leaves them in the file's free pages.
     ///
     /// All other settings have SQLite's defaults, so foreign keys are not enforced. After the
     /// call, skein sets `journal_mode`, `synchronous`, `journal_size_limit`, `temp_store`,

@@ -378,9 +378,8 @@ std::unique_ptr<SQLite::Database> open_database(const std::filesystem::path& pat
                                           : open_read_write(file);
         const sqlite::connection connection(database->getHandle());
         sqlite3_extended_result_codes(connection.handle(), 1);
-        // Debian's SQLite fills freed pages with zeros, so each claim and each ack would write a
-        // large payload once more. This comes first, so that `on_open` can choose otherwise.
-        connection.execute("PRAGMA secure_delete = FAST");
+        // This comes first, so that `on_open` can choose otherwise.
+        connection.execute("PRAGMA secure_delete = ON");
         call_on_open(*database, options, connection_role::main);
         retry_while_busy(options.sqlite.busy_timeout, [&] { set_up(connection, options); });
         return database;

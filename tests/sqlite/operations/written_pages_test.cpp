@@ -9,7 +9,9 @@
 #include <gtest/gtest.h>
 #include <sqlite3.h>
 
+#include <filesystem>
 #include <fstream>
+#include <optional>
 #include <sstream>
 #include <string>
 #include <utility>
@@ -20,7 +22,12 @@ using namespace std::chrono_literals;
 
 class WrittenPages : public ::testing::Test {
 protected:
-    WrittenPages() { db_.run(queue_.sweep_expired()); } // creates the tables
+    explicit WrittenPages(
+        skein::database_options options = skein::support::manual_database::quick())
+        : db_(std::move(options))
+    {
+        db_.run(queue_.sweep_expired()); // creates the tables
+    }
 
     /// How many pages have gone into the log since the last call.
     int take_count()
@@ -60,7 +67,21 @@ TEST_F(WrittenPages, AreOnlyThoseOfTheSharedFormatForAJob)
     EXPECT_EQ(take_count(), 2) << "the row, and the index of claimed jobs";
 }
 
-TEST_F(WrittenPages, HoldALargePayloadOnceForAClaimAndNotForAnAck)
+class WrittenPagesWithFastDeletes : public WrittenPages {
+protected:
+    WrittenPagesWithFastDeletes() : WrittenPages(options()) {}
+
+    static skein::database_options options()
+    {
+        skein::database_options options = skein::support::manual_database::quick();
+        options.sqlite.on_open = [](SQLite::Database& connection, skein::connection_role /*role*/) {
+            connection.exec("PRAGMA secure_delete = FAST");
+        };
+        return options;
+    }
+};
+
+TEST_F(WrittenPagesWithFastDeletes, HoldALargePayloadOnceForAClaimAndNotForAnAck)
 {
     constexpr int payload_pages = 100;
     db_.run(queue_.enqueue('"' + std::string(payload_pages * 4'096, 'x') + '"'));
@@ -84,22 +105,25 @@ TEST_F(WrittenPages, HoldNoCheckpointWhenASmallFactOfTheJobChanges)
     EXPECT_LT(take_count(), 20) << "the checkpoint has 100 pages";
 }
 
-TEST_F(WrittenPages, OverwriteALargePayloadIfOnOpenAsksForThat)
+TEST_F(WrittenPages, LeaveNoFinishedPayloadInTheFileOrInItsBackup)
 {
-    skein::database_options options = skein::support::manual_database::quick();
-    options.sqlite.on_open = [](SQLite::Database& connection, skein::connection_role /*role*/) {
-        connection.exec("PRAGMA secure_delete = ON");
-    };
-    skein::support::manual_database careful(options);
-    const skein::queue secrets = careful.database().queue("q");
-    careful.run(secrets.enqueue('"' + std::string(100'000, 'x') + '"'));
-    skein::job claimed = careful.run(secrets.claim());
-    EXPECT_TRUE(careful.run(claimed.ack()));
-    careful.run(careful.database().close());
-    std::ostringstream content;
-    content << std::ifstream(careful.path(), std::ios::binary).rdbuf();
-    EXPECT_GT(content.str().size(), 100'000U);
-    EXPECT_EQ(content.str().find("xxxxxxxx"), std::string::npos);
+    for (const std::size_t size : {10U, 1'000U, 100'000U}) {
+        for (int left = 20; left != 0; --left) {
+            db_.run(queue_.enqueue('"' + std::string(size, 'x') + '"'));
+        }
+    }
+    while (std::optional<skein::job> claimed = db_.run(queue_.try_claim())) {
+        EXPECT_TRUE(db_.run(claimed->ack()));
+    }
+    const std::filesystem::path backup = db_.path().parent_path() / "backup.db";
+    db_.run(db_.database().backup(backup));
+    db_.run(db_.database().close());
+    for (const std::filesystem::path& file : {db_.path(), backup}) {
+        std::ostringstream content;
+        content << std::ifstream(file, std::ios::binary).rdbuf();
+        EXPECT_GT(content.str().size(), 100'000U);
+        EXPECT_EQ(content.str().find("xxxxxxxx"), std::string::npos) << file;
+    }
 }
 
 TEST_F(WrittenPages, AreOneAMinuteForAnIdleWorker)
