@@ -44,6 +44,10 @@ struct file_lookup {
 /// creates. SQLite copies the database's permissions to them, but only root can copy its owner.
 [[nodiscard]] bool can_create_files_for_owner_of(const std::string& name);
 
+/// Creates an empty file that only its owner and its group may read, unless it exists. Reports no
+/// failure, since opening the file will. On Windows, a file gets the permissions of its folder.
+void create_private_file(const std::string& name) noexcept;
+
 /// Makes a rename survive a power failure, if the file system supports that.
 void sync_folder_of(const std::filesystem::path& file);
 

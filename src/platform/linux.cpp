@@ -61,6 +61,12 @@ std::optional<std::string> network_file_system_of(const std::string& name)
     return network ? std::optional<std::string>(*network) : std::nullopt;
 }
 
+/// Uses no descriptor: closing one would drop the locks that another thread has taken meanwhile.
+void create_private_file(const std::string& name) noexcept
+{
+    ::mknod(name.c_str(), S_IFREG | 0640, 0);
+}
+
 bool is_mounted_alone([[maybe_unused]] const std::string& name) noexcept
 {
 #ifdef STATX_ATTR_MOUNT_ROOT

@@ -32,6 +32,13 @@ std::optional<std::string> network_file_system_of(const std::string& name)
     return status.f_fstypename;
 }
 
+void create_private_file(const std::string& name) noexcept
+{
+    if (const int file = ::open(name.c_str(), O_CREAT | O_EXCL | O_CLOEXEC, 0640); file >= 0) {
+        ::close(file);
+    }
+}
+
 bool is_mounted_alone(const std::string& /*name*/) noexcept
 {
     return false;

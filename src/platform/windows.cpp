@@ -96,6 +96,8 @@ std::optional<std::string> network_file_system_of(const std::string& name)
     return is_remote ? std::optional<std::string>("a network drive") : std::nullopt;
 }
 
+void create_private_file(const std::string& /*name*/) noexcept {}
+
 bool is_mounted_alone(const std::string& /*name*/) noexcept
 {
     return false;

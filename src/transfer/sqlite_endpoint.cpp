@@ -2,6 +2,7 @@
 
 #include "core/error.hpp"
 #include "core/names.hpp"
+#include "platform/files.hpp"
 #include "platform/paths.hpp"
 #include "postgres/wire/call.hpp"
 #include "postgres/wire/escaped_text.hpp"
@@ -137,6 +138,9 @@ private:
 
 std::unique_ptr<SQLite::Database> open_file(const std::filesystem::path& path, bool may_create)
 {
+    if (may_create) {
+        platform::create_private_file(platform::to_utf8(path));
+    }
     try {
         return std::make_unique<SQLite::Database>(
             platform::to_utf8(path),

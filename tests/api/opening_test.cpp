@@ -14,6 +14,7 @@
 #include <gmock/gmock.h>
 
 #include <sqlite3.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <fstream>
@@ -103,6 +104,25 @@ TEST_F(Opening, CreatesTheFileInWalModeWithFullDurability)
         return journal.getColumn(0).getString() + synchronous.getColumn(0).getString();
     };
     EXPECT_EQ(skein::support::run_coroutine(context_, database.read(look)), "wal2");
+}
+
+TEST_F(Opening, GivesOthersNoAccessToANewFileAndLeavesAnExistingOneAlone)
+{
+    namespace fs = std::filesystem;
+    const auto others_may_read = [&](const char* suffix) {
+        return (fs::status(path_.string() + suffix).permissions() & fs::perms::others_all) !=
+               fs::perms::none;
+    };
+    const mode_t usual_mask = ::umask(0);
+    manual_database first(path_);
+    first.run(first.database().queue("q").enqueue("1"));
+    ::umask(usual_mask);
+    for (const char* const suffix : {"", "-wal", "-shm"}) {
+        EXPECT_FALSE(others_may_read(suffix)) << suffix;
+    }
+    fs::permissions(path_, fs::perms::others_read, fs::perm_options::add);
+    const manual_database second(path_);
+    EXPECT_TRUE(others_may_read(""));
 }
 
 TEST_F(Opening, ReadsALogWithoutCreatingAnIndexThatTheOwnerCannotWrite)

@@ -50,6 +50,8 @@ protected:
         fill(database(folder_ / "app.db"));
         sync_wait(with("app.db").to_server());
         sync_wait(with("back.db").to_file());
+        EXPECT_EQ(status(folder_ / "back.db").permissions() & std::filesystem::perms::others_all,
+                  std::filesystem::perms::none);
         const auto in_file = clock_from_now();
         expect(database(folder_ / "back.db", {.clock = in_file}), *in_file);
         sync_wait(with("").reopen_server());

@@ -193,6 +193,9 @@ bool is_in_wal_mode(sqlite::connection connection)
 
 std::unique_ptr<SQLite::Database> open_read_write(const std::string& file)
 {
+    if (file != ":memory:" && !is_shared_memory(file)) {
+        platform::create_private_file(file);
+    }
     const int flags = SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE | private_flags;
     auto database = std::make_unique<SQLite::Database>(
         file, is_shared_memory(file) ? flags | SQLite::OPEN_URI : flags);
