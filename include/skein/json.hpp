@@ -56,6 +56,19 @@ void require_finite(const nlohmann::json& document, std::string_view text)
     }
 }
 
+/// The parser's own messages quote the text, and errors end up in logs.
+inline nlohmann::json parse_payload(std::string_view text)
+{
+    try {
+        return nlohmann::json::parse(text);
+    } catch (const nlohmann::json::parse_error& failure) {
+        throw error(errc::invalid_payload,
+                    "payload is not JSON: syntax error at byte " + std::to_string(failure.byte));
+    } catch (const nlohmann::json::out_of_range&) {
+        throw error(errc::invalid_payload, "payload has a number beyond the range of a double");
+    }
+}
+
 } // namespace skein::detail
 
 namespace skein::inline v1_0 {
@@ -97,7 +110,7 @@ struct payload_codec<Value> {
     static Value decode(std::string_view text)
     {
         try {
-            return nlohmann::json::parse(text).get<Value>();
+            return detail::parse_payload(text).get<Value>();
         } catch (const nlohmann::json::exception& failure) {
             throw error(errc::invalid_payload, failure.what());
         }
