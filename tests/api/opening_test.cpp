@@ -103,7 +103,7 @@ TEST_F(Opening, CreatesTheFileInWalModeWithFullDurability)
         synchronous.executeStep();
         return journal.getColumn(0).getString() + synchronous.getColumn(0).getString();
     };
-    EXPECT_EQ(skein::support::run_coroutine(context_, database.read(look)), "wal2");
+    EXPECT_EQ(skein::support::run_coroutine(context_, database.read(look)), "wal3");
 }
 
 TEST_F(Opening, GivesOthersNoAccessToANewFileAndLeavesAnExistingOneAlone)
@@ -146,7 +146,7 @@ TEST_F(Opening, ReadsALogWithoutCreatingAnIndexThatTheOwnerCannotWrite)
 TEST_F(Opening, SetsTheDurability)
 {
     manual_database full(directory_ / "full.db", {.durability = skein::durability::full});
-    EXPECT_EQ(pragma(full, "synchronous"), "2");
+    EXPECT_EQ(pragma(full, "synchronous"), "3");
     manual_database normal(directory_ / "normal.db", {.durability = skein::durability::normal});
     EXPECT_EQ(pragma(normal, "synchronous"), "1");
     manual_database off(directory_ / "off.db", {.durability = skein::durability::off});

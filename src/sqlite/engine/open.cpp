@@ -69,7 +69,7 @@ std::string_view pragma_value(durability level)
 {
     switch (level) {
     case durability::full:
-        return "FULL";
+        return "EXTRA"; // FULL would not sync the removal of a journal, which is its commit
     case durability::normal:
         return "NORMAL";
     case durability::off:
