@@ -35,7 +35,7 @@ class queue;
 namespace skein::detail {
 
 /// The members of `enqueue_options`, without the room that its keys take.
-struct plain_options {
+struct keyless_job_values {
     std::optional<due_time> due;
     std::optional<std::int64_t> priority;
     std::optional<duration> expires_in;
@@ -141,7 +141,7 @@ public:
 
 private:
     std::string payload_;
-    detail::plain_options options_;
+    detail::keyless_job_values options_;
     std::optional<std::string> unique_key_;
     std::optional<std::string> concurrency_key_;
     headers headers_;
