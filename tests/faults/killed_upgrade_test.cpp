@@ -70,10 +70,16 @@ TEST_P(KilledUpgradeDeathTest, LeavesTheFileAsItWas)
     std::filesystem::copy_file(killed, undisturbed);
     const std::vector<std::string> before = contents_of(killed);
 
-    for (const char* const beginning :
-         {"CREATE TABLE IF NOT EXISTS _skein_jobs", "INSERT INTO _skein_job_contents",
-          "DROP TABLE IF EXISTS _skein_holds", "CREATE TRIGGER IF NOT EXISTS _skein_end_job",
-          "INSERT INTO _skein_meta", "COMMIT"}) {
+    std::vector<const char*> beginnings{"CREATE TABLE IF NOT EXISTS _skein_jobs",
+                                        "INSERT INTO _skein_job_contents",
+                                        "DROP TABLE IF EXISTS _skein_holds",
+                                        "CREATE TRIGGER IF NOT EXISTS _skein_end_job",
+                                        "INSERT INTO _skein_meta",
+                                        "COMMIT"};
+    if (std::string_view(GetParam()) >= "0.4") { // earlier releases had no capacities to repair
+        beginnings.push_back("DELETE FROM _skein_bounded_jobs");
+    }
+    for (const char* const beginning : beginnings) {
         EXPECT_EXIT(upgrade_and_exit(killed, beginning), ::testing::KilledBySignal(SIGKILL), "")
             << beginning;
         EXPECT_EQ(contents_of(killed), before) << beginning;
