@@ -106,6 +106,11 @@ struct sqlite_options {
     /// needs more checkpoints. The log exceeds this size by its last commit, and for as long as
     /// another connection keeps a read open. It stays smaller while the disk is nearly full.
     std::optional<std::uint64_t> log_size = {};
+
+    /// Lets skein write to a file that is mounted without its folder, or that is on a file system
+    /// which several hosts can mount, such as NFS. Commits can be lost there, so by default such a
+    /// file opens only with `database_options::read_only`.
+    bool allow_unsafe_location = false;
 };
 
 /// The options that only a PostgreSQL server has.

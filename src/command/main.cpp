@@ -36,6 +36,9 @@ void add_common(CLI::App& app, common_options& options)
     add_duration(app, "--timeout", options.timeout,
                  "How long to wait for a locked file, a server, or room in a queue (default: 5s)");
     app.add_flag("--json", options.is_json, "Print JSON, one object per line");
+    app.add_flag("--allow-unsafe-location", options.allows_unsafe_location,
+                 "Write even to a file on NFS or SMB, or mounted without its folder")
+        ->envname("SKEIN_ALLOW_UNSAFE_LOCATION");
     app.set_version_flag("--version", SKEIN_VERSION_STRING);
     app.require_subcommand(1);
     app.fallthrough();
@@ -128,6 +131,9 @@ exit_code run_program(int count, const char* const* arguments)
         // Child processes inherit the database.
         ::setenv("SKEIN_DB", options.database.c_str(), 1);   // NOLINT(concurrency-mt-unsafe)
         ::setenv("SKEIN_SCHEMA", options.schema.c_str(), 1); // NOLINT(concurrency-mt-unsafe)
+    }
+    if (options.allows_unsafe_location) {
+        ::setenv("SKEIN_ALLOW_UNSAFE_LOCATION", "1", 1); // NOLINT(concurrency-mt-unsafe)
     }
     try {
         const stop_signals signals;

@@ -142,6 +142,7 @@ skein::database session::connect(intent access) const
     }
     options.sqlite.journal = access == intent::create ? journal_mode::wal : journal_mode::unchanged;
     options.sqlite.busy_timeout = timeout();
+    options.sqlite.allow_unsafe_location = options_.allows_unsafe_location;
     options.postgres.timeout = timeout();
     options.postgres.schema = schema();
     return skein::open(database(), std::move(options));

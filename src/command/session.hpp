@@ -39,6 +39,7 @@ struct common_options {
     std::string schema;
     duration timeout = std::chrono::seconds{5};
     bool is_json = false;
+    bool allows_unsafe_location = false;
     bool requires_server = false; ///< whether `--schema` is given, which a file would ignore
 };
 

@@ -30,8 +30,14 @@ struct file_lookup {
 /// Whether the file that is mapped at this address has been deleted. Only Linux reports this.
 [[nodiscard]] bool is_mapped_file_deleted(const volatile void* address);
 
-/// The network file system that holds the file; empty if it is local or unknown.
-[[nodiscard]] std::optional<std::string> network_file_system_of(const std::string& name);
+struct remote_file_system {
+    std::string name;
+    /// Whether it is a folder that a virtual machine shares with its host, and with no other.
+    bool is_folder_of_host = false;
+};
+
+/// The network file system that holds a file or a folder; empty if it is local or unknown.
+[[nodiscard]] std::optional<remote_file_system> network_file_system_of(const std::string& name);
 
 /// Whether the file is a mount point, as after `docker run -v app.db:/app.db`. Only Linux reports
 /// this, since version 5.8.

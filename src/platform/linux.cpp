@@ -50,15 +50,14 @@ bool is_mapped_file_deleted(const volatile void* address)
     return false;
 }
 
-std::optional<std::string> network_file_system_of(const std::string& name)
+std::optional<remote_file_system> network_file_system_of(const std::string& name)
 {
     struct statfs status = {};
     if (statfs(name.c_str(), &status) != 0) {
         return std::nullopt;
     }
     // The kernel's number has 32 bits, but f_type is signed and may be wider.
-    const auto network = network_file_system(static_cast<std::uint32_t>(status.f_type));
-    return network ? std::optional<std::string>(*network) : std::nullopt;
+    return network_file_system(static_cast<std::uint32_t>(status.f_type));
 }
 
 /// Uses no descriptor: closing one would drop the locks that another thread has taken meanwhile.

@@ -23,13 +23,13 @@ bool is_mapped_file_deleted(const volatile void* /*address*/)
     return false;
 }
 
-std::optional<std::string> network_file_system_of(const std::string& name)
+std::optional<remote_file_system> network_file_system_of(const std::string& name)
 {
     struct statfs status = {};
     if (statfs(name.c_str(), &status) != 0 || (status.f_flags & MNT_LOCAL) != 0) {
         return std::nullopt;
     }
-    return status.f_fstypename;
+    return remote_file_system{status.f_fstypename};
 }
 
 void create_private_file(const std::string& name) noexcept

@@ -86,14 +86,14 @@ bool is_mapped_file_deleted(const volatile void* /*address*/)
     return false;
 }
 
-std::optional<std::string> network_file_system_of(const std::string& name)
+std::optional<remote_file_system> network_file_system_of(const std::string& name)
 {
     std::array<wchar_t, MAX_PATH + 1> volume{};
     const bool is_remote = !name.empty() &&
                            GetVolumePathNameW(from_utf8(name).c_str(), volume.data(),
                                               static_cast<DWORD>(volume.size())) != 0 &&
                            GetDriveTypeW(volume.data()) == DRIVE_REMOTE;
-    return is_remote ? std::optional<std::string>("a network drive") : std::nullopt;
+    return is_remote ? std::optional(remote_file_system{"a network drive"}) : std::nullopt;
 }
 
 void create_private_file(const std::string& /*name*/) noexcept {}

@@ -202,9 +202,10 @@ TEST_F(SharedFile, CanBeReadAndCopiedByAUserWhoMayNotWriteIt)
     EXPECT_EQ(plain_connection(target / "copy.db").value("SELECT payload FROM _honker_live"), "1");
 }
 
-TEST_F(SharedFile, WarnsIfMountedWithoutItsFolder)
+TEST_F(SharedFile, IsNotWrittenIfMountedWithoutItsFolder)
 {
-    enqueue_one();
+    enqueue_one(skein::journal_mode::remove);
+    const std::string before = bytes();
     const skein::support::temporary_directory container;
     const std::filesystem::path inside = container / "app.db";
     std::ofstream(inside).flush();
@@ -214,11 +215,17 @@ TEST_F(SharedFile, WarnsIfMountedWithoutItsFolder)
             ::mount(path_.c_str(), inside.c_str(), nullptr, MS_BIND, nullptr) != 0) {
             return cannot_mount;
         }
-        const manual_database db(inside);
-        return std::ranges::any_of(db.warnings(),
-                                   ::testing::Matches(HasSubstr("mounted without its folder")))
-                   ? 0
-                   : 1;
+        skein::support::expect_refused(errc::storage_failure, "mount the folder",
+                                       [&] { return skein::database(inside); });
+        EXPECT_EQ(bytes(), before);
+        manual_database reader(inside, {.read_only = true});
+        EXPECT_EQ(reader.run(reader.database().queue("q").counts()).pending, 1U);
+
+        options_.sqlite.allow_unsafe_location = true;
+        manual_database writer(inside, options_);
+        EXPECT_EQ(writer.run(writer.database().queue("q").enqueue("2")).id, 2);
+        EXPECT_THAT(writer.warnings(), ::testing::Contains(HasSubstr("without its folder")));
+        return HasFailure() ? 1 : 0;
     });
     if (result == cannot_mount) {
         GTEST_SKIP() << "this system lets no process have mounts of its own";

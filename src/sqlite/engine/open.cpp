@@ -7,6 +7,7 @@
 #include "sqlite/c_api/statement.hpp"
 #include "sqlite/engine/batch.hpp"
 #include "sqlite/engine/errors.hpp"
+#include "sqlite/engine/location.hpp"
 #include "sqlite/store/free_pages.hpp"
 #include "text/database_names.hpp"
 #include "text/percent_codes.hpp"
@@ -191,9 +192,13 @@ bool is_in_wal_mode(sqlite::connection connection)
            file->pMethods->xRead(file, &version, 1, read_version_at) == SQLITE_OK && version == 2;
 }
 
-std::unique_ptr<SQLite::Database> open_read_write(const std::string& file)
+std::unique_ptr<SQLite::Database> open_read_write(const std::string& file,
+                                                  const sqlite_options& options)
 {
     if (file != ":memory:" && !is_shared_memory(file)) {
+        if (!options.allow_unsafe_location) {
+            require_safe_location(file);
+        }
         platform::create_private_file(file);
     }
     const int flags = SQLite::OPEN_READWRITE | SQLite::OPEN_CREATE | private_flags;
@@ -378,7 +383,7 @@ std::unique_ptr<SQLite::Database> open_database(const std::filesystem::path& pat
     const std::string file = platform::to_utf8(path);
     try {
         auto database = options.read_only ? open_read_only(file, options.sqlite.busy_timeout)
-                                          : open_read_write(file);
+                                          : open_read_write(file, options.sqlite);
         const sqlite::connection connection(database->getHandle());
         sqlite3_extended_result_codes(connection.handle(), 1);
         // This comes first, so that `on_open` can choose otherwise.
@@ -394,37 +399,6 @@ std::unique_ptr<SQLite::Database> open_database(const std::filesystem::path& pat
     } catch (const SQLite::Exception& failure) {
         throw to_error(failure, file);
     }
-}
-
-std::vector<skein::finding> opening_warnings(sqlite::connection connection)
-{
-    std::vector<skein::finding> warnings;
-    const auto warn = [&](std::string problem, std::string advice) {
-        warnings.push_back({finding_kind::unsafe_location, log_level::warning, std::move(problem),
-                            std::move(advice)});
-    };
-    const std::string file = sqlite::database_file(connection);
-    if (const auto network = platform::network_file_system_of(file)) {
-        warn("the file is on a network file system (" + *network +
-                 "), where SQLite's locks and its write-ahead log cannot be relied on: commits may "
-                 "be lost and the file corrupted",
-             "keep it on a disk of this machine");
-    }
-    if (platform::is_mounted_alone(file)) {
-        warn("the file is mounted without its folder, so its -wal and its journal are stored "
-             "outside the mount: commits are lost if those files are, and programs that open the "
-             "original path corrupt the file",
-             "mount the folder that contains it instead");
-    }
-    std::error_code ignored;
-    const auto names = std::filesystem::hard_link_count(platform::from_utf8(file), ignored);
-    if (!ignored && names > 1) {
-        warn("the file has " + std::to_string(names) +
-                 " names (hard links): a program that opens it by another name uses another "
-                 "write-ahead log, which corrupts the file",
-             "use symbolic links instead");
-    }
-    return warnings;
 }
 
 void require_free_target(std::string_view argument, const std::filesystem::path& target)

@@ -3,13 +3,11 @@
 #include "sqlite/c_api/connection.hpp"
 
 #include <skein/database_options.hpp>
-#include <skein/inspection/finding.hpp>
 
 #include <filesystem>
 #include <memory>
 #include <string>
 #include <string_view>
-#include <vector>
 
 namespace SQLite {
 class Database;
@@ -47,9 +45,6 @@ void require_path(std::string_view argument, const std::filesystem::path& path);
 
 /// Whether the user has set `PRAGMA locking_mode = EXCLUSIVE`, which keeps other connections out.
 [[nodiscard]] bool is_locked_exclusively(sqlite::connection connection);
-
-/// Warns of unsafe locations of the file.
-[[nodiscard]] std::vector<skein::finding> opening_warnings(sqlite::connection connection);
 
 /// For a database file that is written under a temporary name and then renamed, such as a backup.
 /// Throws `errc::invalid_argument` if the target is the `-wal`, `-shm` or `-journal` of a database,

@@ -6,6 +6,7 @@
 #include "runtime/time.hpp"
 #include "sqlite/c_api/file_identity.hpp"
 #include "sqlite/c_api/wal_reset_bug.hpp"
+#include "sqlite/engine/location.hpp"
 #include "sqlite/engine/open.hpp"
 #include "sqlite/engine/operation.hpp"
 #include "sqlite/operations/census.hpp"
@@ -301,7 +302,8 @@ void check_states(session& db, std::vector<finding>& findings)
 backend::storage_check run_checks(engine::file_engine& engine, const engine::read_context& context)
 {
     const sqlite::connection connection(context.database.getHandle());
-    backend::storage_check check{engine::opening_warnings(connection), std::nullopt};
+    backend::storage_check check{engine::location_warnings(sqlite::database_file(connection)),
+                                 std::nullopt};
     check_sqlite_version(connection, check.findings);
     try {
         check_disk_space(connection, engine, check.findings);

@@ -10,12 +10,20 @@ using skein::platform::network_file_system_of;
 
 TEST(NetworkFileSystem, IsKnownByItsMagicNumber)
 {
-    EXPECT_EQ(network_file_system(0x6969), "NFS");
-    EXPECT_EQ(network_file_system(0xFF534D42), "SMB");
-    EXPECT_EQ(network_file_system(0xFE534D42), "SMB");
-    EXPECT_EQ(network_file_system(0x01021997), "9p");
-    EXPECT_EQ(network_file_system(0x00C36400), "Ceph");
-    EXPECT_EQ(network_file_system(0x0BD00BD0), "Lustre");
+    EXPECT_EQ(network_file_system(0x6969).value().name, "NFS");
+    EXPECT_EQ(network_file_system(0xFF534D42).value().name, "SMB");
+    EXPECT_EQ(network_file_system(0xFE534D42).value().name, "SMB");
+    EXPECT_EQ(network_file_system(0x01021997).value().name, "9p");
+    EXPECT_EQ(network_file_system(0x00C36400).value().name, "Ceph");
+    EXPECT_EQ(network_file_system(0x0BD00BD0).value().name, "Lustre");
+}
+
+TEST(NetworkFileSystem, ServesSeveralHostsUnlessItIsTheFolderOfAVirtualMachine)
+{
+    EXPECT_FALSE(network_file_system(0x6969).value().is_folder_of_host) << "NFS";
+    EXPECT_FALSE(network_file_system(0x7461636F).value().is_folder_of_host) << "OCFS2";
+    EXPECT_TRUE(network_file_system(0x01021997).value().is_folder_of_host) << "9p";
+    EXPECT_TRUE(network_file_system(0x786F4256).value().is_folder_of_host) << "vboxsf";
 }
 
 TEST(NetworkFileSystem, ExcludesFileSystemsThatMayBeLocal)
