@@ -216,7 +216,7 @@ foreach(suite IN LISTS suites)
     skein_suite(${suite})
 endforeach()
 
-foreach(suite api extension platform sqlite_operations)
+foreach(suite api extension platform sqlite_file sqlite_operations)
     if(TARGET ${suite}_tests)
         add_dependencies(${suite}_tests skein_extension)
     endif()

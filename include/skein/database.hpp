@@ -439,6 +439,9 @@ public:
     /// Backs up a SQLite file while work continues. The copy is a consistent snapshot, which
     /// includes every commit that was awaited before.
     ///
+    /// With skein's first write to the copy, its ids, offsets and fences jump to the current time
+    /// in microseconds. So a restored copy repeats none that the original has issued since.
+    ///
     /// `to`: the path of the copy. An existing file is replaced once the copy is complete; until
     /// then, the copy's name ends with ".part-" and six characters, so backups may overlap. The
     /// next backup removes the partial file of a backup that was killed. The copy gets the

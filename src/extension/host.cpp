@@ -118,6 +118,7 @@ sqlite::session& host_connection::tables()
             return true;
         });
     }
+    file.need_new_numbers();
     return file.unchecked();
 }
 

@@ -79,6 +79,7 @@ void add_jobs(plan_builder steps)
     steps.copy("", "skein_forgotten_jobs", source::forgotten_jobs, target::forgotten_jobs);
     steps.copy("", "skein_job_ends", source::removed_jobs, target::removed_jobs);
     steps.copy("", "skein_dropped_jobs", source::dropped_jobs, target::dropped_jobs);
+    steps.copy("", "", source::skipped_ids, target::skipped_ids);
     steps.copy("", "skein_job_keys", source::unique_keys, target::unique_keys);
     steps.copy("", "skein_job_limits", source::concurrency_limits, target::concurrency_limits);
     steps.copy("settings", "skein_queue_settings", source::queue_settings, target::queue_settings);
@@ -203,6 +204,7 @@ void add_jobs(plan_builder steps)
     steps.copy("", "_skein_forgotten_jobs", source::forgotten_jobs, target::forgotten_jobs);
     steps.copy("", "", source::removed_jobs, target::removed_jobs);
     steps.copy("", "_skein_dropped_jobs", source::dropped_jobs, target::dropped_jobs);
+    steps.copy("", "_skein_skipped_ids", source::skipped_ids, target::skipped_ids);
     continue_ids(steps, "_honker_live", steps.bind(source::last_of_column, "skein_jobs", "id"));
 }
 

@@ -742,4 +742,33 @@ TEST_F(PostgresTransfer, LosesAndDoublesNothingWhenItIsKilled)
     EXPECT_EQ(back.value("SELECT count(*) FROM _honker_stream"), "24000");
 }
 
+TEST_F(PostgresTransfer, KeepsTheIdsThatARestoreHasSkipped)
+{
+    const auto fill = [&](const database& db) {
+        const database original(folder_ / "original.db");
+        sync_wait(original.queue("q").enqueue("1"));
+        sync_wait(db.close());
+        sync_wait(original.backup(folder_ / "app.db"));
+    };
+    expect_both_ways(fill, [&](const auto& db, auto& /*time*/) {
+        EXPECT_GT(sync_wait(db.queue("q").enqueue("2")).id, 1000);
+        EXPECT_EQ(sync_wait(db.results().wait_within(0s, 2)).value().outcome, job_outcome::unknown);
+    });
+}
+
+TEST_F(PostgresTransfer, KeepsAScheduleWithoutAZoneWhichItsProgramMayAddAgain)
+{
+    const auto add = [](const database& db) {
+        sync_wait(db.scheduler().add("nightly", "q", "@daily", "1"));
+    };
+    expect_both_ways(add, [&](const auto& db, auto& /*time*/) {
+        add(db);
+        EXPECT_TRUE(sync_wait(db.scheduler().change("nightly", {.priority = 1})));
+    });
+    other_.sql("SELECT \"" + schema_ + "\".skein_scheduler_add('nightly', 'q', '@daily', '1')");
+    EXPECT_THROW(
+        other_.sql("SELECT \"" + schema_ + "\".skein_scheduler_add('new', 'q', '@daily', '1')"),
+        std::exception);
+}
+
 } // namespace

@@ -18,7 +18,9 @@ void notify(function_call& call)
     core::require_json(payload);
     host_connection& host = call.host();
     call.result(host.add(payload.size(), [&] {
-        return store::append(host.prepared().tables.unchecked(), store::log_kind::notifications,
+        store::file_tables& file = host.prepared().tables;
+        file.need_new_numbers();
+        return store::append(file.unchecked(), store::log_kind::notifications,
                              {.name = channel, .payload = payload}, call.now());
     }));
 }

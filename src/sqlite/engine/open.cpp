@@ -238,9 +238,7 @@ std::unique_ptr<SQLite::Database> open_unlocked(const std::string& file)
     if (!file_exists(file + "-wal")) {
         return std::make_unique<SQLite::Database>(uri_of(file, "immutable=1"), flags);
     }
-    const bool is_unix = sqlite3_vfs_find("unix-none") != nullptr;
-    auto database = std::make_unique<SQLite::Database>(
-        uri_of(file, is_unix ? "vfs=unix-none" : "vfs=win32-none"), flags);
+    auto database = std::make_unique<SQLite::Database>(uri_without_locks(file), flags);
     const sqlite::connection connection(database->getHandle());
     connection.skip_checkpoint_on_close();
     connection.execute("PRAGMA main.locking_mode = EXCLUSIVE");
@@ -298,6 +296,12 @@ std::string why_no_path(const std::filesystem::path& path)
 std::string uri_of(const std::string& file, std::string_view parameter)
 {
     return "file:" + text::percent_encoded(file) + '?' + std::string(parameter);
+}
+
+std::string uri_without_locks(const std::string& file)
+{
+    const bool is_unix = sqlite3_vfs_find("unix-none") != nullptr;
+    return uri_of(file, is_unix ? "vfs=unix-none" : "vfs=win32-none");
 }
 
 database_options checked_options(database_options options)

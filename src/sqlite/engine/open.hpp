@@ -40,6 +40,10 @@ void require_path(std::string_view argument, const std::filesystem::path& path);
 /// Names a file together with one of SQLite's parameters, such as "nolock=1".
 [[nodiscard]] std::string uri_of(const std::string& file, std::string_view parameter);
 
+/// Names a file so that SQLite's locks on it do nothing. A file with a write-ahead log then needs
+/// the exclusive locking mode.
+[[nodiscard]] std::string uri_without_locks(const std::string& file);
+
 /// The file's actual journal mode.
 [[nodiscard]] std::string journal_of(sqlite::connection connection);
 

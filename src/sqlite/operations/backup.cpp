@@ -7,6 +7,7 @@
 #include "sqlite/engine/errors.hpp"
 #include "sqlite/engine/open.hpp"
 #include "sqlite/sql/file.hpp"
+#include "sqlite/store/restore.hpp"
 
 #include <skein/error.hpp>
 
@@ -75,6 +76,29 @@ private:
     sqlite3_backup* backup_ = nullptr;
 };
 
+/// Writing to the copy of a file in WAL mode needs a log, which "nolock" rules out. Files that this
+/// connection attached would have no locks either, so `on_open` is called only to give its key.
+void mark_as_backup(const std::string& name, const database_options& options)
+{
+    SQLite::Database copy(engine::uri_without_locks(name),
+                          SQLite::OPEN_READWRITE | SQLite::OPEN_URI);
+    if (options.sqlite.on_open && !SQLite::Database::isUnencrypted(name)) {
+        options.sqlite.on_open(copy, connection_role::backup);
+    }
+    const sqlite::connection connection(copy.getHandle());
+    // The triggers of a file that has been moved would refuse the mark.
+    sqlite3_db_config(connection.handle(), SQLITE_DBCONFIG_ENABLE_TRIGGER, 0, nullptr);
+    try {
+        connection.execute("PRAGMA main.locking_mode = EXCLUSIVE");
+        store::mark_as_backup(connection);
+        connection.execute("PRAGMA main.wal_checkpoint"); // closing would not report a failure
+    } catch (const sqlite::api_error& failure) {
+        if (failure.primary_code() != SQLITE_CORRUPT) { // the copy of a damaged file is kept
+            throw engine::to_error(failure, name);
+        }
+    }
+}
+
 /// Removes the temporary files that killed processes have left. Empty files are kept, because they
 /// may be new and not locked yet.
 void remove_abandoned(const std::filesystem::path& prefix)
@@ -128,6 +152,7 @@ void backup::run(const engine::read_context& context)
     const platform::temporary_file partial = make_partial_file(target_);
     try {
         copy(context, partial.name());
+        mark_as_backup(partial.name(), file_->options());
     } catch (const SQLite::Exception& refusal) {
         throw engine::to_error(refusal, platform::to_utf8(target_));
     }

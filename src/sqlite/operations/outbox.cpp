@@ -80,6 +80,7 @@ private:
                 return atomic_.run([&] {
                     // Take the lock before reading the clock, because taking it may block.
                     take_write_lock_.run();
+                    file_.need_new_numbers();
                     return work(*tables.db, now());
                 });
             } catch (const sqlite::api_error& failure) {

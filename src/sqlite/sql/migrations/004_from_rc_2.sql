@@ -1,4 +1,5 @@
--- Steps get an order, and a paused queue can name the rates that its keys once had.
+-- Steps get an order, a paused queue can name the rates that its keys once had, and a restored
+-- backup records the ids that it skips.
 
 SELECT 1 FROM pragma_table_info('_skein_steps')
 WHERE NOT EXISTS (SELECT 1 FROM pragma_table_info('_skein_steps') WHERE name = 'follows');
@@ -10,3 +11,8 @@ ALTER TABLE _skein_steps ADD COLUMN bypassed_attempt INTEGER;
 ALTER TABLE _skein_steps ADD COLUMN reached_instead TEXT;
 
 ALTER TABLE _skein_queues ADD COLUMN former_key_rates TEXT;
+
+CREATE TABLE IF NOT EXISTS _skein_skipped_ids (
+    first INTEGER PRIMARY KEY,
+    last INTEGER NOT NULL
+);

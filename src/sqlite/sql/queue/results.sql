@@ -96,7 +96,8 @@ LIMIT 1;
 -- ---- Jobs that may not have ended --------------------------------------------------------------
 
 -- name: was_enqueued(id: int) -> exists
-SELECT 1 FROM sqlite_sequence WHERE name = '_honker_live' AND :id BETWEEN 1 AND seq;
+SELECT 1 FROM sqlite_sequence WHERE name = '_honker_live' AND :id BETWEEN 1 AND seq
+    AND NOT EXISTS (SELECT 1 FROM _skein_skipped_ids WHERE :id BETWEEN first AND last);
 
 -- name: find_place(id: int) -> one (is_live: bool, is_dead: bool)
 -- One statement, because a job moves between the two tables in both directions.

@@ -64,3 +64,9 @@ CREATE TABLE IF NOT EXISTS _skein_dropped_jobs (
     block INTEGER PRIMARY KEY,
     bits INTEGER NOT NULL
 );
+
+-- The ids that were skipped after a restore; see restore.sql. No job of this file has had them.
+CREATE TABLE IF NOT EXISTS _skein_skipped_ids (
+    first INTEGER PRIMARY KEY,
+    last INTEGER NOT NULL
+);

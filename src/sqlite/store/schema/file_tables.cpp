@@ -2,6 +2,7 @@
 
 #include "sqlite/c_api/data_version.hpp"
 #include "sqlite/sql/catalog.hpp"
+#include "sqlite/store/restore.hpp"
 #include "sqlite/store/schema/catalog.hpp"
 #include "sqlite/store/schema/stand_ins.hpp"
 
@@ -102,19 +103,36 @@ session& file_tables::to_write(const schema& target)
     if (!status.plan.empty()) {
         throw outdated_schema(refusal(target, status.plan));
     }
+    need_new_numbers();
     return status.current;
+}
+
+void file_tables::need_new_numbers()
+{
+    if (numbers_ == numbers::checked) {
+        return;
+    }
+    if (skip_numbers_of_original(plain_)) {
+        numbers_ = numbers::jumped;
+    } else if (numbers_ == numbers::unchecked) {
+        numbers_ = numbers::checked;
+    }
 }
 
 session* file_tables::if_settled(const schema& target) noexcept
 {
     const auto status = schemas_.find(target.record.name);
-    return status != schemas_.end() && status->second.is_settled ? &status->second.current
-                                                                 : nullptr;
+    const bool is_settled =
+        numbers_ == numbers::checked && status != schemas_.end() && status->second.is_settled;
+    return is_settled ? &status->second.current : nullptr;
 }
 
 void file_tables::settle() noexcept
 {
     seen_commits_ = known_version(connection());
+    if (numbers_ == numbers::jumped) {
+        numbers_ = numbers::unchecked;
+    }
     for (auto& [name, status] : schemas_) {
         try {
             if (!status.is_settled && status.plan.empty()) {
@@ -144,6 +162,7 @@ bool file_tables::notice_changes()
     for (auto& [name, status] : schemas_) {
         if (status.is_settled && status.planned_at != version) {
             status.is_settled = false;
+            numbers_ = numbers::unchecked; // SQLite's own restore changes the schema's version
             has_changed = true;
         }
     }

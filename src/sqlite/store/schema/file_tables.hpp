@@ -40,8 +40,13 @@ public:
     /// next call for this schema. Throws `outdated_schema` for a format from before 1.0.0-rc.1.
     [[nodiscard]] session& to_read(const schema& target = main_schema());
 
-    /// A session for writing. Throws `outdated_schema` unless the schema is current.
+    /// A session for writing. Needs the write lock. Throws `outdated_schema` unless the schema is
+    /// current.
     [[nodiscard]] session& to_write(const schema& target = main_schema());
+
+    /// Makes sure that a restored backup issues new numbers. `to_write` does that too, so only a
+    /// write through another session, or through one that was kept, needs it.
+    void need_new_numbers();
 
     /// Returns the session for writing if the schema is known to be current, and null otherwise. It
     /// runs no statement.
@@ -81,6 +86,9 @@ private:
     schema_status& checked_status(const schema& target);
 
     session plain_;
+    /// After a jump, every write checks for the mark of a backup, since a rollback brings it back.
+    enum class numbers { unchecked, jumped, checked };
+    numbers numbers_ = numbers::unchecked;
     std::optional<unsigned int>
         seen_commits_; ///< the `known_version` that `notice_changes` has seen
     std::map<std::string, schema_status> schemas_; ///< by the name of their record

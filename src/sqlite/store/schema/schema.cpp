@@ -99,7 +99,7 @@ const schema& main_schema()
                .scripts = {versions_script(),
                            {"jobs", table_sql::jobs::statements},
                            {"older_honker", table_sql::older_honker::statements},
-                           {"job_ends", table_sql::job_ends::statements},
+                           {"job_ends", table_sql::job_ends::statements, {}, 1},
                            {"finished_jobs", table_sql::finished_jobs::statements},
                            {"queues", table_sql::queues::statements, {}, 1},
                            {"job_keys", table_sql::job_keys::statements},

@@ -106,6 +106,10 @@ SELECT id, died_at FROM skein_job_ends ORDER BY id;
 -- text: forgotten_jobs
 SELECT block, bits FROM skein_forgotten_jobs ORDER BY block;
 
+-- text: skipped_ids
+SELECT lower(skipped_job_ids), max(upper(skipped_job_ids)) - 1 FROM skein_home
+WHERE NOT isempty(skipped_job_ids) GROUP BY 1 ORDER BY 1;
+
 -- text: dropped_jobs
 SELECT id >> 6, bit_or(1::bigint << (id & 63)::int) FROM skein_dropped_jobs GROUP BY 1 ORDER BY 1;
 

@@ -27,6 +27,9 @@ COPY skein_job_ends (id, died_at) FROM STDIN;
 -- text: forgotten_jobs
 COPY skein_forgotten_jobs (block, bits) FROM STDIN;
 
+-- text: skipped_ids
+COPY skein_home (place, skipped_job_ids) FROM STDIN;
+
 -- text: dropped_jobs
 COPY skein_dropped_jobs (id) FROM STDIN;
 

@@ -96,6 +96,9 @@ SELECT id >> 6, ~(-2 << (id & 63)) FROM (SELECT min(id) AS id FROM _skein_job_en
 WHERE id > 0 AND NOT EXISTS (SELECT 1 FROM _skein_forgotten_jobs)
 ORDER BY 1;
 
+-- text: skipped_ids
+SELECT 'a file', printf('[%d,%d]', first, last) FROM _skein_skipped_ids ORDER BY first;
+
 -- text: dropped_jobs
 SELECT block * 64 + bit FROM _skein_dropped_jobs CROSS JOIN (
     WITH RECURSIVE positions (bit) AS (SELECT 0 UNION ALL SELECT bit + 1 FROM positions LIMIT 64)

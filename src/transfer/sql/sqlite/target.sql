@@ -51,6 +51,9 @@ VALUES (:id, iif(:died_at IS NULL, 'cancelled', 'dead'), :died_at);
 -- text: forgotten_jobs(block, bits)
 INSERT INTO _skein_forgotten_jobs (block, bits) VALUES (:block, :bits);
 
+-- text: skipped_ids(first, last)
+INSERT INTO _skein_skipped_ids (first, last) VALUES (:first, :last);
+
 -- text: dropped_jobs(block, bits)
 INSERT INTO _skein_dropped_jobs (block, bits) VALUES (:block, :bits);
 
