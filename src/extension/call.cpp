@@ -154,13 +154,13 @@ struct definition {
     std::shared_ptr<host_connection> host;
 };
 
-/// Preserves the error codes that the program acts on: a lock tells it to retry, and an interrupt
-/// is its own request.
+/// Preserves the error codes that the program acts on: a lock tells it to retry, an interrupt is
+/// its own request, and after a full or failing disk, SQLite has rolled back its whole transaction.
 int code_to_report(const sqlite::api_error& failure)
 {
     const int code = failure.primary_code();
-    const bool keeps_code =
-        code == SQLITE_BUSY || code == SQLITE_LOCKED || code == SQLITE_INTERRUPT;
+    const bool keeps_code = code == SQLITE_BUSY || code == SQLITE_LOCKED ||
+                            code == SQLITE_INTERRUPT || code == SQLITE_FULL || code == SQLITE_IOERR;
     return keeps_code ? failure.extended_code() : SQLITE_ERROR;
 }
 
@@ -196,6 +196,8 @@ call_error current_error(std::string_view function) noexcept
 {
     try {
         throw;
+    } catch (const store::reserve_reached& refusal) {
+        return {refusal.what()}; // SQLITE_FULL would make SQLite roll back the caller's transaction
     } catch (const sqlite::api_error& failure) {
         return {failure.what(), code_to_report(failure)};
     } catch (const core::invalid_argument& failure) {

@@ -172,10 +172,9 @@ void disk_space::check_write(std::uint64_t bytes_to_come)
     }
     const bool is_huge = bytes_to_come >= unmeasured_margin / 4;
     if ((!refresh() || is_huge) && disk_ && !leaves_reserve(read_usage(), bytes_to_come)) {
-        throw sqlite::api_error(
-            SQLITE_FULL, "the disk is full: the last " + in_kilobytes(reserve()) +
-                             " are reserved for finishing jobs. This is accepted again once jobs "
-                             "have ended or were removed, or the disk has more room");
+        throw reserve_reached("the disk is full: the last " + in_kilobytes(reserve()) +
+                              " are reserved for finishing jobs. This is accepted again once jobs "
+                              "have ended or were removed, or the disk has more room");
     }
 }
 
@@ -234,8 +233,8 @@ void disk_space::check_transaction()
     measure();
     if (disk_ && usable_bytes() < now.growth + room_for_commit) {
         has_refused_growth_ = true;
-        throw sqlite::api_error(SQLITE_FULL, "the disk is full: " + in_kilobytes(usable_bytes()) +
-                                                 " are left, so the database cannot grow");
+        throw reserve_reached("the disk is full: " + in_kilobytes(usable_bytes()) +
+                              " are left, so the database cannot grow");
     }
 }
 

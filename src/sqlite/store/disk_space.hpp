@@ -12,6 +12,12 @@
 
 namespace skein::sqlite::store {
 
+/// skein has refused a write that SQLite could still have made, so the transaction is intact.
+class reserve_reached : public sqlite::api_error {
+public:
+    explicit reserve_reached(const std::string& message) : api_error(SQLITE_FULL, message) {}
+};
+
 /// Keeps a full disk from becoming a trap. Finishing, cancelling and purging jobs are writes too,
 /// so the way out of a full disk needs some of that disk. New work must therefore leave a reserve,
 /// while every other write may use all the room. *Room* is the free space of the disk, the log's
