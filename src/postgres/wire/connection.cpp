@@ -167,26 +167,38 @@ void connection::begin_opening()
     PQsetErrorVerbosity(stream_.handle(), PQERRORS_VERBOSE); // so that a refusal has its SQLSTATE
 }
 
+/// A name is looked up again only if its host has been silent for half of its time.
+asio::awaitable<void> connection::reach_host(std::chrono::nanoseconds time)
+{
+    host_list hosts(stream_.handle());
+    const std::optional<std::chrono::nanoseconds> own_timeout =
+        connect_timeout_of(stream_.handle());
+    const auto begin = std::chrono::steady_clock::now();
+    bool has_split = false;
+    for (PostgresPollingStatusType next = PGRES_POLLING_WRITING; next != PGRES_POLLING_OK;) {
+        stream_.require(next != PGRES_POLLING_FAILED);
+        stream_.attach_socket();
+        const std::chrono::nanoseconds share = time / static_cast<std::int64_t>(hosts.size());
+        const auto deadline =
+            begin + std::min(time, own_timeout.value_or(share)) / (has_split ? 1 : 2);
+        co_await stream_.wait(next == PGRES_POLLING_READING ? socket_stream::readiness::wait_read
+                                                            : socket_stream::readiness::wait_write,
+                              deadline - std::chrono::steady_clock::now());
+        if (std::chrono::steady_clock::now() < deadline) {
+            next = PQconnectPoll(stream_.handle());
+        } else if (std::exchange(has_split, true)) {
+            skip_silent_host(hosts);
+        } else {
+            hosts.split_current(stream_.handle());
+        }
+    }
+}
+
 asio::awaitable<void> connection::open(std::chrono::nanoseconds time)
 {
     const std::shared_ptr<connection> self = shared_from_this();
     begin_opening();
-    const host_list hosts(stream_.handle());
-    const std::chrono::nanoseconds share = time / static_cast<std::int64_t>(hosts.size());
-    const auto timeout = std::min(time, connect_timeout_of(stream_.handle()).value_or(share));
-    const auto deadline = std::chrono::steady_clock::now() + timeout;
-    PostgresPollingStatusType next = PGRES_POLLING_WRITING;
-    while (next != PGRES_POLLING_OK) {
-        stream_.require(next != PGRES_POLLING_FAILED);
-        stream_.attach_socket();
-        co_await stream_.wait(next == PGRES_POLLING_READING ? socket_stream::readiness::wait_read
-                                                            : socket_stream::readiness::wait_write,
-                              deadline - std::chrono::steady_clock::now());
-        if (deadline <= std::chrono::steady_clock::now()) {
-            skip_silent_host(hosts);
-        }
-        next = PQconnectPoll(stream_.handle());
-    }
+    co_await reach_host(time);
     stream_.attach_socket();
     PQsetErrorVerbosity(stream_.handle(), PQERRORS_DEFAULT);
     PQsetNoticeReceiver(stream_.handle(), on_notice, this);

@@ -56,7 +56,8 @@ public:
     /// Connects to the first host that accepts the session, in at most `time`.
     ///
     /// Throws if a host does not answer within its `connect_timeout` or, without one, within its
-    /// share of `time`. The next call then leaves out that host.
+    /// share of `time`. The next call then leaves out that host. Each address of a name counts as
+    /// a host.
     [[nodiscard]] asio::awaitable<void> open(std::chrono::nanoseconds time);
     [[nodiscard]] bool is_open() const noexcept { return stream_.handle() != nullptr; }
 
@@ -123,6 +124,7 @@ private:
     static void on_notice(void* self, const PGresult* notice);
     [[nodiscard]] static bool send_steps(PGconn* handle, const std::vector<step>& steps) noexcept;
     void begin_opening();
+    [[nodiscard]] asio::awaitable<void> reach_host(std::chrono::nanoseconds time);
     [[noreturn]] void skip_silent_host(host_list hosts);
     [[nodiscard]] asio::awaitable<void> detect_pooler();
     [[nodiscard]] bool is_read_only() const noexcept;

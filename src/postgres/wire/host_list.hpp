@@ -31,6 +31,10 @@ public:
     /// At least 1 for a connection.
     [[nodiscard]] std::size_t size() const noexcept { return hosts_.size(); }
 
+    /// If the name that the connection is trying has several addresses, lists each as a host. It
+    /// blocks for the lookup, as libpq has done.
+    void split_current(const PGconn* connection);
+
     /// Leaves out the host that the connection is trying.
     void remove_current(const PGconn* connection);
 
