@@ -92,6 +92,25 @@ TEST_F(PostgresHosted, JobIdsDoNotJumpAfterACrashRestart)
     EXPECT_LT(sync_wait(db.queue("q").enqueue("1")).id, 100);
 }
 
+/// The server cannot tell a restart from the restore of a copy of its folder.
+TEST_F(PostgresHosted, OffsetsAndFencesJumpAtEachStartOfTheServer)
+{
+    const database db = open_as_app();
+    const std::int64_t finished = sync_wait(db.queue("q").enqueue("1")).id;
+    EXPECT_TRUE(sync_wait(sync_wait(db.queue("q").claim()).ack()));
+    EXPECT_EQ(sync_wait(db.stream("t").publish("1")), 1);
+    sync_wait(db.channel("c").notify("1"));
+    EXPECT_TRUE(sync_wait(db.lock("l").try_acquire()));
+    crash();
+    constexpr std::int64_t far_ahead = 1'000'000'000'000;
+    const std::int64_t offset = sync_wait(db.stream("t").publish("2"));
+    EXPECT_GT(offset, far_ahead);
+    EXPECT_EQ(sync_wait(db.stream("t").publish("3")), offset + 1);
+    EXPECT_GT(sync_wait(db.channel("c").notify("2")), far_ahead);
+    EXPECT_GT(sync_wait(db.lock("m").try_acquire()).value().fence(), lock_fence(far_ahead));
+    EXPECT_EQ(sync_wait(db.results().wait(finished)).outcome, job_outcome::finished);
+}
+
 TEST_F(PostgresHosted, WorksUnderALowConnectionLimit)
 {
     sync_wait(db_.ping());

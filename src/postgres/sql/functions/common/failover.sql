@@ -6,6 +6,9 @@
 -- own. The first use of the copy therefore sets them to the microseconds of the clock. No server
 -- hands out a million numbers a second, so those are new.
 --
+-- A restored copy of the server's folder looks like a restart. So offsets and fences jump at every
+-- start. The ids of jobs do not, since a gap after a crash would hide that some jobs have finished.
+--
 -- `skein_home` gets a row for each start of a server. Nobody changes or locks these rows, so the
 -- first use may be part of a long transaction.
 
@@ -51,17 +54,15 @@ BEGIN
         'bool_or(table_oid = $1 AND place = $2) AS is_restart, '
         'coalesce(max(upper(skipped_job_ids)) - 1, 0) AS last_jump FROM %s', TG_RELID::regclass)
     INTO history USING TG_RELID, NEW.place;
-    IF history.is_restart THEN
-        RETURN NEW;
-    END IF;
 
     -- One caller at a time, or a sequence could be set back. Each schema has its own lock, because
     -- some callers wait only briefly for a lock, and must not be delayed by another schema.
     PERFORM pg_advisory_xact_lock(hashtextextended('sequences', own_table::oid::bigint));
     FOR counter IN
         SELECT s.oid, s.relname, t.oid::regclass AS relation, a.attname,
-            history.is_used
-                AND s.relname ~ E'^skein_(jobs_id_seq|\\w+_ids|fences|\\w+_turns)$' AS jumps
+            history.is_used AND s.relname ~ CASE WHEN history.is_restart
+                THEN E'^skein_(\\w+_ids|fences)$'
+                ELSE E'^skein_(jobs_id_seq|\\w+_ids|fences|\\w+_turns)$' END AS jumps
         FROM pg_class home
         JOIN pg_class s ON s.relnamespace = home.relnamespace
         LEFT JOIN pg_depend d ON d.classid = 'pg_class'::regclass AND d.objid = s.oid
@@ -75,7 +76,8 @@ BEGIN
                     AND turns.relname = regexp_replace(t.relname, E'^(\\w+)_transport_messages$',
                         E'skein_\\1_turns') AND turns.relkind = 'S'))
     LOOP
-        CONTINUE WHEN NOT has_sequence_privilege(counter.oid, 'UPDATE');
+        CONTINUE WHEN history.is_restart AND NOT counter.jumps
+            OR NOT has_sequence_privilege(counter.oid, 'UPDATE');
         highest := NULL;
         IF counter.relation IS NOT NULL THEN
             EXECUTE format('SELECT %I FROM %s ORDER BY 1 DESC LIMIT 1', counter.attname,
