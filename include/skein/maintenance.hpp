@@ -65,7 +65,7 @@ struct maintenance_options {
 
     /// How long the counts of a rate limit are kept after the start of their window. Choose it
     /// longer than any window in use: if a current window is removed, its permits can be taken
-    /// again. The default of 32 days suits windows of up to a month. A paced limit is removed once
+    /// again. The default is 32 days, the longest `fixed_window`. A paced limit is removed once
     /// its burst is full again. `skein::forever` keeps all limits of both kinds.
     time_to_live rate_limits = {};
 

@@ -36,7 +36,7 @@ struct fixed_window {
     }
 
     std::int64_t permits; ///< more than zero
-    duration per;         ///< more than zero; rounded up to whole seconds
+    duration per;         ///< more than zero, and at most 32 days; rounded up to whole seconds
 
     friend bool operator==(const fixed_window&, const fixed_window&) = default;
 };

@@ -3,6 +3,7 @@
 #include "api/exclusive_run.hpp"
 #include "api/inspection/listing.hpp"
 #include "backend/driver.hpp"
+#include "core/pace.hpp"
 #include "runtime/await.hpp"
 #include "runtime/errors.hpp"
 #include "text/partial_work.hpp"
@@ -31,7 +32,7 @@ constexpr std::chrono::seconds min_maintenance_lock_ttl{30};
 constexpr std::chrono::minutes max_maintenance_lock_ttl{5};
 
 constexpr std::chrono::days default_notification_age{7};
-constexpr std::chrono::days default_rate_limit_age{32};
+constexpr std::chrono::seconds default_rate_limit_age{core::max_window};
 
 constexpr std::chrono::seconds initial_retry_pause{1};
 constexpr std::chrono::seconds max_retry_pause{60};

@@ -83,4 +83,13 @@ struct token_bucket : permit_spacing {
     std::int64_t arrival;
 };
 
+/// The longest fixed window, in seconds. Maintenance keeps the count of a window that long, and a
+/// longer one would give out its permits again after each pruning.
+inline constexpr std::int64_t max_window = std::int64_t{32} * 86400;
+
+/// Follows the name of the argument in the refusal of a longer window.
+inline constexpr std::string_view long_window_error =
+    ": a fixed window of more than 32 days is not accepted, since its count would be pruned; use a "
+    "paced limit, whose burst is the number of permits";
+
 } // namespace skein::core

@@ -34,6 +34,8 @@ backend::rate_limit_settings checked_algorithm(const Algorithm& options)
         if (!settings.pace->is_valid()) {
             throw error(errc::invalid_argument, core::absurd_burst_error(*settings.pace));
         }
+    } else if (settings.per > core::max_window) {
+        throw error(errc::invalid_argument, "per" + std::string(core::long_window_error));
     }
     return settings;
 }

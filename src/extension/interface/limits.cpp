@@ -82,6 +82,9 @@ result_rows try_rate_limit(function_call& call)
     if (permits < 1) {
         throw core::invalid_argument("permits must be at least 1");
     }
+    if (!burst && per.rounded_up() > core::max_window) {
+        throw core::invalid_argument("per_s" + std::string(core::long_window_error));
+    }
     return call.host().atomically(call, [&]() -> result_rows {
         sqlite::session& db = call.host().tables();
         const core::exact_time now = call.exact_now();

@@ -40,6 +40,18 @@ TEST_P(RateLimitOptions, AreRefusedByTheCallUnlessTheyArePositive)
     }
 }
 
+TEST_P(RateLimitOptions, HaveNoWindowThatPruningWouldCutShort)
+{
+    const std::chrono::days longest{32};
+    expect_refused(fixed_window(1, longest + 1s), "paced");
+    const rate_limit limit =
+        db_.database().rate_limit("r", conformance::either_algorithm(GetParam(), 1, longest));
+    EXPECT_TRUE(db_.run(limit.try_take()));
+    db_.advance(longest - 1h);
+    db_.run(db_.database().maintain_once());
+    EXPECT_FALSE(db_.run(limit.try_take()));
+}
+
 TEST_P(RateLimitOptions, EqualOptionsGiveEqualHandles)
 {
     const rate_limit limit = make();

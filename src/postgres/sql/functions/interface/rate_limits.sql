@@ -10,16 +10,18 @@ DECLARE
     stored_name CONSTANT TEXT := _skein_required_name('name', name);
     given CONSTANT JSONB := _skein_checked_options(options::text, '{burst}');
     burst CONSTANT BIGINT := _skein_number_option(given, 'burst', 1);
-    max_time CONSTANT BIGINT := _skein_max_bigint() / 2;
+    max_window CONSTANT BIGINT := 32 * 86400; -- `core::max_window`
     spacing BIGINT;
 BEGIN
     permits := _skein_checked_number('permits', permits, 1);
     PERFORM _skein_checked_seconds('per_s', _skein_required('per_s', per_s)::numeric,
         'more than zero');
-    IF burst IS NULL THEN
+    IF burst IS NULL AND per_s > max_window THEN
+        PERFORM _skein_refuse('per_s', per_s::text,
+            'a fixed window of up to 32 days, or a paced limit with the option burst');
+    ELSIF burst IS NULL THEN
         RETURN QUERY SELECT p.number > 0, coalesce(p.pause, 0)
-        FROM _skein_take_in_window(NULL, stored_name, permits,
-            ceil(least(per_s, max_time))::bigint, 1) AS p;
+        FROM _skein_take_in_window(NULL, stored_name, permits, ceil(per_s)::bigint, 1) AS p;
     ELSE -- with the numbers of `core::permit_spacing`, and the key of `backend::rate_limit`
         spacing := _skein_checked_spacing(permits, _skein_period_of(per_s), burst);
         RETURN QUERY SELECT p.number > 0, coalesce(p.pause, 0)
