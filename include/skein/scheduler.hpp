@@ -110,8 +110,8 @@ public:
     [[nodiscard]] asio::awaitable<bool> remove(std::string_view name) const;
     bool remove(transaction& tx, std::string_view name) const;
 
-    /// Pauses or resumes a schedule. Occurrences during the pause count as missed; see
-    /// `missed_occurrences`.
+    /// Pauses or resumes a schedule. If a pause has missed any occurrences, the schedule enqueues
+    /// one job when it is resumed, unless its `missed_occurrences` says to skip them.
     ///
     /// Returns: whether this changed the schedule.
     [[nodiscard]] asio::awaitable<bool> pause(std::string_view name) const;

@@ -351,6 +351,42 @@ void apply_change(schedule& changed, const schedule_change& change, std::int64_t
     }
 }
 
+std::optional<std::int64_t> next_after_pause(const schedule& paused, std::int64_t now)
+{
+    const std::int64_t last = std::min(now, paused.ends_at.value_or(now));
+    if (!paused.next_fire_at || *paused.next_fire_at >= last || *paused.next_fire_at < 0 ||
+        paused.missed != missed_occurrences::all || is_untrue_time(*paused.next_fire_at, now)) {
+        return paused.next_fire_at;
+    }
+    try {
+        const std::int64_t interval =
+            parse_cron(paused.expression, cron_grammar::extended).interval;
+        return last - (last - *paused.next_fire_at) % std::max<std::int64_t>(interval, 1);
+    } catch (const invalid_argument&) {
+        return paused.next_fire_at; // the tick reports it
+    }
+}
+
+void require_time_zone(const std::optional<schedule>& existing, const schedule& changed)
+{
+    if (existing && existing->expression == changed.expression) {
+        return;
+    }
+    const cron_expression parsed = parse_cron(changed.expression, cron_grammar::extended);
+    const cron_expression always = parse_cron("* * * * *", cron_grammar::shared);
+    const bool is_local = parsed.interval == 0 && (parsed.hour.values != always.hour.values ||
+                                                   parsed.day.values != always.day.values ||
+                                                   parsed.month.values != always.month.values ||
+                                                   parsed.weekday.values != always.weekday.values);
+    // With a zone, an expression for which both days must match would mean something else.
+    if (is_local && parsed.zone.empty() && !parsed.restricts_both_days()) {
+        throw invalid_argument("expression: \"" + parsed.text +
+                               "\" names hours or days, and the hosts of a server may be in "
+                               "different time zones. Write \"CRON_TZ=<zone> " +
+                               parsed.text + "\", with a zone such as UTC or Europe/Berlin");
+    }
+}
+
 due_occurrences find_due_occurrences(const schedule& stored, cron_grammar grammar, std::int64_t due)
 {
     const occurrence_sequence sequence(stored, grammar);

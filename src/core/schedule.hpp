@@ -192,6 +192,15 @@ void require_change(const schedule_change& change);
 /// next occurrence.
 void apply_change(schedule& changed, const schedule_change& change, std::int64_t now);
 
+/// The `next_fire_at` with which a paused schedule goes on at `now`, so that all it has missed
+/// yields one job. An `@every` stays aligned. `_skein_resume_schedule` does the same on a server.
+[[nodiscard]] std::optional<std::int64_t> next_after_pause(const schedule& paused,
+                                                           std::int64_t now);
+
+/// Throws `invalid_argument` if `changed` has a new expression that names hours or days, and no
+/// time zone. The hosts that share a server need not agree on one.
+void require_time_zone(const std::optional<schedule>& existing, const schedule& changed);
+
 /// What one tick does with a due schedule.
 struct due_occurrences {
     std::vector<std::int64_t> occurrences; ///< each gets a job, in this order

@@ -58,10 +58,17 @@ void pause(function_call& call)
     change_schedules(call, [&](sqlite::session& db) { return store::pause_schedule(db, name); });
 }
 
+void enable(function_call& call)
+{
+    const std::string_view name = call.text(0);
+    change_schedules(call, [&](sqlite::session& db) { return store::enable_schedule(db, name); });
+}
+
 void resume(function_call& call)
 {
     const std::string_view name = call.text(0);
-    change_schedules(call, [&](sqlite::session& db) { return store::resume_schedule(db, name); });
+    change_schedules(
+        call, [&](sqlite::session& db) { return store::resume_schedule(db, name, call.now()); });
 }
 
 /// NULL leaves a value as it is, unless the `touch_…` number after it is not 0.
@@ -248,7 +255,7 @@ std::vector<function> schedule_functions()
              register_schedule},
             {"honker_scheduler_unregister", {"name"}, unregister},
             {"honker_scheduler_pause", {"name"}, pause},
-            {"honker_scheduler_resume", {"name"}, resume},
+            {"honker_scheduler_resume", {"name"}, enable},
             {"honker_scheduler_update",
              {"name", "cron_expr", "payload", "priority", "expires_s", "touch_expires"},
              update},

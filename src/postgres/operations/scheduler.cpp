@@ -497,7 +497,8 @@ runtime::request<bool> server_scheduler::pause(std::string name) const
 
 runtime::request<bool> server_scheduler::resume(std::string name) const
 {
-    return make_query(schedule_schema(), sql::scheduler::resume({.name = name}));
+    return make_query(schedule_schema(),
+                      sql::scheduler::resume({.name = name, .clock = clock_argument()}));
 }
 
 runtime::request<std::optional<enqueued_job>> server_scheduler::run_now(std::string name) const

@@ -92,9 +92,8 @@ DELETE FROM skein_schedules WHERE name = :name RETURNING _skein_wake('schedules'
 UPDATE skein_schedules SET version = DEFAULT, is_enabled = false
 WHERE name = :name AND is_enabled RETURNING _skein_wake('schedules');
 
--- name: resume(name: text) -> exists
-UPDATE skein_schedules SET version = DEFAULT, is_enabled = true
-WHERE name = :name AND NOT is_enabled RETURNING _skein_wake('schedules');
+-- name: resume(name: text, clock: real?) -> exists
+SELECT 1 WHERE _skein_resume_schedule(:name, _skein_now(:clock));
 
 -- name: find_due(clock: real?, last_tick: int?, refused_count: int?) -> many polled_row
 -- Returns the schedules that are due, or else one row with the seconds until the next one is.

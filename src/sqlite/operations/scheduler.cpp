@@ -217,8 +217,8 @@ runtime::request<bool> file_scheduler::pause(std::string name) const
 
 runtime::request<bool> file_scheduler::resume(std::string name) const
 {
-    return make_change(self(), [name = std::move(name)](session& db, std::int64_t /*now*/) {
-        return store::resume_schedule(db, name);
+    return make_change(self(), [name = std::move(name)](session& db, std::int64_t now) {
+        return store::resume_schedule(db, name, now);
     });
 }
 

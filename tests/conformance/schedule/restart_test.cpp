@@ -114,7 +114,7 @@ TEST_F(AddingAtEachStart, ChangedExpressionResetsTheNextOccurrenceAndTheRunCount
     EXPECT_EQ(find("s").next_at, at(43200 - 3600));
 }
 
-TEST_F(AddingAtEachStart, KeepsASchedulePausedAndCatchesUpAfterTheResume)
+TEST_F(AddingAtEachStart, KeepsASchedulePausedAndMakesOneJobAtTheResume)
 {
     add("s", "@every 1h");
     EXPECT_TRUE(db_.run(scheduler_.pause("s")));
@@ -122,7 +122,7 @@ TEST_F(AddingAtEachStart, KeepsASchedulePausedAndCatchesUpAfterTheResume)
     EXPECT_EQ(jobs(), 0U);
     EXPECT_TRUE(db_.run(scheduler_.resume("s")));
     live(0s, "@every 1h");
-    EXPECT_EQ(jobs(), 2U);
+    EXPECT_EQ(jobs(), 1U);
 }
 
 } // namespace

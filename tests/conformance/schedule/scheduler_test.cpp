@@ -76,10 +76,37 @@ TEST_F(Scheduler, NoticesChangesOfItsOwnDatabase)
     EXPECT_EQ(jobs(), 1U);
     db_.run(scheduler_.resume("s"));
     db_.settle();
-    EXPECT_EQ(jobs(), 4U); // the moments of the pause
+    EXPECT_EQ(jobs(), 2U); // one for the whole pause
     db_.run(scheduler_.remove("s"));
     db_.advance(1h);
+    EXPECT_EQ(jobs(), 2U);
+}
+
+TEST_F(Scheduler, MakesAtMostOneJobForAPauseAndKeepsItsRhythm)
+{
+    const clock::wall_time start = db_.now();
+    add("interval", "@every 10s");
+    add("cron", "*/10 * * * * *");
+    add("once", "@every 10s", {.missed = missed_occurrences::once});
+    add("ending", "*/10 * * * * *", {.ends_at = start + 35s});
+    add("skipping", "@every 10s", {.missed = skip_after{1s}});
+    add("not due", "@every 1h");
+    const std::vector<std::string> names = conformance::names_of(db_.run(scheduler_.list()));
+    for (const std::string& name : names) {
+        db_.run(scheduler_.pause(name));
+    }
+    db_.advance(65s);
+    for (const std::string& name : names) {
+        EXPECT_TRUE(db_.run(scheduler_.resume(name)));
+    }
+    const auto running = serve();
+    db_.settle();
     EXPECT_EQ(jobs(), 4U);
+    for (const char* const name : {"interval", "cron", "once", "skipping"}) {
+        EXPECT_EQ(find(name).next_at, start + 70s) << name;
+    }
+    EXPECT_FALSE(find("ending").next_at);
+    EXPECT_EQ(find("not due").next_at, start + 1h);
 }
 
 TEST_F(Scheduler, SecondSchedulerTakesOverWhenTheFirstIsCancelled)

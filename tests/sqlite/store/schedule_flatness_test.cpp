@@ -86,7 +86,7 @@ public:
             EXPECT_TRUE(update_schedule(db_, "s50", {.runs = std::optional<std::int64_t>()}, now));
         });
         count("pause", [&] { pause_schedule(db_, "s50"); });
-        count("resume", [&] { resume_schedule(db_, "s50"); });
+        count("resume", [&] { enable_schedule(db_, "s50"); });
         count("unregister", [&] { remove_schedule(db_, "s50"); });
         plans_ = skein::support::query_plans(file().handle());
     }

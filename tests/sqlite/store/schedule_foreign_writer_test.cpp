@@ -192,7 +192,7 @@ TEST_F(ScheduleForeignWriter, StoresNamesAndQueuesOfEveryKind)
             EXPECT_EQ(next_of(name), 1020);
             EXPECT_EQ(list_schedules(db_).size(), 1U);
             EXPECT_TRUE(tables_.write([&] { return pause_schedule(db_, name); }));
-            EXPECT_TRUE(tables_.write([&] { return resume_schedule(db_, name); }));
+            EXPECT_TRUE(tables_.write([&] { return enable_schedule(db_, name); }));
         }
         EXPECT_EQ(next_of("a"), std::nullopt) << "another name";
         EXPECT_TRUE(tables_.write([&] { return remove_schedule(db_, name); }));

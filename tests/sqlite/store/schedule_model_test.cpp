@@ -212,7 +212,7 @@ protected:
         const auto present = model_.find(name);
         const bool is_other = present != model_.end() && present->second.is_enabled != is_enabled;
         ASSERT_EQ(tables_.write([&] {
-            return is_enabled ? resume_schedule(db_, name) : pause_schedule(db_, name);
+            return is_enabled ? enable_schedule(db_, name) : pause_schedule(db_, name);
         }),
                   is_other);
         if (is_other) {

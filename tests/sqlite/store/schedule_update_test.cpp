@@ -157,7 +157,7 @@ TEST_F(ScheduleUpdate, RestartsAScheduleThatHadUsedUpItsRuns)
     EXPECT_TRUE(update({.runs = seconds(2)}, 1500));
     EXPECT_EQ(next_of("a"), 1510);
     EXPECT_FALSE(find_schedule(db_, "a")->is_enabled);
-    tables_.write([&] { resume_schedule(db_, "a"); });
+    tables_.write([&] { enable_schedule(db_, "a"); });
     EXPECT_THAT(fired(1555), ElementsAre(1510, 1520));
     EXPECT_TRUE(update({.ends_at = seconds(), .runs = seconds()}, 2000));
     EXPECT_EQ(table(), "shared");

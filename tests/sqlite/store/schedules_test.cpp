@@ -117,7 +117,7 @@ TEST_F(Schedules, RegisteringAgainKeepsAPauseAcrossTables)
     EXPECT_FALSE(find_schedule(db_, "a")->is_enabled) << "in the other table";
     EXPECT_THAT(shared(), IsEmpty());
     EXPECT_EQ(own().size(), 1U);
-    EXPECT_TRUE(tables_.write([&] { return resume_schedule(db_, "a"); }));
+    EXPECT_TRUE(tables_.write([&] { return enable_schedule(db_, "a"); }));
     add(hourly("a"), now);
     EXPECT_TRUE(find_schedule(db_, "a")->is_enabled);
     EXPECT_THAT(own(), IsEmpty());

@@ -28,6 +28,9 @@ queue = excluded.queue, cron_expr = excluded.cron_expr, payload = excluded.paylo
 -- name: advance_shared(rowid: int, next_fire_at: int?)
 UPDATE _honker_scheduler_tasks SET next_fire_at = :next_fire_at WHERE rowid = :rowid;
 
+-- name: postpone_own like advance_shared
+UPDATE _skein_schedules SET next_fire_at = :next_fire_at WHERE rowid = :rowid;
+
 -- name: advance_own(rowid: int, next_fire_at: int?, runs_left: int?, last_job: int?)
 UPDATE _skein_schedules
 SET next_fire_at = :next_fire_at, runs_left = :runs_left, last_job = :last_job

@@ -217,10 +217,26 @@ bool pause_schedule(session& db, std::string_view name)
     return sql::schedule::write::pause_own(db, {.name = name}) > 0 || has_changed;
 }
 
-bool resume_schedule(session& db, std::string_view name)
+bool enable_schedule(session& db, std::string_view name)
 {
     const bool has_changed = sql::schedule::write::resume_shared(db, {.name = name}) > 0;
     return sql::schedule::write::resume_own(db, {.name = name}) > 0 || has_changed;
+}
+
+bool resume_schedule(session& db, std::string_view name, std::int64_t now)
+{
+    const std::optional<schedule_row> row = find_schedule_row(db, name);
+    if (row && !row->stored.is_enabled) {
+        const core::schedule& paused = row->stored;
+        const std::optional<std::int64_t> next = core::next_after_pause(paused, now);
+        const auto& postpone = row->table == schedule_table::own
+                                   ? sql::schedule::write::postpone_own
+                                   : sql::schedule::write::advance_shared;
+        if (next != paused.next_fire_at) {
+            postpone(db, {.rowid = row->rowid, .next_fire_at = next});
+        }
+    }
+    return enable_schedule(db, name);
 }
 
 std::optional<schedule_row> find_schedule_row(session& db, std::string_view name)

@@ -62,7 +62,10 @@ bool remove_schedule(session& db, std::string_view name);
 
 /// Both return whether the schedule changed. Occurrences during a pause count as missed.
 bool pause_schedule(session& db, std::string_view name);
-bool resume_schedule(session& db, std::string_view name);
+bool resume_schedule(session& db, std::string_view name, std::int64_t now);
+
+/// Resumes a schedule as honker does, so that it catches up on every occurrence of its pause.
+bool enable_schedule(session& db, std::string_view name);
 
 /// If another program has written the name into both tables, both find the schedule in ours.
 [[nodiscard]] std::optional<core::schedule> find_schedule(session& db, std::string_view name);

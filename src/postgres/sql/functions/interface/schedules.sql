@@ -134,10 +134,7 @@ DECLARE
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
     stored_name CONSTANT TEXT := _skein_escaped(_skein_required('name', name));
 BEGIN
-    UPDATE skein_schedules s SET version = DEFAULT, is_enabled = true
-    WHERE s.name = stored_name AND NOT s.is_enabled;
-    PERFORM _skein_wake('schedules') WHERE FOUND;
-    RETURN FOUND;
+    RETURN _skein_resume_schedule(stored_name, _skein_now(NULL));
 END $$;
 
 COMMENT ON FUNCTION skein_scheduler_resume(TEXT, REGCLASS) IS

@@ -113,6 +113,27 @@ BEGIN
     RETURN occurrence;
 END $$;
 
+-- The seconds between the occurrences of an `@every`, and NULL for any other expression.
+CREATE OR REPLACE FUNCTION _skein_cron_interval(expression TEXT) RETURNS NUMERIC
+LANGUAGE sql IMMUTABLE AS $$
+    SELECT every[1]::numeric * ('{1,60,3600,86400}'::integer[])[strpos('smhd', every[2])]
+    FROM regexp_match(expression, '^@every ?([0-9]+)([smhd])$') AS every
+$$;
+
+-- Whether a stored expression is one that `core::require_time_zone` refuses.
+CREATE OR REPLACE FUNCTION _skein_cron_lacks_zone(expression TEXT) RETURNS BOOLEAN
+LANGUAGE plpgsql AS $$
+DECLARE
+    cron RECORD;
+BEGIN
+    IF expression ~ '^(@every|CRON_TZ=)' THEN
+        RETURN false;
+    END IF;
+    cron := _skein_cron_fields(string_to_array(expression, ' '));
+    RETURN cron.masks[3:6] <> (_skein_cron_fields('{*,*,*,*,*}')).masks[3:6]
+        AND (cron.fields[4] LIKE '*%' OR cron.fields[6] LIKE '*%');
+END $$;
+
 -- Checks an expression. Returns the form in which it is stored, and its first occurrence after a
 -- time.
 CREATE OR REPLACE FUNCTION _skein_read_cron(expression TEXT, after BIGINT, match_both_days BOOLEAN,
@@ -125,17 +146,15 @@ DECLARE
     plain CONSTANT TEXT := btrim(regexp_replace(
         _skein_checked_name('expression', _skein_required('expression', expression), 1024),
         E'[ \t-\r]+', ' ', 'g'));
-    every CONSTANT TEXT[] := regexp_match(plain, '^@every ?([0-9]+)([smhd])$');
-    seconds CONSTANT NUMERIC :=
-        every[1]::numeric * ('{1,60,3600,86400}'::integer[])[strpos('smhd', every[2])];
+    seconds CONSTANT NUMERIC := _skein_cron_interval(plain);
     zone CONSTANT TEXT := substring(plain FROM '^CRON_TZ=([^ ]*)');
     unzoned CONSTANT TEXT := regexp_replace(plain, '^CRON_TZ=[^ ]* ?', '');
     words CONSTANT TEXT[] := string_to_array(coalesce(aliases ->> unzoned, unzoned), ' ');
     cron RECORD;
     restricts_both_days BOOLEAN;
 BEGIN
-    IF every IS NOT NULL THEN
-        normalized := '@every ' || every[1] || every[2];
+    IF seconds IS NOT NULL THEN
+        normalized := regexp_replace(plain, '^@every ?', '@every ');
         first_at := after + _skein_whole_number('expression, in seconds', seconds, 1,
             36525 * 86400::bigint);
         RETURN;

@@ -111,3 +111,19 @@ EXCEPTION WHEN lock_not_available THEN
     outcome := 'locked';
     RETURN NEXT;
 END $$;
+
+-- Resumes a schedule, so that all it has missed yields one job; see `core::next_after_pause`.
+-- Returns false if it was not paused.
+CREATE OR REPLACE FUNCTION _skein_resume_schedule(schedule_name TEXT, now BIGINT) RETURNS BOOLEAN
+LANGUAGE plpgsql AS $$
+BEGIN
+    UPDATE skein_schedules s SET version = DEFAULT, is_enabled = true, next_at = CASE
+        WHEN s.missed = 'all'
+            AND s.next_at BETWEEN greatest(_skein_first_true_time(now), 0) AND least(now, s.ends_at)
+        THEN least(now, s.ends_at) - (least(now, s.ends_at) - s.next_at)
+            % greatest(_skein_cron_interval(s.expression), 1)
+        ELSE s.next_at END
+    WHERE s.name = schedule_name AND NOT s.is_enabled;
+    PERFORM _skein_wake('schedules') WHERE FOUND;
+    RETURN FOUND;
+END $$;
