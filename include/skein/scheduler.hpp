@@ -49,11 +49,13 @@ namespace skein::inline v1_0 {
 ///
 /// **Zones.** The prefix `CRON_TZ=<zone> `, as in `CRON_TZ=Europe/Berlin 0 3 * * *`, names a zone
 /// of the system's time zone database. Without it, the zone is that of the process that serves the
-/// schedule (TZ, or else the system's): set the same one everywhere, or name the zone. When clocks
-/// go forward, a skipped local time fires once, at the first instant after the gap. When clocks go
-/// back, a repeated local time fires only the first time. But an expression whose hours begin with
-/// `*` is an interval: it follows real time, and fires both times. A process uses a new version of
-/// the time zone database only after a restart.
+/// schedule (TZ, or else the system's). On PostgreSQL, a new expression that restricts hours, days
+/// or months therefore needs a zone, unless `schedule_options::match_both_days` applies to it.
+///
+/// When clocks go forward, a skipped local time fires once, at the first instant after the gap.
+/// When clocks go back, a repeated local time fires only the first time. But an expression whose
+/// hours begin with `*` is an interval: it follows real time, and fires both times. A process uses
+/// a new version of the time zone database only after a restart.
 ///
 /// **Days.** If both the day of the month and the day of the week are restricted, an expression
 /// with a zone fires when either matches, as in crontab(5); a field that begins with `*` restricts

@@ -192,7 +192,13 @@ private:
             current = take_schedule(row);
             version_ = row.version;
         }
-        edited_ = arguments::checked([&] { return edit_(current, row.now); });
+        edited_ = arguments::checked([&] {
+            std::optional<core::schedule> edited = edit_(current, row.now);
+            if (edited) {
+                core::require_time_zone(current, *edited);
+            }
+            return edited;
+        });
     }
 
     const std::shared_ptr<const server_scheduler> scheduler_;

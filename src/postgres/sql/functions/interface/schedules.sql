@@ -65,6 +65,13 @@ RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
     old skein_schedules;
 BEGIN
+    IF _skein_cron_lacks_zone(added.expression) AND NOT EXISTS (SELECT FROM skein_schedules s
+        WHERE s.name = added.name AND s.expression = added.expression)
+    THEN
+        PERFORM _skein_refuse('expression',
+            format('"%s", which names hours or days without a time zone,', added.expression),
+            format('"CRON_TZ=<zone> %s"', added.expression));
+    END IF;
     -- This adds the schedule, or locks the one of its name.
     INSERT INTO skein_schedules AS s OVERRIDING USER VALUE SELECT added.*
     ON CONFLICT (name) DO UPDATE SET version = DEFAULT RETURNING s.* INTO old;
