@@ -223,4 +223,31 @@ TEST_F(Differences, OnlyAFileHasALogSizeAndANewestTime)
     EXPECT_EQ(found.newest, is_file_ ? std::optional(db_.now()) : std::nullopt);
 }
 
+TEST_F(Differences, OnlyAFileGivesThePlaceOfALapsedJobToAMoreUrgentOne)
+{
+    db_.run(queue_.replace_settings({.concurrency = 1}));
+    db_.run(queue_.enqueue("0"));
+    const job lapsing = db_.run(queue_.claim({.visibility = 1s}));
+    db_.run(queue_.enqueue("9", {.priority = 9}));
+    db_.advance(3s);
+    const job next = db_.run(queue_.claim());
+    EXPECT_EQ(next.payload(), is_file_ ? "9" : "0");
+    EXPECT_FALSE(db_.run(queue_.try_claim()));
+}
+
+TEST_F(Differences, OnlyAFileTakesHoursAndDaysWithoutATimeZone)
+{
+    const scheduler schedules = database_.scheduler();
+    for (const char* const local :
+         {"0 3 * * *", "0 */2 * * *", "@weekly", "0 * 1 * *", "0 * * JAN *", "0 * * * MON-FRI"}) {
+        expect_only_on_file([&] { db_.run(schedules.add("local", "q", local, "1")); });
+        db_.run(schedules.add("s", "q", std::string("CRON_TZ=Europe/Berlin ") + local, "1"));
+        expect_only_on_file([&] { db_.run(schedules.change("s", {.expression = local})); });
+    }
+    for (const char* const anywhere : {"@every 24h", "@hourly", "*/5 0-23 * * *"}) {
+        db_.run(schedules.add("s", "q", anywhere, "1"));
+    }
+    db_.run(schedules.add("s", "q", "0 0 13 * 5", "1", {.match_both_days = true}));
+}
+
 } // namespace
