@@ -239,4 +239,29 @@ TEST_F(AfterOtherJobs, UnknownDependencyFailsOnlyItsOwnEnqueue)
     EXPECT_EQ(live_jobs(), 1U);
 }
 
+TEST_F(AfterOtherJobs, AJobThatIsRedrivenTogetherWithItsDependenciesWaitsForThem)
+{
+    const job_ids parents{enqueue("1"), enqueue("2")};
+    const std::int64_t id = enqueue("3", {.after = parents});
+    job first = claim();
+    job second = claim();
+    EXPECT_TRUE(db_.run(first.fail("no")));
+    EXPECT_TRUE(is_empty());
+    ASSERT_EQ(state_of(id), death_by(parents[0]));
+    db_.advance(2s); // so this one is redriven last
+    EXPECT_TRUE(db_.run(second.fail("no")));
+    EXPECT_EQ(db_.run(queue_.dead_letters().redrive_many({.all = true})), 3U);
+    EXPECT_THAT(serve(), ElementsAre("1", "2", "3"));
+}
+
+TEST_F(AfterOtherJobs, AJobThatIsRedrivenInBulkWithoutItsDependencyDiesAgain)
+{
+    const std::int64_t id = enqueue("1", {.after = both_});
+    fail_other();
+    EXPECT_TRUE(is_empty());
+    EXPECT_EQ(db_.run(queue_.dead_letters().redrive_many({.all = true})), 1U);
+    EXPECT_TRUE(is_empty());
+    EXPECT_EQ(state_of(id), death_by(both_[0]));
+}
+
 } // namespace

@@ -7,8 +7,12 @@
 #include "sqlite/operations/queue/job_info.hpp"
 #include "sqlite/operations/queue/queue.hpp"
 #include "sqlite/operations/transport/events.hpp"
+#include "sqlite/store/queue/unique_keys.hpp"
+#include "sqlite/store/workflow/dependencies.hpp"
 
+#include <span>
 #include <utility>
+#include <vector>
 
 namespace skein::sqlite::operations {
 
@@ -40,9 +44,18 @@ list_page<job_info> make_page(session& db, store::dead_letter_page stored)
     return page;
 }
 
-/// Returns false if the queue has no such dead letter.
-bool redrive_in(const file_queue& queue, engine::batch& batch, std::int64_t id,
-                std::optional<std::string_view> new_payload = {})
+/// The job that keeps a dead letter from being redriven, if there is one.
+std::optional<std::int64_t> find_rival(const file_queue& queue, engine::batch& batch,
+                                       std::int64_t id)
+{
+    return store::find_exclusive_holder(batch.tables(), queue.name(), id,
+                                        runtime::to_seconds(batch.now()));
+}
+
+/// Returns the id that the letter has had last, or nothing if the queue has no such dead letter.
+std::optional<std::int64_t> redrive_in(const file_queue& queue, engine::batch& batch,
+                                       std::int64_t id,
+                                       std::optional<std::string_view> new_payload = {})
 {
     std::shared_ptr<transport_source> transport;
     const auto transport_tables = [&](const std::string& prefix) -> session& {
@@ -59,7 +72,7 @@ bool redrive_in(const file_queue& queue, engine::batch& batch, std::int64_t id,
         batch.notify_waiters(*queue.source);
         emit_enqueued(batch, *queue.source, redriven->id, backend::job_origin::redrive);
     }
-    return redriven.has_value();
+    return redriven ? std::optional(redriven->id) : std::nullopt;
 }
 
 /// Returns false if the queue has no such dead letter.
@@ -72,28 +85,32 @@ bool remove_in(const file_queue& queue, engine::batch& batch, std::int64_t id)
     return is_removed;
 }
 
-/// A bulk step that calls `action(queue, batch, id, slice)` for the dead jobs that the filter
-/// selects and the limits do not keep, oldest first.
-template <class Action>
+/// A bulk step that calls `action(queue, batch, id)` for the dead jobs that the filter selects and
+/// the limits do not keep, oldest first. It counts the ids that the calls return, and passes them
+/// to `end_slice(batch, ids)`.
+template <class Action, class End>
 backend::bulk_step for_dead_jobs(const std::shared_ptr<const file_queue>& queue,
                                  core::dead_letter_filter filter, core::retention_limits limits,
-                                 Action action)
+                                 Action action, End end_slice)
 {
     filter.queue = queue->name();
     const auto find_last = [queue, limits](engine::batch& batch) {
         return to_row_position(store::last_dead_job_to_prune(batch.tables(), queue->name(), limits,
                                                              runtime::to_seconds(batch.now())));
     };
-    const auto run_slice = [queue, filter = std::move(filter),
-                            action](engine::batch& batch, const backend::slice_range& range) {
+    const auto run_slice = [queue, filter = std::move(filter), action,
+                            end_slice](engine::batch& batch, const backend::slice_range& range) {
         store::dead_letter_walk walk{filter, to_time_cursor(range.after),
                                      to_time_cursor(range.last)};
-        backend::slice_result slice;
-        slice.has_more = store::advance_dead_job_walk(
-            batch.tables(), walk, range.max_rows,
-            [&](std::int64_t id) { action(*queue, batch, id, slice); });
-        slice.end = to_row_position(walk.after);
-        return slice;
+        std::vector<std::int64_t> ids;
+        const bool has_more = store::advance_dead_job_walk(
+            batch.tables(), walk, range.max_rows, [&](std::int64_t id) {
+                if (const std::optional<std::int64_t> done = action(*queue, batch, id)) {
+                    ids.push_back(*done);
+                }
+            });
+        end_slice(batch, ids);
+        return backend::slice_result{ids.size(), has_more, to_row_position(walk.after)};
     };
     return make_bulk_step(find_last, run_slice);
 }
@@ -134,19 +151,28 @@ runtime::request<bool> file_queue::redrive(std::int64_t id,
 {
     return make_write_op(
         [queue = self(), id, payload = std::move(new_payload)](engine::batch& batch) {
-            return redrive_in(*queue, batch, id, payload);
+            if (const std::optional<std::int64_t> rival = find_rival(*queue, batch, id)) {
+                throw backend::key_taken_error(*queue->engine(), id, *rival);
+            }
+            const std::optional<std::int64_t> redriven = redrive_in(*queue, batch, id, payload);
+            if (redriven) {
+                store::apply_failed_dependencies(batch.tables(), *redriven);
+            }
+            return redriven.has_value();
         });
 }
 
 backend::bulk_operation file_queue::redrive_many(core::dead_letter_filter filter) const
 {
-    const auto action = [](const file_queue& owner, engine::batch& batch, std::int64_t id,
-                           backend::slice_result& slice) {
-        if (redrive_in(owner, batch, id)) {
-            ++slice.count;
+    const auto action = [](const file_queue& owner, engine::batch& batch, std::int64_t id) {
+        return find_rival(owner, batch, id) ? std::nullopt : redrive_in(owner, batch, id);
+    };
+    const auto judge = [](engine::batch& batch, std::span<const std::int64_t> ids) {
+        for (const std::int64_t id : ids) {
+            store::apply_failed_dependencies(batch.tables(), id);
         }
     };
-    return {for_dead_jobs(self(), std::move(filter), {}, action)};
+    return {for_dead_jobs(self(), std::move(filter), {}, action, judge)};
 } // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it loses track of std::function
 
 runtime::request<bool> file_queue::remove_dead_letter(std::int64_t id) const
@@ -158,13 +184,12 @@ runtime::request<bool> file_queue::remove_dead_letter(std::int64_t id) const
 backend::bulk_operation file_queue::remove_dead_letters(core::dead_letter_filter filter,
                                                         core::retention_limits limits) const
 {
-    const auto action = [](const file_queue& owner, engine::batch& batch, std::int64_t id,
-                           backend::slice_result& slice) {
+    const auto action = [](const file_queue& owner, engine::batch& batch, std::int64_t id) {
         remove_in(owner, batch, id);
-        ++slice.count;
+        return std::optional(id);
     };
     return backend::removal_within(limits, [&](core::retention_limits limit) {
-        return for_dead_jobs(self(), filter, limit, action);
+        return for_dead_jobs(self(), filter, limit, action, [](engine::batch&, const auto&) {});
     });
 } // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it loses track of std::function
 

@@ -95,7 +95,9 @@ struct redriven_letter {
 };
 
 /// Makes a dead letter a live job again, or a message; see `dead_letters::redrive`. Returns
-/// `nullopt` if the queue has no such dead letter. Needs a savepoint.
+/// `nullopt` if the queue has no such dead letter. Needs a savepoint. Call
+/// `apply_failed_dependencies` after the last redrive of the transaction, since a later one may
+/// revive a dependency.
 std::optional<redriven_letter> redrive_letter(session& db, const transport_sessions& transports,
                                               std::string_view queue, std::int64_t id,
                                               std::int64_t now,

@@ -132,6 +132,7 @@ std::int64_t insert_job(session& db, const core::new_job& job, const core::job_k
     }
     if (is_held) {
         hold_new_job(db, id, avoid_held_marker(due.run_at), now);
+        apply_failed_dependencies(db, id);
     }
     return id;
 }

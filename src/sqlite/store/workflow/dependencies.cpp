@@ -109,6 +109,10 @@ void hold_new_job(session& db, std::int64_t job_id, std::int64_t run_at, core::e
     dependencies_sql::remove_from_pause(db, {.job_id = job_id});
     dependencies_sql::add_hold(
         db, {.job_id = job_id, .began_at = now.microseconds(), .run_at = run_at});
+}
+
+void apply_failed_dependencies(session& db, std::int64_t job_id)
+{
     dependencies_sql::apply_failures(db, {.job_id = job_id});
 }
 

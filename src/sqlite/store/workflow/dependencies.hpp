@@ -52,8 +52,11 @@ void add_dependencies(session& db, std::int64_t job_id, std::span<const dependen
 [[nodiscard]] bool must_await_dependencies(session& db, std::int64_t job_id);
 
 /// Completes the hold of a job that has just been inserted as a held one, and has its dependencies.
-/// `run_at` is its real due time.
+/// `run_at` is its real due time. `apply_failed_dependencies` must follow in the same transaction.
 void hold_new_job(session& db, std::int64_t job_id, std::int64_t run_at, core::exact_time now);
+
+/// Lets a held job die if a dependency that it requires has already failed.
+void apply_failed_dependencies(session& db, std::int64_t job_id);
 
 /// Gives a job back without counting the attempt, and holds it while an awaited dependency is live.
 /// The fence must hold. `began_at` is when the wait began, in epoch microseconds.
