@@ -130,8 +130,9 @@ public:
     /// new one.
     ///
     /// Returns: false when the queue has no such dead letter.
-    /// Throws: `errc::queue_full` if the queue's capacity has no room for the job. The dead letter
-    /// stays.
+    /// Throws: `errc::queue_full` if the queue's capacity has no room for the job, and
+    /// `errc::key_taken` if a live job holds its unique key with
+    /// `unique_options::holds_while_running`. The dead letter stays.
     [[nodiscard]] asio::awaitable<bool> redrive(std::int64_t id) const;
     /// Redrives a dead letter if and when the transaction commits.
     ///
@@ -145,13 +146,14 @@ public:
     ///
     /// `payload`: as for `queue::enqueue`.
     /// Returns: false when the queue has no such dead letter.
-    /// Throws: `errc::invalid_payload`, `errc::payload_too_large` and `errc::queue_full`. The dead
-    /// letter then stays as it was.
+    /// Throws: also `errc::invalid_payload` and `errc::payload_too_large`. The dead letter then
+    /// stays as it was.
     [[nodiscard]] asio::awaitable<bool> redrive(std::int64_t id,
                                                 const awaited_payload& payload) const;
 
     /// Redrives the dead letters that match a filter, in slices. Messages return to their groups in
-    /// the order of their deaths. Jobs that die meanwhile are left alone.
+    /// the order of their deaths. Jobs that die meanwhile are left alone, and so are the dead
+    /// letters that `redrive` would refuse with `errc::key_taken`.
     ///
     /// Returns: how many were redriven.
     /// Throws: `errc::invalid_argument` in the same cases as `list`, and for a filter without any

@@ -32,6 +32,7 @@ enum class errc {
     lease_lost,        ///< a transaction or a step has lost its job, message, lock or offset
     queue_full,        ///< the capacity of a queue has no room for the jobs; nothing was written
     damaged,           ///< the stored data is corrupt; restore a backup, or set the file aside
+    key_taken,         ///< a job that runs alone holds the unique key; nothing was changed
 };
 
 /// Returns the category of `errc`, whose name is "skein", and the code as a `std::error_code`.

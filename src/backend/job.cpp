@@ -1,5 +1,7 @@
 #include "backend/job.hpp"
 
+#include "runtime/engine.hpp"
+
 #include <skein/error.hpp>
 
 #include <nlohmann/json.hpp>
@@ -48,6 +50,15 @@ std::optional<job_cursor> job_cursor::from(const std::optional<std::string_view>
                       .id = parts[2],
                       .fraction = parts[3],
                       .state = static_cast<job_state>(parts[4].get<int>())};
+}
+
+error key_taken_error(const runtime::engine& database, std::int64_t letter, std::int64_t holder)
+{
+    return {errc::key_taken, database.name() + ": job " + std::to_string(holder) +
+                                 " holds the unique key of the dead letter " +
+                                 std::to_string(letter) +
+                                 ", and the two must not run together; redrive it once that job "
+                                 "has ended"};
 }
 
 } // namespace skein::backend

@@ -221,4 +221,8 @@ struct job_cursor {
     from(const std::optional<std::string_view>& after);
 };
 
+/// The refusal to redrive a dead letter whose unique key `holder` keeps while it runs.
+[[nodiscard]] error key_taken_error(const runtime::engine& database, std::int64_t letter,
+                                    std::int64_t holder);
+
 } // namespace skein::backend

@@ -62,7 +62,8 @@ failure explained(const error& thrown)
         thrown.code() == errc::lock_lost) {
         return {exit_code::later, text};
     }
-    if (thrown.code() == errc::lease_lost || thrown.code() == errc::lagged) {
+    if (thrown.code() == errc::lease_lost || thrown.code() == errc::lagged ||
+        thrown.code() == errc::key_taken) {
         return {exit_code::nothing, text};
     }
     if (thrown.code() == errc::queue_full &&

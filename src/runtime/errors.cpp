@@ -57,6 +57,8 @@ public:
             return "the queue is full";
         case errc::damaged:
             return "the database is damaged";
+        case errc::key_taken:
+            return "another job holds the unique key";
         }
         return "unknown error";
     }

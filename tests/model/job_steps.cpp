@@ -239,7 +239,14 @@ void player::control_job()
         break;
     }
     default:
-        said_ << " redrive: " << run(jobs().dead_letters().redrive(id));
+        try {
+            said_ << " redrive: " << run(jobs().dead_letters().redrive(id));
+        } catch (const error& refusal) {
+            if (refusal.code() != errc::key_taken) {
+                throw;
+            }
+            said_ << "its key is taken";
+        }
     }
 }
 

@@ -204,7 +204,13 @@ asio::awaitable<void> intervene(stage parts, database db)
         co_await std::move(toggle);
     } else if (found->state == job_state::dead) {
         const dead_letters letters = target.dead_letters();
-        co_await letters.redrive(id);
+        try {
+            co_await letters.redrive(id);
+        } catch (const error& refusal) {
+            if (refusal.code() != errc::key_taken) {
+                throw;
+            }
+        }
     } else if (chance.one_in(3)) {
         co_await target.cancel(id);
     } else if (found->state == job_state::processing && !chance.one_in(4)) {

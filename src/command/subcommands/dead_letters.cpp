@@ -156,8 +156,13 @@ asio::awaitable<exit_code> redrive(session ctx, dead_arguments args)
     }
     if (selection.queue) {
         const dead_letter_filter filter = restricted(dead_filter_of(args), selection, letters);
-        const std::size_t count =
-            co_await db.queue(*selection.queue).dead_letters().redrive_many(filter);
+        const skein::dead_letters dead_jobs = db.queue(*selection.queue).dead_letters();
+        const std::size_t matches = co_await dead_jobs.count(filter);
+        const std::size_t count = co_await dead_jobs.redrive_many(filter);
+        if (count < matches) {
+            print_error("skipped " + counted(matches - count, "dead letter") +
+                        " whose unique key another job holds while it runs");
+        }
         co_return ctx.out.print_count(count, "redriven");
     }
     const job_action action = [&](const job_info& job) {

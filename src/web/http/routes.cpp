@@ -169,6 +169,10 @@ reply failure_page(const page_context& ctx, const std::exception_ptr& thrown)
             return message_page(ctx, 409, "The queue is full",
                                 refusal.what() + text::completed_work(refusal));
         }
+        if (refusal.code() == errc::key_taken) {
+            return message_page(ctx, 409, "The unique key is taken",
+                                refusal.what() + text::completed_work(refusal));
+        }
         const bool is_misuse = refusal.code() == errc::invalid_argument ||
                                refusal.code() == errc::invalid_payload ||
                                refusal.code() == errc::payload_too_large;

@@ -204,6 +204,42 @@ TEST_F(RedrivenJobs, DoNotTakeTheirUniqueKeyBackFromAnotherJob)
     EXPECT_EQ(db_.run(queue_.enqueue("3", {.unique = {.key = "u"}})).id, other);
 }
 
+TEST_F(RedrivenJobs, NeverRunBesideAJobThatHoldsTheirKeyWhileItRuns)
+{
+    const enqueue_options unique{.unique = {.key = "k", .holds_while_running = true}};
+    const std::int64_t id = die_with(unique);
+    const std::int64_t plain = die();
+    const std::int64_t holder = enqueue("2", unique);
+    const auto expect_refusal = [&] {
+        const std::string named = "job " + std::to_string(holder) + " holds";
+        support::expect_refused(errc::key_taken, named, [&] { db_.run(letters_.redrive(id)); });
+        support::expect_refused(errc::key_taken, named,
+                                [&] { db_.run(letters_.redrive(id, "3")); });
+        const auto redrive_inside = [&](transaction& tx) { return letters_.redrive(tx, id); };
+        support::expect_refused(errc::key_taken, named,
+                                [&] { db_.run(db_.database().transaction(redrive_inside)); });
+    };
+    expect_refusal();
+    job running = claim();
+    expect_refusal();
+    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})), 1U);
+    EXPECT_THAT(left(), ElementsAre(id));
+    EXPECT_EQ(state_of(plain), "pending");
+    EXPECT_TRUE(db_.run(running.ack()));
+    EXPECT_TRUE(db_.run(letters_.redrive(id)));
+}
+
+TEST_F(RedrivenJobs, AreFoundBehindAWholeSliceOfDeadLettersThatMustStay)
+{
+    const enqueue_options unique{.unique = {.key = "k", .holds_while_running = true}};
+    for (int letter = 0; letter != 502; ++letter) {
+        die_with(unique);
+    }
+    const std::int64_t last = die();
+    EXPECT_EQ(db_.run(letters_.redrive_many({.all = true})), 2U) << "the first takes the key";
+    EXPECT_EQ(state_of(last), "pending");
+}
+
 TEST_F(RedrivenJobs, KeepTheScopeOfAKeyThatAnotherJobHadMeanwhile)
 {
     const enqueue_options unique{.unique = {.key = "k", .holds_while_running = true}};

@@ -234,6 +234,20 @@ std::vector<std::int64_t> kept_jobs::select_letters(const core::dead_letter_filt
     return selected;
 }
 
+std::optional<std::int64_t> kept_jobs::rival_of(std::string_view queue, std::int64_t id,
+                                                std::int64_t now) const
+{
+    const auto letter = dead_.find(id);
+    if (letter == dead_.end() || letter->second.queue != queue || !letter->second.unique_key) {
+        return std::nullopt;
+    }
+    const auto other =
+        live_.find(holder({letter->second.queue, *letter->second.unique_key}, now).value_or(0));
+    return other != live_.end() && other->second.is_unique_while_running
+               ? std::optional(other->first)
+               : std::nullopt;
+}
+
 bool kept_jobs::redrive(std::string_view queue, std::int64_t id, std::int64_t now)
 {
     const auto found = dead_.find(id);

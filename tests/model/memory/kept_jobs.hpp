@@ -104,6 +104,9 @@ public:
     [[nodiscard]] std::vector<std::int64_t> select_letters(const core::dead_letter_filter& filter,
                                                            const core::retention_limits& limits,
                                                            std::int64_t now) const;
+    /// The job that keeps a dead letter from being redriven.
+    [[nodiscard]] std::optional<std::int64_t> rival_of(std::string_view queue, std::int64_t id,
+                                                       std::int64_t now) const;
     bool redrive(std::string_view queue, std::int64_t id, std::int64_t now);
     void remove_dead_letter(std::int64_t id);
 

@@ -225,7 +225,12 @@ runtime::request<bool> plain_queue::redrive(std::int64_t id,
     if (new_payload) {
         throw std::logic_error("the model redrives only unchanged payloads");
     }
-    return make_step([of = self(), id] { return of->jobs().redrive(of->name(), id, of->now()); });
+    return make_step([of = self(), id] {
+        if (const auto rival = of->jobs().rival_of(of->name(), id, of->now())) {
+            throw backend::key_taken_error(*of->engine(), id, *rival);
+        }
+        return of->jobs().redrive(of->name(), id, of->now());
+    });
 }
 
 backend::bulk_operation plain_queue::redrive_many(core::dead_letter_filter filter) const
@@ -234,8 +239,10 @@ backend::bulk_operation plain_queue::redrive_many(core::dead_letter_filter filte
     return all_at_once([of = self(), criteria = std::move(filter)] {
         backend::slice_result done;
         for (const std::int64_t id : of->jobs().select_letters(criteria, {}, of->now())) {
-            of->jobs().redrive(of->name(), id, of->now());
-            ++done.count;
+            if (!of->jobs().rival_of(of->name(), id, of->now())) {
+                of->jobs().redrive(of->name(), id, of->now());
+                ++done.count;
+            }
         }
         return done;
     });

@@ -124,10 +124,12 @@ struct redriven_slice {
 
 redriven_slice to_redriven_slice(std::vector<redriven_row> letters, std::int64_t limit)
 {
-    backend::slice_result slice{.count = letters.size(), .has_more = std::ssize(letters) == limit};
+    backend::slice_result slice{.has_more = std::ssize(letters) == limit};
     if (!letters.empty()) {
         slice.end = {.time = letters.back().died_at, .id = letters.back().id};
     }
+    std::erase_if(letters, [](const redriven_row& letter) { return letter.rival_id.has_value(); });
+    slice.count = letters.size();
     return {slice, std::move(letters)};
 }
 
@@ -164,7 +166,10 @@ backend::bulk_operation server_queue::sweep() const
 runtime::request<bool> server_queue::redrive(std::int64_t id,
                                              std::optional<std::string> new_payload) const
 {
-    const auto to_result = [](std::optional<redriven_row> letter) {
+    const auto to_result = [queue = self()](std::optional<redriven_row> letter) {
+        if (letter && letter->rival_id) {
+            throw backend::key_taken_error(*queue->engine(), letter->id, *letter->rival_id);
+        }
         return single_redrive{letter.has_value(), std::move(letter)};
     };
     const auto query =

@@ -13,15 +13,16 @@ FROM (
     SELECT id, 0, false, last_error FROM _skein_serve_all_reviews(:queue, :clock, :max_jobs)) AS d;
 
 -- row: redriven_row(died_at: int, id: int, headers: text?, payload: text?, transport: text?,
---     group_id: text?)
+--     group_id: text?, rival_id: int?)
 
 -- fragment: select_redriven
--- Redrives the letters of `slice`. The last two columns are set if a letter has become a message.
+-- Redrives the letters of `slice`. `transport` and `group_id` are set if a letter has become a
+-- message, and `rival_id` if it has stayed.
 SELECT s.ended_at AS died_at, s.id,
     CASE WHEN s.origin_transport IS NULL THEN r.new_headers ELSE s.origin_headers END AS headers,
-    s.payload, s.origin_transport AS transport, s.origin_group AS group_id
+    s.payload, s.origin_transport AS transport, s.origin_group AS group_id, r.rival_id
 FROM slice s, _skein_redrive(:clock, :queue, s.id, :new_payload) AS r
-WHERE r.new_id IS NOT NULL
+WHERE coalesce(r.new_id, r.rival_id) IS NOT NULL
 
 -- fragment: redriven_columns
 j.ended_at, j.id, j.limit_key,

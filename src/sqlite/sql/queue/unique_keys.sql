@@ -66,6 +66,13 @@ UPDATE _skein_job_keys SET requested_at = :requested_at WHERE id = :id;
 SELECT unique_key AS key, is_unique_running AS while_running
 FROM _skein_jobs WHERE id = :id AND unique_key IS NOT NULL;
 
+-- name: find_key_in_queue(id: int, queue: text) -> one text
+SELECT unique_key FROM _skein_jobs WHERE id = :id AND unique_key IS NOT NULL
+    AND EXISTS (SELECT 1 FROM _honker_dead WHERE id = :id AND queue = :queue);
+
+-- name: is_held_while_running(id: int) -> exists
+SELECT 1 FROM _skein_job_keys WHERE id = :id AND is_unique_running AND {{has_live_job}};
+
 -- name: give_up(id: int)
 -- A dead job still has a row if its period has ended, and was not pruned since.
 DELETE FROM _skein_job_keys WHERE id = :id;

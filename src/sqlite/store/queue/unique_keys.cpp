@@ -41,6 +41,15 @@ void acquire_unique_key(session& db, std::string_view queue, std::int64_t id,
     }
 }
 
+std::optional<std::int64_t> find_exclusive_holder(session& db, std::string_view queue,
+                                                  std::int64_t letter, std::int64_t now)
+{
+    const auto key = unique_keys_sql::find_key_in_queue(db, {.id = letter, .queue = queue});
+    const auto holder = key ? find_key_holder(db, queue, *key, now) : std::nullopt;
+    return holder && unique_keys_sql::is_held_while_running(db, {.id = *holder}) ? holder
+                                                                                 : std::nullopt;
+}
+
 void restore_unique_key(session& db, std::string_view queue, std::int64_t id, std::int64_t now)
 {
     const auto dead = unique_keys_sql::find_dead_job_key(db, {.id = id});

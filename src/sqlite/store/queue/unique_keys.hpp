@@ -35,4 +35,8 @@ void record_first_request(session& db, std::int64_t holder, core::exact_time now
 /// When the holder of a key was first requested; `nullopt` if it is no live job.
 [[nodiscard]] std::optional<core::exact_time> first_request_of(session& db, std::int64_t holder);
 
+/// The live job that holds the unique key of a dead letter, and keeps it while it runs.
+[[nodiscard]] std::optional<std::int64_t>
+find_exclusive_holder(session& db, std::string_view queue, std::int64_t letter, std::int64_t now);
+
 } // namespace skein::sqlite::store

@@ -78,20 +78,30 @@ END $$;
 
 -- Makes a dead letter a live job again, or a message. Returns the letter's id and headers, or NULLs
 -- if there is no such dead letter. A `new_payload` of NULL keeps the payload.
+--
+-- The letter stays if a live job holds its unique key while it runs. That job is the `rival_id`.
 CREATE OR REPLACE FUNCTION _skein_redrive(clock DOUBLE PRECISION, queue_name TEXT, dead_id BIGINT,
-    new_payload TEXT, OUT new_id BIGINT, OUT new_headers TEXT)
+    new_payload TEXT, OUT new_id BIGINT, OUT new_headers TEXT, OUT rival_id BIGINT)
 LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
     letter skein_jobs;
 BEGIN
     PERFORM _skein_need_new_numbers();
-    DELETE FROM skein_jobs j
-    WHERE j.id = dead_id AND (j.queue = queue_name AND j.state = _skein_dead()) IS TRUE
-    RETURNING * INTO letter;
+    SELECT * INTO letter FROM skein_jobs j
+    WHERE j.id = dead_id AND (j.queue = queue_name AND j.state = _skein_dead()) IS TRUE FOR UPDATE;
     IF NOT FOUND THEN
         RETURN;
-    ELSIF new_payload IS NOT NULL THEN
+    ELSIF letter.unique_key IS NOT NULL THEN
+        rival_id := _skein_key_holder(queue_name, letter.unique_key, _skein_now(clock));
+        SELECT j.id INTO rival_id FROM skein_jobs j
+        WHERE j.id = rival_id AND (j.is_unique_running AND j.state < _skein_finished()) IS TRUE;
+        IF FOUND THEN
+            RETURN;
+        END IF;
+    END IF;
+    DELETE FROM skein_jobs j WHERE j.id = dead_id;
+    IF new_payload IS NOT NULL THEN
         IF _skein_restarts(letter, new_payload, false) THEN
             letter.checkpoint := NULL;
         END IF;
