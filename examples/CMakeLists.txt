@@ -24,6 +24,7 @@ foreach(source IN LISTS sources)
 endforeach()
 skein_example(operations/maintenance.cpp)
 skein_example(operations/queue_control.cpp)
+skein_example(operations/repairs.cpp)
 skein_example(operations/several_databases.cpp)
 
 if(TARGET skein::postgres)

@@ -48,6 +48,10 @@ struct dead_letter_filter {
     /// Matches exactly this kind; see `job_info::kind`. It must not be empty.
     std::optional<text_ref> kind = {};
 
+    /// Matches the key that the job had when it died.
+    optional_key unique_key = {};
+    optional_key concurrency_key = {};
+
     /// Matches the dead letters of one error group, by its `error_group::id`. It must not be empty.
     ///
     /// Stability: provisional.

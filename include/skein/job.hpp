@@ -138,6 +138,11 @@ public:
     /// Reading them does not make the attempt count.
     [[nodiscard]] const skein::headers& headers() const noexcept;
 
+    /// Return the keys that the job was enqueued with, see `enqueue_options::unique` and
+    /// `concurrency`; valid as long as this handle. Reading them does not make the attempt count.
+    [[nodiscard]] std::optional<std::string_view> unique_key() const noexcept;
+    [[nodiscard]] std::optional<std::string_view> concurrency_key() const noexcept;
+
     /// Returns what an earlier attempt saved with `save_checkpoint`, byte for byte; valid as long
     /// as this handle. After this call the attempt counts, even if the handle is dropped.
     ///

@@ -31,6 +31,10 @@ struct job_filter {
     /// Matches jobs that were enqueued before this time.
     std::optional<clock::wall_time> created_before = {};
 
+    /// Matches jobs whose `job_info::created_at` is this time or later. That is rounded down, so a
+    /// time within a second leaves out all jobs of that second.
+    std::optional<clock::wall_time> created_since = {};
+
     /// Matches jobs that are due before this time. For a held job, the time at which it would
     /// otherwise be due is used. The due time of a scheduled job is rounded up to a whole second
     /// for this comparison.

@@ -39,7 +39,7 @@ public:
 /// What can hold a job; see `job_state::held`.
 enum class hold_reason {
     pause,           ///< its queue is paused
-    concurrency_key, ///< its key is full; see `enqueue_options::concurrency`
+    concurrency_key, ///< its key is full or paused; see `enqueue_options::concurrency`
     rate_limit,      ///< it waits for a permit; see `throttled`
 };
 
@@ -96,6 +96,9 @@ struct job_info {
     std::string payload; ///< byte for byte, whichever program wrote it
     /// The kind in its payload's envelope; see `of_kind`. Empty if the payload is not an envelope.
     std::string kind;
+    /// The keys that it was enqueued with. A dead letter keeps them, and a finished job does not.
+    std::optional<std::string> unique_key;
+    std::optional<std::string> concurrency_key;
 
     job_state state = job_state::other;
     std::int64_t priority = 0;

@@ -108,6 +108,15 @@ struct job_change {
     /// step of that name counts. A job without such a step is not changed.
     /// Stability: provisional.
     std::optional<text_ref> starts_over_from = {};
+
+    /// The name of the queue to which the job moves. It keeps its id, due time, attempts, headers,
+    /// keys, steps and dependents, and obeys the pause, the limits and the capacity of that queue.
+    /// The job is not changed at all if it does not fit there, or if another job there holds its
+    /// unique key. Nothing is dropped to make room.
+    ///
+    /// The period of its unique key moves with it. So does the limit of its concurrency key, unless
+    /// the new queue has jobs with that key. Stored settings do not move.
+    std::optional<text_ref> queue = {};
 };
 
 } // namespace skein::inline v1_0

@@ -115,6 +115,10 @@ public:
     /// Returns the group it was published to; valid as long as this handle.
     [[nodiscard]] std::string_view group() const noexcept;
 
+    /// Returns the routing key of its group, see `publish_options::routing_key`; valid as long as
+    /// this handle.
+    [[nodiscard]] std::optional<std::string_view> routing_key() const noexcept;
+
     /// Returns the sequence number: the message's position in the order of all messages; within a
     /// group, the order of delivery.
     [[nodiscard]] std::int64_t seq() const noexcept;

@@ -339,6 +339,15 @@ public:
     /// Cost: the same as `counts` if only the state is given; otherwise the same as listing them.
     [[nodiscard]] asio::awaitable<std::size_t> count(job_filter filter) const;
 
+    /// Counts the live jobs of each concurrency key, to find the tenants with the largest backlogs.
+    ///
+    /// `limit`: how many keys to return; at least 1.
+    /// Returns: the keys with the most jobs, the largest first. If more than 100,000 jobs of the
+    /// queue have a key, the counts are estimated from a sample, which may miss small keys.
+    /// Cost: bounded, however many jobs there are. Other operations continue meanwhile; see
+    /// `database`.
+    [[nodiscard]] asio::awaitable<std::vector<key_count>> key_counts(std::size_t limit = 100) const;
+
     /// Predicts when a claim will find a job if nothing else happens: the current second if one is
     /// due now, otherwise the end of a delay or of a lease. The prediction is never too late. It
     /// can be too early if dozens of jobs that have expired, or have no attempts left, come first.
@@ -387,8 +396,9 @@ public:
     ///
     /// Returns: false when no such job of the queue waits, because a worker holds it or it is dead.
     /// Also false if `job_change::due` is given for a job in a handler's wait, unless the job
-    /// starts over, and if the job has not stored the step `job_change::starts_over_from`. Nothing
-    /// has changed then. To start a dead letter over, redrive and change it in one transaction.
+    /// starts over, if the job has not stored the step `job_change::starts_over_from`, and if it
+    /// cannot move to `job_change::queue`. Nothing has changed then. To start a dead letter over,
+    /// redrive and change it in one transaction.
     /// Throws: `errc::invalid_payload` and `errc::payload_too_large`. A larger payload needs room
     /// under `queue_settings::max_bytes`: without that room, the call drops other jobs or throws
     /// `errc::queue_full`, and never waits.

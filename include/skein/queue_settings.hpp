@@ -96,8 +96,8 @@ struct queue_excess {
 /// The settings of one concurrency key that the database stores; see `queue::replace_settings`.
 /// They stay when the key has no jobs. For a rate of each key, use `throttled`.
 struct key_settings {
-    /// How many jobs with the key run at once; at least 1. Absent:
-    /// `queue_settings::key_concurrency` applies.
+    /// How many jobs with the key run at once. Zero pauses the key: its running jobs continue, and
+    /// the others are held. Absent: `queue_settings::key_concurrency` applies.
     std::optional<std::int64_t> concurrency = {};
 
     friend bool operator==(const key_settings&, const key_settings&) = default;
@@ -109,6 +109,17 @@ struct configured_key {
     key_settings settings; ///< never empty
 
     friend bool operator==(const configured_key&, const configured_key&) = default;
+};
+
+/// How many jobs have one concurrency key; see `queue::key_counts`.
+struct key_count {
+    std::string key;
+    std::size_t live = 0;       ///< the jobs that have not ended
+    std::size_t processing = 0; ///< those of them that are claimed
+    bool is_estimated = false;  ///< whether `live` is an estimate
+    key_settings settings = {};
+
+    friend bool operator==(const key_count&, const key_count&) = default;
 };
 
 } // namespace skein::inline v1_0

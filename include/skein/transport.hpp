@@ -83,7 +83,7 @@ struct transport_group {
     bool has_more_messages = false;
 };
 
-/// The first message of a group, as returned by `transport::peek`.
+/// A stored message, as returned by `transport::peek` and `transport::messages`.
 struct message_info {
     std::int64_t seq = 0; ///< its position in the order of all messages
     std::string payload;
@@ -95,6 +95,13 @@ struct message_info {
     /// When the message was published, redriven or moved to this group. Older programs do not
     /// record that.
     std::optional<clock::wall_time> published_at = {};
+};
+
+/// Selects the messages of a group by their sequence numbers. Both ends are included.
+struct message_range {
+    std::int64_t from_seq = 0;
+    /// Absent: up to the message that is the newest when the operation begins.
+    std::optional<std::int64_t> through_seq = {};
 };
 
 /// Selects the groups that meet every given condition.
@@ -300,6 +307,29 @@ public:
     ///
     /// Returns: nothing when the group has no messages.
     [[nodiscard]] asio::awaitable<std::optional<message_info>> peek(std::string_view group) const;
+
+    /// Lists a page of a group's messages in the order of their delivery, whatever the group's
+    /// state. It claims none of them.
+    ///
+    /// Returns: a page, empty when the group has no messages; see `list_page` for reading all.
+    /// Throws: `errc::invalid_argument` for a limit of 0.
+    [[nodiscard]] asio::awaitable<list_page<message_info>>
+    messages(std::string_view group, list_options options = {}) const;
+
+    /// Permanently removes the messages of a group, by default all. A message that is in flight
+    /// stays. If a parked message is removed, its group continues at once.
+    ///
+    /// The newest messages go first. So a worker that serves the group meanwhile still gets the
+    /// others in their order, and without a gap.
+    ///
+    /// Returns: how many were removed.
+    /// Cancellation, errors: it can be cancelled, or fail, between two slices. Finished slices stay
+    /// committed, and `on_progress` has received their count.
+    /// Cost: works in slices of at most 500 messages. Each slice is committed separately, so other
+    /// operations do not wait long.
+    [[nodiscard]] asio::awaitable<std::size_t>
+    purge(std::string_view group, message_range range = {},
+          const progress_callback& on_progress = {}) const;
 
     /// Moves the first message of a parked group out of the way, as `message::fail` does, so that
     /// the group continues. Its error is `message_info::last_error`, or else "skipped".

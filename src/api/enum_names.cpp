@@ -47,12 +47,12 @@ std::string to_string(enqueue_outcome outcome)
 
 std::string to_string(reason_kind kind)
 {
-    constexpr std::array names{"running",        "not_due",      "sleeping",     "awaits_signal",
-                               "awaits_jobs",    "rate_limited", "paused",       "key_full",
-                               "queue_at_limit", "no_worker",    "unknown_kind", "out_of_order",
-                               "unavailable",    "disk_full",    "queued",       "lease_lapsed",
-                               "crash_suspect",  "expired",      "dead",         "ended",
-                               "unknown"};
+    constexpr std::array names{"running",       "not_due",      "given_back",     "sleeping",
+                               "awaits_signal", "awaits_jobs",  "rate_limited",   "paused",
+                               "key_full",      "key_paused",   "queue_at_limit", "no_worker",
+                               "unknown_kind",  "out_of_order", "unavailable",    "disk_full",
+                               "queued",        "lease_lapsed", "crash_suspect",  "expired",
+                               "dead",          "ended",        "unknown"};
     static_assert(names.size() == static_cast<std::size_t>(reason_kind::unknown) + 1);
     return names.at(static_cast<std::size_t>(kind));
 }
@@ -69,8 +69,8 @@ std::string to_string(finding_kind kind)
         "damage",          "unchecked",        "large_log",        "free_pages",
         "wrong_clock",     "unsafe_location",  "sqlite_bug",       "altered_index",
         "older_program",   "unknown_state",    "open_transaction", "ambiguous_schema",
-        "no_tables",       "missing_jobs",     "unsafe_wrapper"};
-    static_assert(names.size() == static_cast<std::size_t>(finding_kind::unsafe_wrapper) + 1);
+        "no_tables",       "missing_jobs",     "unsafe_wrapper",   "locked"};
+    static_assert(names.size() == static_cast<std::size_t>(finding_kind::locked) + 1);
     return names.at(static_cast<std::size_t>(kind));
 }
 

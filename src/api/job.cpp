@@ -143,6 +143,16 @@ std::optional<std::string_view> job::checkpoint_text() const noexcept
     return lease_->checkpoint;
 }
 
+std::optional<std::string_view> job::unique_key() const noexcept
+{
+    return lease_->unique_key;
+}
+
+std::optional<std::string_view> job::concurrency_key() const noexcept
+{
+    return lease_->concurrency_key;
+}
+
 std::int64_t job::attempt() const noexcept
 {
     return lease_->attempt;

@@ -116,6 +116,11 @@ std::string_view message::group() const noexcept
     return lease_->fence.group_id;
 }
 
+std::optional<std::string_view> message::routing_key() const noexcept
+{
+    return lease_->routing_key;
+}
+
 std::int64_t message::seq() const noexcept
 {
     return lease_->fence.seq;

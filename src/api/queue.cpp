@@ -83,10 +83,11 @@ asio::awaitable<bool> store_settings(queue_handle queue, queue_settings settings
 core::job_change checked_change_of_many(const backend::queue& queue, const job_change& changes)
 {
     core::job_change change = arguments::checked_change(queue, changes);
-    if (!change.payload && !change.priority && !changes.due && !change.starts_over) {
+    if (!change.edits_job() && !changes.due && !change.queue) {
         throw error(errc::invalid_argument,
-                    "change: changes nothing; set at least one of payload, priority, due, "
-                    "starts_over and starts_over_from");
+                    changes.queue ? "queue: the jobs are in that queue already"
+                                  : "change: changes nothing; set at least one of payload, "
+                                    "priority, due, starts_over, starts_over_from and queue");
     }
     return change;
 }
@@ -190,6 +191,12 @@ asio::awaitable<list_page<job_info>> queue::list_finished(list_options options) 
 asio::awaitable<queue_counts> queue::counts() const
 {
     return runtime::await_verb(state_->engine(), [&] { return state_->counts(); });
+}
+
+asio::awaitable<std::vector<key_count>> queue::key_counts(std::size_t limit) const
+{
+    return runtime::await_verb(state_->engine(),
+                               [&] { return state_->key_counts(arguments::checked_limit(limit)); });
 }
 
 asio::awaitable<std::optional<clock::wall_time>> queue::next_due() const

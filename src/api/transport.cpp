@@ -3,7 +3,6 @@
 #include "api/arguments/messages.hpp"
 #include "api/bulk.hpp"
 #include "api/leases.hpp"
-#include "backend/worker_registry.hpp"
 #include "runtime/await.hpp"
 #include "runtime/operation.hpp"
 #include "runtime/time.hpp"
@@ -78,50 +77,6 @@ to_handle(asio::awaitable<std::shared_ptr<backend::message_lease>> read)
     lease->adopt_stored_end(lease->engine().read_clocks(),
                             runtime::from_epoch(lease->leased_until));
     co_return backend::message_lease::make_message(std::move(lease));
-}
-
-asio::awaitable<std::optional<message_info>>
-read_first_message(std::shared_ptr<const backend::transport> transport, std::string group)
-{
-    const auto request = transport->peek(std::move(group));
-    auto first = co_await runtime::await_request(transport->engine(), request);
-    if (!first) {
-        co_return std::nullopt;
-    }
-    const auto registry = transport->make_registry();
-    auto last_error = co_await registry->find_error(transport->prefix(), first->fence.seq);
-    std::optional<clock::wall_time> published_at;
-    if (first->published_at) {
-        published_at = runtime::from_epoch(*first->published_at);
-    }
-    co_return message_info{first->fence.seq, std::move(first->payload),
-                           backend::read_headers(first->metadata.headers.value_or("{}")),
-                           std::move(last_error), published_at};
-}
-
-/// A park is a lease without a worker, so a parked message fails like a claimed one.
-asio::awaitable<bool> skip_message(std::shared_ptr<const backend::transport> transport,
-                                   std::string group, std::int64_t seq,
-                                   backend::message_action failure)
-{
-    const auto request = transport->peek(std::move(group));
-    auto first = co_await runtime::await_request(transport->engine(), request);
-    if (!first || first->fence.seq != seq) {
-        co_return false;
-    }
-    const auto registry = transport->make_registry();
-    const auto last_error = co_await registry->find_error(transport->prefix(), seq);
-    failure.error = last_error.value_or(failure.error);
-    first->fence.locked_by = core::parked_marker;
-    const bool is_counted = first->metadata.attempts != 0;
-    backend::message_updates updates;
-    updates.push_back(
-        {std::make_shared<backend::message_lease>(transport, *std::move(first), 0, is_counted),
-         std::move(failure)});
-    const auto finish = transport->finish(std::move(updates));
-    const std::vector<bool> were_parked =
-        co_await runtime::await_request(transport->engine(), finish);
-    co_return were_parked.front();
 }
 
 backend::group_query checked_groups(const runtime::engine& database, const group_filter& filter,
@@ -245,23 +200,6 @@ bool transport::unpark(transaction& tx, std::string_view group) const
     return runtime::run_in(
         tx.open_, *state_->engine(),
         state_->unpark(arguments::owned_text(*state_->engine(), "group", group)));
-}
-
-asio::awaitable<std::optional<message_info>> transport::peek(std::string_view group) const
-{
-    return runtime::await_verb(state_->engine(), [&] {
-        return read_first_message(state_, arguments::owned_text(*state_->engine(), "group", group));
-    });
-}
-
-asio::awaitable<bool> transport::skip(std::string_view group, std::int64_t seq,
-                                      const message_destination& destination) const
-{
-    return runtime::await_verb(state_->engine(), [&] {
-        return skip_message(
-            state_, arguments::owned_text(*state_->engine(), "group", group), seq,
-            arguments::message_actions::fail(*state_, group, "skipped", destination));
-    });
 }
 
 asio::awaitable<transport_counts> transport::counts() const

@@ -19,6 +19,9 @@ namespace skein::backend {
 /// A transport with more messages or groups than this is estimated.
 inline constexpr std::int64_t max_counted_messages = 20'000;
 
+/// The concurrency keys of a queue with more such jobs than this are estimated.
+inline constexpr std::int64_t max_counted_keyed_jobs = 100'000;
+
 /// How many rows are read where each needs lookups of its own, such as the waits of jobs.
 inline constexpr std::int64_t max_examined_rows = 5000;
 

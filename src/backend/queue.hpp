@@ -186,6 +186,9 @@ public:
     [[nodiscard]] virtual runtime::request<list_page<job_info>>
     list_finished(const std::optional<job_cursor>& after, std::int64_t limit) const = 0;
     [[nodiscard]] virtual runtime::request<queue_counts> counts() const = 0;
+    /// Counts at most `max_counted_keyed_jobs`, and estimates from a sample if there are more.
+    [[nodiscard]] virtual runtime::request<std::vector<key_count>>
+    key_counts(std::int64_t limit) const = 0;
     [[nodiscard]] virtual runtime::request<core::job_standing> standing(std::int64_t id) const = 0;
     [[nodiscard]] virtual runtime::request<bool> is_paused() const = 0;
     [[nodiscard]] virtual runtime::request<std::optional<clock::wall_time>> next_due() const = 0;
@@ -302,6 +305,8 @@ struct job_lease final : lease {
           headers(claimed.metadata.headers ? read_headers(*claimed.metadata.headers)
                                            : skein::headers()),
           checkpoint(std::move(claimed.metadata.checkpoint)),
+          unique_key(std::move(claimed.metadata.unique_key)),
+          concurrency_key(std::move(claimed.metadata.concurrency_key)),
           attempt(claimed.history.attempts_of(*fence.attempts)),
           max_attempts(claimed.history.max_attempts_of(claimed.max_attempts)),
           lapses(claimed.history.lapses), run_at(claimed.run_at), claimed_at(claimed.claimed_at),
@@ -339,6 +344,8 @@ struct job_lease final : lease {
     const std::string payload;
     const skein::headers headers;
     const std::optional<std::string> checkpoint; ///< saved by an earlier attempt
+    const std::optional<std::string> unique_key;
+    const std::optional<std::string> concurrency_key;
     /// The attempt as users see it, which a new step resets. `fence` has the number of the claim.
     std::atomic<std::int64_t> attempt;
     const std::int64_t max_attempts;

@@ -178,10 +178,13 @@ public:
     [[nodiscard]] virtual runtime::request<transport_counts> counts() const = 0;
     [[nodiscard]] virtual runtime::request<list_page<transport_group>>
     groups(group_query query) const = 0;
-    /// Reads the first message of a group. Its fence has no `locked_by`.
-    [[nodiscard]] virtual runtime::request<std::optional<core::claimed_message>>
-    peek(std::string group) const = 0;
+    /// Reads the messages of a group that follow `after_seq`, until they fill a page. Their fences
+    /// have no `locked_by`.
+    [[nodiscard]] virtual runtime::request<std::vector<core::claimed_message>>
+    messages(std::string group, std::int64_t after_seq, std::int64_t limit) const = 0;
 
+    /// Removes messages that are not in flight, the newest first.
+    [[nodiscard]] virtual bulk_operation purge(std::string group, message_range range) const = 0;
     [[nodiscard]] virtual runtime::request<bool> unpark(std::string group) const = 0;
 
     /// Repairs the inconsistencies that other programs have left behind.
@@ -220,6 +223,7 @@ struct message_lease final : lease {
           payload(std::move(claimed.payload)),
           headers(claimed.metadata.headers ? read_headers(*claimed.metadata.headers)
                                            : skein::headers()),
+          routing_key(std::move(claimed.routing_key)),
           attempt(is_counted ? std::optional(claimed.metadata.attempts) : std::nullopt),
           visibility(lease_seconds), leased_until(claimed.expires_at)
     {
@@ -249,6 +253,7 @@ struct message_lease final : lease {
     const core::message_fence fence;
     const std::string payload;
     const skein::headers headers;
+    const std::optional<std::string> routing_key;
     const std::optional<std::int64_t> attempt; ///< absent if the claim did not count as one
     const double visibility;                   ///< seconds
     std::atomic<double> leased_until;          ///< epoch seconds

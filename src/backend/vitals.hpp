@@ -55,7 +55,8 @@ void add_ages(job_vitals& vitals, const Row& row)
 template <class Row>
 void add_oldest_held(job_vitals& vitals, const Row& row)
 {
-    vitals.held_since = runtime::from_seconds(row.run_at);
+    (row.is_key_paused ? vitals.key_paused_since : vitals.held_since) =
+        runtime::from_seconds(row.run_at);
     vitals.held_job = row.id;
     vitals.hold = row.list ? job_hold{hold_reason::rate_limit, *row.list}
                            : job_hold{hold_reason::concurrency_key, row.key.value_or("")};

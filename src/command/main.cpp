@@ -63,6 +63,7 @@ void add_commands(const command_group& program)
     add_signal(program);
     add_end_wait(program);
     add_job_lists(program);
+    add_keys(program);
     add_why(program);
     add_jobs(program);
     add_queue_state(program);

@@ -7,6 +7,7 @@
 #include <skein/dead_letters.hpp>
 
 #include <algorithm>
+#include <chrono>
 #include <iostream>
 #include <set>
 #include <utility>
@@ -73,10 +74,26 @@ job_filter job_conditions::filter() const
             .concurrency_key = concurrency_key,
             .min_priority = min_priority,
             .created_before = created_before,
+            .created_since = created_since,
             .due_before = due_before,
             .payload_contains = payload,
             .kind = kind,
             .is_retrying = is_retrying};
+}
+
+page_reader live_job_reader(const skein::database& db, const selection_arguments& selection,
+                            const job_conditions& conditions)
+{
+    return [&](list_options options) {
+        return db.queue(selection.queue.value()).list(conditions.filter(), options);
+    };
+}
+
+// Not all programs record when they claim a job, so the end of the lease counts too.
+bool is_running(const job_info& job)
+{
+    const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+    return job.state == job_state::processing && (job.claimed_at || job.leased_until >= now);
 }
 
 void add_state(CLI::App& command, std::optional<std::string>& state, accepted_states states)
@@ -103,6 +120,8 @@ void add_conditions(CLI::App& command, job_conditions& conditions, accepted_stat
     command.add_option("--min-priority", conditions.min_priority,
                        "Jobs with this priority or a higher one");
     add_time(command, "--created-before", conditions.created_before, "Jobs added before this time");
+    add_time(command, "--created-since", conditions.created_since,
+             "Jobs added at this time or later");
     add_time(command, "--due-before", conditions.due_before, "Jobs due before this time");
 }
 
@@ -232,15 +251,16 @@ asio::awaitable<void> confirm_losses(const std::string& question, const std::str
     return confirm(losses.empty() ? question : question + ' ' + losses + " Continue?");
 }
 
-asio::awaitable<std::size_t> apply_to_each(std::vector<job_info> jobs, job_action action)
+asio::awaitable<std::size_t> apply_to_each(std::vector<job_info> jobs, job_action action,
+                                           std::string refusal)
 {
     std::size_t count = 0;
     for (const job_info& job : jobs) {
         const bool has_applied = co_await text::after_items(count, action(job));
         count += has_applied ? 1 : 0;
         if (!has_applied) {
-            print_error("job " + std::to_string(job.id) +
-                        " no longer allows this. See: skein why " + std::to_string(job.id));
+            print_error("job " + std::to_string(job.id) + ' ' + refusal + ". See: skein why " +
+                        std::to_string(job.id));
         }
     }
     co_return count;
@@ -249,7 +269,8 @@ asio::awaitable<std::size_t> apply_to_each(std::vector<job_info> jobs, job_actio
 asio::awaitable<exit_code> apply_and_report(output out, std::vector<job_info> jobs,
                                             job_action action, std::string_view outcome)
 {
-    const std::size_t count = co_await apply_to_each(jobs, action);
+    const std::string refusal = "no longer allows this";
+    const std::size_t count = co_await apply_to_each(jobs, action, refusal);
     static_cast<void>(out.print_count(count, outcome));
     co_return count == jobs.size() ? exit_code::done : exit_code::nothing;
 }

@@ -28,6 +28,7 @@ struct job_conditions {
     std::optional<std::string> concurrency_key;
     std::optional<std::int64_t> min_priority;
     std::optional<clock::wall_time> created_before;
+    std::optional<clock::wall_time> created_since;
     std::optional<clock::wall_time> due_before;
     bool is_retrying = false;
 
@@ -58,6 +59,14 @@ struct selection_arguments {
     /// Returns "3 jobs" or "3 jobs of 'mail'".
     [[nodiscard]] std::string describe(std::size_t count, std::string_view noun) const;
 };
+
+/// Lists the live jobs of the selected queue. The result refers to its arguments.
+[[nodiscard]] page_reader live_job_reader(const skein::database& db,
+                                          const selection_arguments& selection,
+                                          const job_conditions& conditions);
+
+/// Whether a worker holds the job.
+[[nodiscard]] bool is_running(const job_info& job);
 
 /// Adds the ids, `--queue`, `--all`, `--dry-run` and `--yes`.
 void add_selection(CLI::App& command, selection_arguments& selection, const std::string& plural);
@@ -124,9 +133,10 @@ using job_action = std::function<asio::awaitable<bool>(const job_info&)>;
 
 /// Applies an action to each job, and names those that have changed since they were checked.
 ///
+/// `refusal`: what to say of such a job. The words follow "job 7 ".
 /// Returns: to how many jobs it has applied.
 [[nodiscard]] asio::awaitable<std::size_t> apply_to_each(std::vector<job_info> jobs,
-                                                         job_action action);
+                                                         job_action action, std::string refusal);
 
 /// Calls `apply_to_each`, and prints "3 cancelled". Returns `exit_code::done` if no job was left
 /// out.

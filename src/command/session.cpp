@@ -207,6 +207,15 @@ const std::string& session::database() const
     return options_.database;
 }
 
+asio::awaitable<void> require_transport(skein::database db, std::string prefix)
+{
+    const inventory snapshot = co_await db.inspect();
+    if (!snapshot.transports.contains(prefix)) {
+        throw failure(exit_code::nothing, "there is no transport '" + prefix +
+                                              "'. To create it: skein init --transport " + prefix);
+    }
+}
+
 asio::awaitable<void> warn_if_unknown(skein::database db, std::string queue)
 {
     const skein::queue jobs = db.queue(queue);

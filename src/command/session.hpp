@@ -101,6 +101,10 @@ private:
 /// Throws: `failure` if such a name contains `*`, because its user has meant several queues.
 [[nodiscard]] asio::awaitable<void> warn_if_unknown(skein::database db, std::string queue);
 
+/// Throws `failure` unless the transport exists. Any write to one with a mistyped prefix would
+/// create it.
+[[nodiscard]] asio::awaitable<void> require_transport(skein::database db, std::string prefix);
+
 /// Asks a question such as "Remove 3 dead letters of 'mail'?".
 ///
 /// Throws: `failure` if the answer is no, or if there is no terminal; it then recommends `--yes`.

@@ -122,10 +122,13 @@ void add_completion(const command_group& program);
 void add_manual(const command_group& program);
 
 // Each of these has a file of its own.
+void add_change(const command_group& program); ///< called by `add_jobs`
 void add_claims(const command_group& program); ///< `claim`, `ack` and the others
 void add_configure(const command_group& program);
 void add_dead(const command_group& program);
-void add_job_lists(const command_group& program); ///< `jobs`, `search`, `show`
+void add_group_messages(const command_group& group); ///< `messages`, `purge`
+void add_job_lists(const command_group& program);    ///< `jobs`, `search`, `show`
+void add_keys(const command_group& program);
 void add_lock(const command_group& program);
 void add_notifications(const command_group& program); ///< `notify`, `listen`
 void add_schema(const command_group& program);

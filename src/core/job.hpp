@@ -33,6 +33,8 @@ struct job_fence {
 struct claim_metadata {
     std::optional<std::string> headers;
     std::optional<std::string> checkpoint;
+    std::optional<std::string> unique_key;
+    std::optional<std::string> concurrency_key;
 };
 
 /// A claimed job. Times are epoch seconds.
@@ -164,6 +166,14 @@ struct job_change {
     bool starts_over = false;
     /// With `starts_over`: the name of the first step to remove. Absent: all are removed.
     std::optional<std::string> first_step = std::nullopt;
+    /// The queue to which the job moves; never its own.
+    std::optional<std::string> queue = std::nullopt;
+
+    /// Whether it changes anything apart from the queue.
+    [[nodiscard]] bool edits_job() const noexcept
+    {
+        return payload || priority || run_at || delay || starts_over;
+    }
 };
 
 /// Throws `invalid_payload`.
@@ -192,6 +202,7 @@ struct job_filter {
     std::optional<std::string> concurrency_key = std::nullopt;
     std::optional<std::int64_t> min_priority = std::nullopt;
     std::optional<std::int64_t> created_before = std::nullopt;
+    std::optional<std::int64_t> created_since = std::nullopt;
     std::optional<std::int64_t> due_before = std::nullopt; ///< ignores whether a job is held
     std::optional<std::string> payload_part = std::nullopt;
     std::optional<std::string> kind = std::nullopt; ///< see `kind_of`
@@ -239,13 +250,15 @@ struct dead_letter_filter {
     std::optional<std::string> payload_part = std::nullopt;
     std::optional<std::string> kind = std::nullopt;        ///< see `kind_of`
     std::optional<std::string> error_group = std::nullopt; ///< see `error_group_of`
-    bool newest_first = false;                             ///< the order of a list; not a condition
+    std::optional<std::string> unique_key = std::nullopt;
+    std::optional<std::string> concurrency_key = std::nullopt;
+    bool newest_first = false; ///< the order of a list; not a condition
     id_condition ids = {};
 
     [[nodiscard]] bool selects_all() const
     {
         return !died_before && !died_since && !last_error && !error_part && !payload_part &&
-               !kind && !error_group && !ids.is_set();
+               !kind && !error_group && !unique_key && !concurrency_key && !ids.is_set();
     }
 
     /// Whether it has conditions that SQL cannot decide, and whether a letter meets those.

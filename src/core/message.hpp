@@ -31,7 +31,8 @@ struct claimed_message {
     double expires_at = 0;
     bool had_lapsed = false; ///< whether the claim took over a lapsed lease
     message_metadata metadata;
-    std::optional<double> published_at = std::nullopt; ///< only a peek reads it
+    std::optional<std::string> routing_key = std::nullopt; ///< of its group; a list omits it
+    std::optional<double> published_at = std::nullopt;     ///< only a list reads it
 };
 
 /// Whether a message may have crashed a worker, and `attempt` is its last one. `max_attempts` is 0

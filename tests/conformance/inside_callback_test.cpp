@@ -191,6 +191,7 @@ TEST_F(InsideACallback, OtherQueueAndDatabaseVerbsAreRefused)
     expect_refused("find", [&] { return queue.find(1); });
     expect_refused("list", [&] { return queue.list({.state = live_state::pending}); });
     expect_refused("counts", [&] { return queue.counts(); });
+    expect_refused("key_counts", [&] { return queue.key_counts(); });
     expect_refused("next_due", [&] { return queue.next_due(); });
     expect_refused("find_job", [&] { return database_.find_job(1); });
     expect_refused("search_jobs", [&] { return database_.search_jobs({}); });
@@ -232,6 +233,8 @@ TEST_F(InsideACallback, OtherVerbsOfTheRemainingHandlesAreRefused)
     const skein::transport messages = database_.transport();
     expect_refused("transport claim", [&] { return messages.claim(); });
     expect_refused("peek", [&] { return messages.peek("g"); });
+    expect_refused("messages", [&] { return messages.messages("g"); });
+    expect_refused("purge messages", [&] { return messages.purge("g"); });
     expect_refused("skip", [&] { return messages.skip("g", 1, skein::to_group{"h"}); });
     expect_refused("transport counts", [&] { return messages.counts(); });
     expect_refused("transport groups", [&] { return messages.groups(); });

@@ -33,7 +33,8 @@ std::string player::describe(const job_info& info)
         "\n   " + job_name(info.id) + ' ' + info.payload +
         " priority=" + std::to_string(info.priority) + " due=" + due +
         " attempts=" + std::to_string(info.attempts) + '/' + std::to_string(info.max_attempts) +
-        " lapses=" + std::to_string(info.lapses) + " expires=" + describe(info.expires_at);
+        " lapses=" + std::to_string(info.lapses) + " expires=" + describe(info.expires_at) +
+        " unique=" + info.unique_key.value_or("-") + " key=" + info.concurrency_key.value_or("-");
     if (info.worker) {
         text += " worker=" + *info.worker + " from=" + describe(info.claimed_at) +
                 " until=" + describe(info.leased_until);
@@ -169,7 +170,9 @@ void player::claim_jobs()
     }
     for (job& claimed : batch) {
         said_ << job_name(claimed.id()) << " (" << claimed.payload() << ", attempt "
-              << claimed.attempt() << '/' << claimed.max_attempts() << ", from "
+              << claimed.attempt() << '/' << claimed.max_attempts() << ", keys "
+              << claimed.unique_key().value_or("-") << ' '
+              << claimed.concurrency_key().value_or("-") << ", from "
               << describe(claimed.claimed_at()) << " until " << describe(claimed.leased_until())
               << ')';
         keep(std::move(claimed), job_claims_.at(queue_));
@@ -254,8 +257,10 @@ void player::control_many_jobs()
 {
     said_ << "all jobs of";
     job_filter filter;
-    if (pick(2) == 0) {
+    if (pick(3) == 0) {
         filter.min_priority = pick("priority", -1, 1);
+    } else if (pick(2) == 0) {
+        filter.created_since = subject_->time->wall_now() - std::chrono::seconds{pick("age", 0, 6)};
     } else {
         filter.concurrency_key = pick_name("key", 2);
     }
@@ -265,6 +270,30 @@ void player::control_many_jobs()
         said_ << " change";
         const job_change changes = choose_change();
         said_ << ": " << run(jobs().change_many(filter, changes));
+    }
+}
+
+/// Jobs with a concurrency key go to a third queue and back, since the second one shows an order.
+void player::move_jobs()
+{
+    const bool is_round_trip = has_concurrency_keys();
+    const std::string_view target = is_round_trip ? "third" : queue_names.at(0);
+    if (!is_round_trip && live_jobs_.at(0) >= most_live_jobs) {
+        return;
+    }
+    said_ << "move";
+    job_change changes = pick(3) == 0 ? choose_change() : job_change();
+    changes.queue = target;
+    const job_filter filter{.min_priority = pick("from priority", -1, 1)};
+    said_ << ": " << run(jobs().change_many(filter, changes));
+    const queue other = subject_->jobs(target);
+    std::vector<job_info> arrived = run(other.list({}, {.limit = 1000}));
+    std::ranges::sort(arrived, {}, &job_info::id);
+    for (const job_info& info : arrived) {
+        said_ << describe(info);
+        if (is_round_trip) {
+            said_ << " back: " << run(other.change(info.id, {.queue = queue_names.at(0)}));
+        }
     }
 }
 
@@ -285,6 +314,7 @@ void player::configure_keys()
         limit = pick("limit", 1, 3);
     }
     if (pick(3) != 0) {
+        limit = limit ? std::optional(*limit - pick("less", 0, 1)) : limit;
         const std::string_view key = pick_name("key", 2);
         said_ << ": " << run(jobs().replace_settings(key, {.concurrency = limit}));
         return;
@@ -303,7 +333,13 @@ void player::sweep_and_count()
     const queue_counts counts = run(jobs().counts());
     said_ << ", " << counts.live() - counts.processing << " wait, " << counts.processing << " run, "
           << counts.lapsed << " have lapsed, " << counts.dead << " are dead, " << counts.finished
-          << " are kept";
+          << " are kept, "
+          << run(jobs().dead_letters().count({.unique_key = "1", .concurrency_key = "0"}))
+          << " have died with both keys";
+    for (const key_count& entry : run(jobs().key_counts())) {
+        said_ << "; key " << entry.key << " has " << entry.live << " jobs, " << entry.processing
+              << " claimed, limit " << entry.settings.concurrency.value_or(-1);
+    }
     for (const job_info& letter :
          run(jobs().dead_letters().list({}, {.limit = 10}, dead_letter_order::newest_first))) {
         said_ << describe(letter);

@@ -54,7 +54,8 @@ void player::claim_messages()
     said_ << ':';
     for (message& claimed :
          run(subject_->messages().claim_many_within(duration::zero(), max_count, options))) {
-        said_ << ' ' << claimed.payload() << " (group " << claimed.group() << ", until "
+        said_ << ' ' << claimed.payload() << " (group " << claimed.group() << ", key "
+              << claimed.routing_key().value_or("-") << ", until "
               << describe(claimed.leased_until()) << ')';
         keep(std::move(claimed), message_claims_);
     }
@@ -88,6 +89,24 @@ void player::unpark()
     said_ << "unpark";
     const std::string_view group = pick_name("group", 6);
     said_ << ": " << run(subject_->messages().unpark(group));
+}
+
+/// The engines may number their messages differently, so the range comes from a list.
+void player::purge()
+{
+    said_ << "purge";
+    const std::string_view group = pick_name("group", 6);
+    const list_page<message_info> stored = run(subject_->messages().messages(group, {.limit = 4}));
+    for (const message_info& listed : stored) {
+        said_ << ' ' << listed.payload;
+    }
+    message_range range;
+    if (!stored.empty() && pick(3) != 0) {
+        const int last = static_cast<int>(stored.size()) - 1;
+        range.from_seq = stored.begin()[pick("from", 0, last)].seq;
+        range.through_seq = stored.begin()[pick("through", 0, last)].seq;
+    }
+    said_ << ": " << run(subject_->messages().purge(group, range));
 }
 
 void player::count_messages()

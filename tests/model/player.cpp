@@ -28,12 +28,14 @@ std::string player::play(step next, std::string_view expected)
                                  {&player::pause_or_resume, 5}, {&player::configure_keys, 2},
                                  {&player::sweep_and_count, 3}, {&player::schedule, 3},
                                  {&player::roll_back_jobs, 2},  {&player::use_jobs_as_stranger, 3},
-                                 {&player::wait_for_jobs, 4},   {&player::restart, 1}};
+                                 {&player::wait_for_jobs, 4},   {&player::move_jobs, 4},
+                                 {&player::restart, 1}};
     static const choices of_messages{{&player::publish, 22},
                                      {&player::claim_messages, 24},
                                      {&player::finish_messages, 24},
                                      {&player::move_clock, 10},
                                      {&player::unpark, 2},
+                                     {&player::purge, 3},
                                      {&player::count_messages, 3},
                                      {&player::roll_back_messages, 2},
                                      {&player::use_messages_as_stranger, 12},

@@ -79,6 +79,7 @@ private:
     void finish_jobs();
     void control_job();
     void control_many_jobs();
+    void move_jobs();
     void pause_or_resume();
     void configure_keys();
     void sweep_and_count();
@@ -92,6 +93,7 @@ private:
     void claim_messages();
     void finish_messages();
     void unpark();
+    void purge();
     void count_messages();
     void roll_back_messages();
     void use_messages_as_stranger();

@@ -71,6 +71,7 @@ enum class finding_kind {
     no_tables,        ///< the database is the wrong one, or nothing was ever written to it
     missing_jobs,     ///< a queue still counts or waits for jobs that were deleted by hand
     unsafe_wrapper,   ///< a role can take over a SECURITY DEFINER function that calls skein
+    locked,           ///< another program keeps the write lock of a file
 };
 
 /// Returns the name of the enumerator, such as "no_worker".

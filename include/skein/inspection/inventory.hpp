@@ -49,9 +49,12 @@ struct job_vitals {
     /// When the queue's capacity last dropped a job or a dead letter.
     std::optional<clock::wall_time> dropped_at;
 
-    /// The due time of the oldest job that a concurrency key or a rate limit holds.
+    /// The due time of the oldest job that a concurrency key or a rate limit holds. Absent if that
+    /// job's key is paused; see `key_paused_since`.
     std::optional<clock::wall_time> held_since;
-    std::int64_t held_job = 0; ///< the job that `held_since` refers to
+    /// The due time of that job if its key has a stored limit of 0.
+    std::optional<clock::wall_time> key_paused_since;
+    std::int64_t held_job = 0; ///< the job that either time refers to
     job_hold hold = {};        ///< what holds `held_job`
 
     /// For a paused queue: when the oldest of its next jobs fell due. Absent if none is due.

@@ -17,12 +17,14 @@ namespace skein::inline v1_0 {
 enum class reason_kind {
     running,        ///< a worker holds it
     not_due,        ///< it was delayed, or waits for its next attempt
+    given_back,     ///< a worker has given it back without a failure, and it is not due yet
     sleeping,       ///< it is suspended in `job::sleep`
     awaits_signal,  ///< it is suspended in `job::wait_for`
     awaits_jobs,    ///< it waits for other jobs, in `job::wait_all` or by `enqueue_options::after`
     rate_limited,   ///< it needs a permit: of its queue's rate, or under `throttled`
     paused,         ///< its queue is paused
     key_full,       ///< other jobs occupy all places of its concurrency key
+    key_paused,     ///< its concurrency key has a stored limit of 0
     queue_at_limit, ///< its queue runs as many jobs as `queue_settings::concurrency` allows
     no_worker,      ///< no live worker is registered for its queue
     unknown_kind,   ///< its queue has live workers, but none of them knows its kind

@@ -22,9 +22,9 @@ struct job_search {
     /// payload.
     std::optional<text_ref> text = {};
 
-    /// Keeps `text` from matching payloads and headers, for a viewer who may not see those. It
-    /// cannot be combined with `header_contains` or `payload_contains`. The jobs that are found
-    /// still have their payloads and headers.
+    /// Keeps the search from matching payloads, headers and unique keys, for a viewer who may not
+    /// see those. It cannot be combined with `header_contains` or `payload_contains`. The jobs that
+    /// are found still have all of them.
     bool ignores_contents = false;
 
     /// Matches exactly this queue. The search still reads the jobs of the other queues.

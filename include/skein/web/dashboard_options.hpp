@@ -42,8 +42,8 @@ struct dashboard_options {
     /// every user may make changes.
     std::vector<std::string> editors = {};
 
-    /// Whether viewers with `access::read` can neither see nor search payloads, results and
-    /// headers. They still see names, keys, kinds and errors.
+    /// Whether viewers with `access::read` can neither see nor search payloads, results, headers
+    /// and unique keys. They still see names, concurrency keys, kinds and errors.
     bool hides_payloads = false;
 
     /// The thresholds at which the dashboard shows a warning or an error.

@@ -76,6 +76,12 @@ std::optional<std::int64_t> seconds_of(const std::optional<clock::wall_time>& ti
     return time ? std::optional(runtime::to_seconds_or_later(*time)) : std::nullopt;
 }
 
+std::optional<std::string> owned_key(const backend::queue& queue, std::string_view argument,
+                                     const optional_key& key)
+{
+    return owned_condition(*queue.engine(), argument, checked_key(argument, key));
+}
+
 template <class Filter, class Checked>
 void require_all_alone(const Filter& filter, const Checked& parsed)
 {
@@ -285,6 +291,9 @@ core::job_change checked_change(const backend::queue& queue, const job_change& c
         change.starts_over = true;
         change.first_step = owned_step_name("starts_over_from", *changes.starts_over_from);
     }
+    if (changes.queue && *changes.queue != queue.name()) {
+        change.queue = owned_name("queue", *changes.queue);
+    }
     const stored_due_time due = checked_due_time(changes.due);
     change.run_at = due.run_at;
     change.delay = due.delay;
@@ -309,11 +318,10 @@ core::job_filter checked_filter(const backend::queue& queue, const job_filter& f
     core::job_filter result;
     result.min_priority = filter.min_priority;
     result.created_before = seconds_of(filter.created_before);
+    result.created_since = seconds_of(filter.created_since);
     result.due_before = seconds_of(filter.due_before);
-    result.unique_key = owned_condition(*queue.engine(), "unique_key",
-                                        checked_key("unique_key", filter.unique_key));
-    result.concurrency_key = owned_condition(
-        *queue.engine(), "concurrency_key", checked_key("concurrency_key", filter.concurrency_key));
+    result.unique_key = owned_key(queue, "unique_key", filter.unique_key);
+    result.concurrency_key = owned_key(queue, "concurrency_key", filter.concurrency_key);
     result.payload_part = owned_part(*queue.engine(), "payload_contains", filter.payload_contains);
     result.kind = owned_part(*queue.engine(), "kind", filter.kind);
     result.is_retrying = filter.is_retrying;
@@ -336,6 +344,8 @@ core::dead_letter_filter checked_filter(const backend::queue& queue,
     result.payload_part = owned_part(*queue.engine(), "payload_contains", filter.payload_contains);
     result.kind = owned_part(*queue.engine(), "kind", filter.kind);
     result.error_group = owned_part(*queue.engine(), "error_group", filter.error_group);
+    result.unique_key = owned_key(queue, "unique_key", filter.unique_key);
+    result.concurrency_key = owned_key(queue, "concurrency_key", filter.concurrency_key);
     result.ids = filter.ids ? core::id_condition(*filter.ids) : core::id_condition();
     require_all_alone(filter, result);
     return result;

@@ -72,7 +72,11 @@ void require_settings(const queue_settings& settings)
 
 void require_settings(const key_settings& settings)
 {
-    require_positive("concurrency", settings.concurrency.value_or(1));
+    if (settings.concurrency.value_or(0) < 0) {
+        throw error(errc::invalid_argument,
+                    "concurrency: " + std::to_string(*settings.concurrency) +
+                        " is not accepted; expected zero or more");
+    }
 }
 
 } // namespace skein::arguments

@@ -35,6 +35,7 @@ struct job_surroundings {
     bool is_paused = false;
     core::job_standing standing;
     std::vector<job_info> key_holders;
+    bool is_key_paused = false;
     queue_settings settings;
     std::size_t running_jobs = 0;
     workflow_info workflow;
@@ -170,7 +171,7 @@ job_reason reason_for_delay(const job_info& job, const job_surroundings& facts)
         what += ", and " + attempt_of(job) + " has failed: " + excerpt_of(job.errors.back().text);
     } else if (facts.standing.has_been_claimed) {
         // The cause is not stored, and an earlier claim would only meet the same obstacle.
-        return {reason_kind::not_due, what + ", after a worker has given it back",
+        return {reason_kind::given_back, what + ", after a worker has given it back",
                 "wait; if this repeats, either its handler snoozes it, or its step needs room in "
                 "a full queue or on the disk, which a check reports"};
     }
@@ -306,6 +307,35 @@ bool awaits_jobs_indefinitely(const job_info& job)
     return job.wait && job.wait->kind == step_kind::jobs && !job.wait->deadline;
 }
 
+/// Adds what keeps a job back apart from its queue and its due time.
+void add_holds(const job_info& job, const job_surroundings& facts, bool will_be_held,
+               std::vector<job_reason>& reasons)
+{
+    if (facts.is_key_paused) {
+        const std::string& key = *facts.standing.concurrency_key;
+        reasons.push_back({reason_kind::key_paused,
+                           "its concurrency key " + in_quotes(key) + " is paused by a limit of 0",
+                           "lift that limit when the jobs of the key may run again",
+                           {},
+                           key});
+    }
+    for (const job_hold& hold : job.holds) {
+        if (hold.reason == hold_reason::concurrency_key && !facts.is_key_paused) {
+            reasons.push_back(reason_for_key(hold.name, facts));
+        } else if (hold.reason == hold_reason::rate_limit) {
+            reasons.push_back({reason_kind::rate_limited,
+                               "it waits for a permit of the rate limit " + in_quotes(hold.name),
+                               "wait, or start workers with a higher rate"});
+        }
+    }
+    if (awaits_jobs_indefinitely(job)) {
+        reasons.push_back(reason_for_dependencies(job, facts.workflow, facts.now));
+    }
+    if (will_be_held && !facts.is_key_paused) {
+        reasons.push_back(reason_for_key(*facts.standing.concurrency_key, facts));
+    }
+}
+
 std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surroundings& facts)
 {
     const std::string queue = "its queue " + in_quotes(job.queue);
@@ -333,21 +363,7 @@ std::vector<job_reason> reasons_for_wait(const job_info& job, const job_surround
         reasons.push_back(reason_for_delay(job, facts));
         mention_unset_clock(reasons.back(), job, facts.now);
     }
-    for (const job_hold& hold : job.holds) {
-        if (hold.reason == hold_reason::concurrency_key) {
-            reasons.push_back(reason_for_key(hold.name, facts));
-        } else if (hold.reason == hold_reason::rate_limit) {
-            reasons.push_back({reason_kind::rate_limited,
-                               "it waits for a permit of the rate limit " + in_quotes(hold.name),
-                               "wait, or start workers with a higher rate"});
-        }
-    }
-    if (awaits_jobs_indefinitely(job)) {
-        reasons.push_back(reason_for_dependencies(job, facts.workflow, facts.now));
-    }
-    if (will_be_held) {
-        reasons.push_back(reason_for_key(*facts.standing.concurrency_key, facts));
-    }
+    add_holds(job, facts, will_be_held, reasons);
     if (!facts.standing.disk_shortage.empty()) {
         reasons.push_back({reason_kind::disk_full,
                            "the disk is full, so " + facts.standing.disk_shortage,
@@ -404,6 +420,9 @@ asio::awaitable<job_surroundings> read_surroundings(std::shared_ptr<const backen
     facts.standing = co_await runtime::await_request(driver->engine(), standing);
     if (facts.standing.concurrency_key) {
         facts.key_holders = co_await read_key_holders(queue, facts.standing);
+        const auto find_key = queue->find_key_settings(*facts.standing.concurrency_key);
+        const key_settings stored = co_await runtime::await_request(driver->engine(), find_key);
+        facts.is_key_paused = stored.concurrency == 0;
     }
     const auto find_settings = queue->find_settings();
     facts.settings = co_await runtime::await_request(driver->engine(), find_settings);

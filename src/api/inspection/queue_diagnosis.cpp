@@ -56,6 +56,7 @@ public:
             check_lapses();
             check_due_jobs();
             check_held_jobs();
+            check_paused_key();
         }
         check_drops();
         check_dead_letters();
@@ -193,6 +194,20 @@ private:
             is_key ? "raise the limit or the rate of that key if its jobs must not wait so long"
                    : "start workers with a higher rate if the jobs must not wait so long",
             vitals_.held_job);
+    }
+
+    /// Like the pause of a queue, this gets a warning only when it seems to be forgotten.
+    void check_paused_key()
+    {
+        if (!vitals_.key_paused_since) {
+            return;
+        }
+        const duration age = age_of(vitals_.key_paused_since);
+        const bool is_forgotten = severity_of(age, options_.max_job_age) == log_level::error;
+        add(finding_kind::limited_backlog, is_forgotten ? log_level::warning : log_level::info,
+            "in " + queue_ + ", the concurrency key " + in_quotes(vitals_.hold.name) +
+                " is paused by a limit of 0" + (is_forgotten ? oldest_wait(age) : ""),
+            "lift that limit when the jobs of the key may run again", vitals_.held_job);
     }
 
     /// A burst can fill a queue and drain between two checks, so the warning outlasts it.

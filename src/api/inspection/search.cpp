@@ -44,9 +44,9 @@ bool json_may_have_part(const std::optional<std::string>& stored, std::string_vi
     return stored && (has_part(*stored, part) || has_part(*stored, "\\"));
 }
 
-bool is_in_keys(const backend::job_texts& stored, std::string_view part)
+bool is_in_keys(const backend::job_texts& stored, std::string_view part, bool ignores_unique_key)
 {
-    return (stored.unique_key && has_part(*stored.unique_key, part)) ||
+    return (!ignores_unique_key && stored.unique_key && has_part(*stored.unique_key, part)) ||
            (stored.concurrency_key && has_part(*stored.concurrency_key, part));
 }
 
@@ -101,7 +101,7 @@ public:
     [[nodiscard]] bool accepts(const backend::job_texts& stored) const
     {
         return stored.is_in_state && (!queue_ || stored.queue == *queue_) &&
-               (!key_ || is_in_keys(stored, *key_)) &&
+               (!key_ || is_in_keys(stored, *key_, ignores_contents_)) &&
                (!payload_ || core::json_contains(stored.payload, *payload_)) &&
                (!header_ || is_in_headers(stored, *header_)) &&
                (!error_ || is_in_errors(stored, *error_)) &&
@@ -120,7 +120,7 @@ private:
 
     [[nodiscard]] bool is_anywhere(const backend::job_texts& stored, std::string_view part) const
     {
-        if (is_in_keys(stored, part) || is_in_errors(stored, part)) {
+        if (is_in_keys(stored, part, ignores_contents_) || is_in_errors(stored, part)) {
             return true;
         }
         if (ignores_contents_) {

@@ -104,6 +104,7 @@ json_object object_of(const job_info& job)
     if (!job.kind.empty()) {
         object.add("kind", job.kind);
     }
+    object.add("unique_key", job.unique_key).add("concurrency_key", job.concurrency_key);
     if (job.origin) {
         object.add("transport", job.origin->transport).add("group", job.origin->group);
     }

@@ -40,14 +40,16 @@ std::string remedy_for_wait(const job_reason& reason, const job_info& job)
 /// The rate of `throttled` is in the workers' code, so no command changes it.
 std::string remedy_for_setting(const job_reason& reason, const job_info& job)
 {
-    if (std::ranges::count(job.holds, hold_reason::rate_limit, &job_hold::reason) != 0) {
+    if (reason.kind == reason_kind::rate_limited &&
+        std::ranges::count(job.holds, hold_reason::rate_limit, &job_hold::reason) != 0) {
         return {};
     }
     const std::string key =
         reason.concurrency_key ? " --concurrency-key=" + shell_word(*reason.concurrency_key) : "";
-    return command_on("configure", job.queue,
-                      key + (reason.kind == reason_kind::rate_limited ? " --rate NUMBER/s"
-                                                                      : " --concurrency NUMBER"));
+    const char* const setting = reason.kind == reason_kind::rate_limited ? " --rate NUMBER/s"
+                                : reason.kind == reason_kind::key_paused ? " --concurrency none"
+                                                                         : " --concurrency NUMBER";
+    return command_on("configure", job.queue, key + setting);
 }
 
 /// Another attempt would fail in the same way while the job cannot decode its signal.
@@ -95,6 +97,8 @@ std::string remedy_for(const job_reason& reason, const job_info& job, const work
     case reason_kind::not_due:
         return (job.attempts == 0 ? "" : correction_of_signal(workflow)) + "skein change " +
                std::to_string(job.id) + " --delay 0";
+    case reason_kind::given_back:
+        return "skein check";
     case reason_kind::sleeping:
     case reason_kind::awaits_signal:
     case reason_kind::awaits_jobs:
@@ -103,6 +107,7 @@ std::string remedy_for(const job_reason& reason, const job_info& job, const work
         return command_on("resume", job.queue);
     case reason_kind::rate_limited:
     case reason_kind::key_full:
+    case reason_kind::key_paused:
     case reason_kind::queue_at_limit:
         return remedy_for_setting(reason, job);
     case reason_kind::expired: // a repair makes the dead letter even if nobody claims

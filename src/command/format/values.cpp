@@ -109,6 +109,12 @@ clock::wall_time parse_time(const std::string& text)
             throw CLI::ValidationError("'" + text + "' " + complaint);
         }
     };
+    if (constexpr std::string_view ago = " ago"; text.ends_with(ago)) {
+        const duration age = parse_duration(text.substr(0, text.size() - ago.size()));
+        require(age <= std::chrono::years(200), "is too far away; 200 years are accepted");
+        return std::chrono::system_clock::now() -
+               std::chrono::round<clock::wall_time::duration>(age);
+    }
     time_reader reader{text};
     std::tm parts = {};
     const int year = reader.field("", 4, 9999);
@@ -126,7 +132,7 @@ clock::wall_time parse_time(const std::string& text)
     }
     const bool is_local = !has_offset && !reader.skip("Z");
     require(reader.is_valid && reader.rest.empty(),
-            "is not a time; examples: 2026-12-24 18:00, 2026-12-24T18:00:00+01:00");
+            "is not a time; examples: 2026-12-24 18:00, 2026-12-24T18:00:00+01:00, 10min ago");
     require(year >= 1678 && year <= 2261, "is too far away; the years 1678 to 2261 are accepted");
     require(!moments_of(parts, ::timegm).empty(), "names a day that does not exist");
     const std::set<std::time_t> moments = moments_of(parts, is_local ? ::mktime : ::timegm);

@@ -40,7 +40,9 @@ void print(const output& out, const skein::job& job, const std::string& claim)
         .add("queue", std::string(job.queue()))
         .add("attempt", job.attempt())
         .add("max_attempts", job.max_attempts())
-        .add("lease_ends_at", json_time(job.leased_until()));
+        .add("lease_ends_at", json_time(job.leased_until()))
+        .add("unique_key", std::optional<std::string>(job.unique_key()))
+        .add("concurrency_key", std::optional<std::string>(job.concurrency_key()));
     if (!job.headers().empty()) {
         object.add("headers", job.headers());
     }

@@ -71,6 +71,11 @@ std::int64_t parse_limit(const std::string& limit)
     return parse_integer(limit, 1);
 }
 
+std::int64_t parse_concurrency(const std::string& limit)
+{
+    return parse_integer(limit, 0);
+}
+
 /// Reads "4096", "500kB" or "64MiB".
 std::int64_t parse_size(const std::string& size)
 {
@@ -335,6 +340,11 @@ asio::awaitable<void> configure_queue(output out, skein::queue queue, configure_
 
 asio::awaitable<exit_code> configure(session ctx, configure_arguments args)
 {
+    if (!args.key && args.concurrency.value == 0) {
+        throw failure(exit_code::misuse, "--concurrency: only a key can have a limit of 0. To stop "
+                                         "a whole queue: skein pause " +
+                                             shell_word(args.queue));
+    }
     const intent access = args.has_changes() ? intent::change : intent::read;
     const skein::database db = co_await ctx.open(access);
     const skein::queue queue = db.queue(args.queue);
@@ -371,8 +381,8 @@ void add_configure(const command_group& program)
     command.add_option("QUEUE", args->queue, "The queue")->required();
     CLI::Option* const key = command.add_option(
         "--concurrency-key", args->key, "Configure this concurrency key instead of the queue");
-    add_setting(command, "--concurrency", "COUNT", args->concurrency, parse_limit,
-                "How many jobs run at once, across all workers");
+    add_setting(command, "--concurrency", "NUMBER", args->concurrency, parse_concurrency,
+                "How many jobs run at once, across all workers; 0 pauses a key");
     add_setting(command, "--key-concurrency", "COUNT", args->key_concurrency, parse_limit,
                 "How many jobs run at once for each key that has no limit of its own")
         .excludes(key);

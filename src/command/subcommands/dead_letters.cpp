@@ -26,6 +26,8 @@ struct dead_arguments {
     std::optional<std::string> error;
     std::optional<std::string> group;
     std::optional<std::string> payload;
+    std::optional<std::string> unique_key;
+    std::optional<std::string> concurrency_key;
     std::optional<clock::wall_time> since;
     std::optional<clock::wall_time> before;
     std::optional<std::string> new_payload;
@@ -40,13 +42,16 @@ dead_letter_filter dead_filter_of(const dead_arguments& args)
     filter.error_contains = args.error;
     filter.payload_contains = args.payload;
     filter.kind = args.kind;
+    filter.unique_key = args.unique_key;
+    filter.concurrency_key = args.concurrency_key;
     filter.error_group = args.group;
     return filter;
 }
 
 bool has_conditions(const dead_arguments& args)
 {
-    return args.kind || args.error || args.group || args.payload || args.since || args.before;
+    return args.kind || args.error || args.group || args.payload || args.unique_key ||
+           args.concurrency_key || args.since || args.before;
 }
 
 asio::awaitable<exit_code> list_dead(session ctx, dead_arguments args)
@@ -220,6 +225,9 @@ void add_dead_conditions(CLI::App& command, dead_arguments& args)
                        "Dead letters of this error group; see `dead errors`");
     command.add_option("--payload-contains", args.payload,
                        "Dead letters whose payload contains this text");
+    command.add_option("--unique-key", args.unique_key, "Dead letters with this unique key");
+    command.add_option("--concurrency-key", args.concurrency_key,
+                       "Dead letters with this concurrency key");
     add_time(command, "--died-since", args.since, "Dead letters that died at this time or later");
     add_time(command, "--died-before", args.before, "Dead letters that died before this time");
 }

@@ -8,6 +8,7 @@
 #include "text/excerpt.hpp"
 #include "text/partial_work.hpp"
 
+#include <algorithm>
 #include <array>
 #include <memory>
 #include <utility>
@@ -94,11 +95,21 @@ json_object group_object(const transport_group& group)
 
 void print_groups(const output& out, const std::vector<transport_group>& groups)
 {
-    table rows({{"GROUP"}, {"MESSAGES", true}, {"STATE"}, {"UNTIL"}, {"WORKER"}});
+    const bool shows_keys = std::ranges::any_of(
+        groups, [](const transport_group& group) { return group.routing_key.has_value(); });
+    std::vector<column> columns{{"GROUP"}, {"MESSAGES", true}, {"STATE"}, {"UNTIL"}, {"WORKER"}};
+    if (shows_keys) {
+        columns.insert(columns.begin() + 1, column{"ROUTING KEY"});
+    }
+    table rows(std::move(columns));
     std::string objects;
     for (const transport_group& group : groups) {
-        rows.add({group.name, text::or_more(group.messages, group.has_more_messages),
-                  name_of(group.state), distance(group.until), group.worker});
+        std::vector<cell> cells{group.name, text::or_more(group.messages, group.has_more_messages),
+                                name_of(group.state), distance(group.until), group.worker};
+        if (shows_keys) {
+            cells.emplace(cells.begin() + 1, group.routing_key.value_or(""));
+        }
+        rows.add(std::move(cells));
         objects += group_object(group).text() + '\n';
     }
     if (out.is_json()) {
@@ -117,16 +128,6 @@ group_filter groups_of(const group_arguments& args)
         filter.state = static_cast<group_state>(match - state_choices.begin());
     }
     return filter;
-}
-
-/// Any write to a transport with a mistyped prefix would create it.
-asio::awaitable<void> require_transport(skein::database db, std::string prefix)
-{
-    const inventory snapshot = co_await db.inspect();
-    if (!snapshot.transports.contains(prefix)) {
-        throw failure(exit_code::nothing, "there is no transport '" + prefix +
-                                              "'. To create it: skein init --transport " + prefix);
-    }
 }
 
 asio::awaitable<exit_code> list_groups(session ctx, group_arguments args)
@@ -291,6 +292,8 @@ void add_groups(const command_group& program)
         group.add("show", "Print a group with its first message and its error", args, show_group),
         *args);
     showing.add_option("GROUP", args->name, "The group")->required();
+
+    add_group_messages(group);
 
     CLI::App& skipping = add_group_command(
         group.add("skip", "Turn a parked message into a dead letter, so that its group continues",

@@ -40,14 +40,19 @@ read_job_page(const skein::database& db, const job_list_arguments& args, list_op
     if (!args.conditions.state || filter.state) {
         return queue.list(filter, options);
     }
-    if (filter.unique_key || filter.concurrency_key || filter.min_priority ||
-        filter.created_before || filter.due_before || filter.is_retrying) {
-        throw failure(exit_code::misuse, "only --kind and --payload-contains apply to jobs that "
-                                         "have ended. See also `skein search` and `skein dead ls`");
+    const bool is_dead = args.conditions.state == to_string(job_state::dead);
+    if (filter.min_priority || filter.created_before || filter.created_since || filter.due_before ||
+        filter.is_retrying || (!is_dead && (filter.unique_key || filter.concurrency_key))) {
+        throw failure(exit_code::misuse,
+                      "only --kind and --payload-contains apply to jobs that have ended, and the "
+                      "keys to dead letters. See also `skein search` and `skein dead ls`");
     }
-    if (args.conditions.state == to_string(job_state::dead)) {
-        return queue.dead_letters().list(
-            {.payload_contains = filter.payload_contains, .kind = filter.kind}, options);
+    if (is_dead) {
+        return queue.dead_letters().list({.payload_contains = filter.payload_contains,
+                                          .kind = filter.kind,
+                                          .unique_key = filter.unique_key,
+                                          .concurrency_key = filter.concurrency_key},
+                                         options);
     }
     if (!filter.kind && !filter.payload_contains) {
         return queue.list_finished(options);

@@ -214,6 +214,12 @@ std::vector<std::string> variables_of(const skein::headers& headers)
     return variables;
 }
 
+/// A key that is absent is empty, so that the command never inherits that of another job.
+std::string key_variable(const std::string& name, std::optional<std::string_view> key)
+{
+    return name + '=' + std::string(key.value_or(""));
+}
+
 /// Runs the command once. Any end but success is an exception, as `skein::run` expects.
 ///
 /// `later`: the pause after exit code 75.
@@ -311,6 +317,8 @@ child_options child_for(const work_arguments& args, const skein::job& job)
     child.environment.push_back("SKEIN_JOB_ID=" + std::to_string(job.id()));
     child.environment.push_back("SKEIN_ATTEMPT=" + std::to_string(job.attempt()));
     child.environment.push_back("SKEIN_MAX_ATTEMPTS=" + std::to_string(job.max_attempts()));
+    child.environment.push_back(key_variable("SKEIN_UNIQUE_KEY", job.unique_key()));
+    child.environment.push_back(key_variable("SKEIN_CONCURRENCY_KEY", job.concurrency_key()));
     return child;
 }
 
@@ -347,6 +355,7 @@ child_options child_for_message(const run_arguments& args, const message& item)
     child.environment = variables_of(item.headers());
     child.environment.push_back("SKEIN_GROUP=" + std::string(item.group()));
     child.environment.push_back("SKEIN_MESSAGE=" + std::to_string(item.seq()));
+    child.environment.push_back(key_variable("SKEIN_ROUTING_KEY", item.routing_key()));
     return child;
 }
 
@@ -412,7 +421,8 @@ command leaves behind get SIGTERM, and SIGKILL 3 s later, before its job ends.
 not wait for delays, retries, suspended jobs, a pause, or the jobs of other workers.
 
 The command gets these variables: SKEIN_JOB_ID, SKEIN_ATTEMPT, SKEIN_MAX_ATTEMPTS,
-SKEIN_QUEUE, SKEIN_DB, and SKEIN_HEADER_name for each header.)");
+SKEIN_QUEUE, SKEIN_UNIQUE_KEY, SKEIN_CONCURRENCY_KEY, SKEIN_DB, and SKEIN_HEADER_name
+for each header.)");
 }
 
 void add_group_work(const command_group& group)
@@ -444,7 +454,7 @@ is a failure. A message that has failed is tried again, and its group waits for 
 wait for a group whose first message is parked.
 
 The command gets these variables: SKEIN_GROUP, SKEIN_MESSAGE, which is the number of
-the message, SKEIN_DB, and SKEIN_HEADER_name for each header.)");
+the message, SKEIN_ROUTING_KEY, SKEIN_DB, and SKEIN_HEADER_name for each header.)");
 }
 
 } // namespace skein::command

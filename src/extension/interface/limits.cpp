@@ -165,7 +165,7 @@ void replace_key_settings(function_call& call)
 {
     const std::string_view queue = checked_name("queue", call.text(0));
     const std::string_view key = checked_name("key", call.text(1));
-    const auto limit = json_options(call, 2, key_setting_names).number_or_null("concurrency", 1);
+    const auto limit = json_options(call, 2, key_setting_names).number_or_null("concurrency", 0);
     call.result(call.host().atomically_anywhere(
         [&] { return store::set_key_limit(call.host().tables(), queue, key, limit); }));
 }

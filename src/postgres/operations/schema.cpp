@@ -29,6 +29,7 @@
 #include "postgres/sql/functions/queues/keys.hpp"
 #include "postgres/sql/functions/queues/leases.hpp"
 #include "postgres/sql/functions/queues/low_watermarks.hpp"
+#include "postgres/sql/functions/queues/move.hpp"
 #include "postgres/sql/functions/queues/newest_rows.hpp"
 #include "postgres/sql/functions/queues/passed_jobs.hpp"
 #include "postgres/sql/functions/queues/permits.hpp"
@@ -145,6 +146,7 @@ const shared_module& queue_schema()
                        functions::keys::statements,
                        functions::leases::statements,
                        functions::low_watermarks::statements,
+                       functions::move::statements,
                        functions::passed_jobs::statements,
                        functions::permits::statements,
                        functions::places::statements,

@@ -158,6 +158,42 @@ FROM (SELECT 'skein_notifications'::regclass, 256) AS t (name, pages), {{sampled
     LATERAL (SELECT channel FROM skein_notifications WHERE {{is_on_page}} OFFSET 0) AS n
 GROUP BY n.channel;
 
+-- ---- Concurrency keys ---------------------------------------------------------------------------
+
+-- fragment: is_live_with_key
+j.queue = :queue AND j.limit_key IS NOT NULL AND j.state < _skein_finished()
+
+-- name: count_keys(queue: text, max_jobs: int, limit: int)
+--     -> many (key: text, live: int, processing: int, is_estimated: bool, concurrency: int?)
+-- The keys with the most jobs. If more than `:max_jobs` jobs have a key, a sample decides.
+WITH counted AS MATERIALIZED (
+    SELECT j.limit_key AS key, count(*) AS live
+    FROM (SELECT j.limit_key FROM skein_jobs j WHERE {{is_live_with_key}}
+        ORDER BY j.limit_key LIMIT :max_jobs::bigint + 1) AS j
+    GROUP BY j.limit_key
+), method AS (
+    SELECT sum(live) > :max_jobs AS is_estimated FROM counted
+), largest AS (
+    SELECT * FROM (
+        SELECT * FROM counted WHERE NOT (SELECT is_estimated FROM method)
+        UNION ALL
+        SELECT job.limit_key, count(*) * min(page.stride)
+        FROM (SELECT 'skein_jobs'::regclass, 2048) AS t (name, pages), {{sampled_pages}}, LATERAL (
+            SELECT j.limit_key FROM skein_jobs j
+            WHERE {{is_on_page}} AND ({{is_live_with_key}}) IS TRUE OFFSET 0) AS job
+        WHERE (SELECT is_estimated FROM method) GROUP BY job.limit_key) AS keys
+    ORDER BY live DESC, key COLLATE "C" LIMIT :limit
+), claimed AS MATERIALIZED (
+    SELECT j.limit_key AS key, count(*) AS processing FROM skein_jobs j
+    WHERE j.queue = :queue AND (j.state < _skein_finished() AND j.worker IS NOT NULL) IS TRUE
+    GROUP BY j.limit_key
+)
+SELECT k.key, k.live, coalesce(c.processing, 0) AS processing, method.is_estimated,
+    (SELECT s.concurrency FROM skein_key_settings s WHERE s.queue = :queue AND s.key = k.key)
+        AS concurrency
+FROM largest k LEFT JOIN claimed c USING (key), method
+ORDER BY k.live DESC, k.key COLLATE "C";
+
 -- ---- Transports, written for the default prefix ------------------------------------------------
 
 -- name: is_large_transport(limit: int) -> exists

@@ -10,7 +10,7 @@ SELECT * FROM _skein_harel_publish(:clock, :groups, :payloads, :priorities, :rou
 --     tokens: text[], lease_lengths: real[], count_attempt: bool[], max_attempts: int,
 --     may_take_suspect: bool)
 --     -> many (number: index, pause: real?, seq: int, group_id: text, event: text,
---     lease_end: real, had_lapsed: bool, headers: text?, attempts: int)
+--     lease_end: real, had_lapsed: bool, headers: text?, attempts: int, routing_key: text?)
 SELECT * FROM _skein_harel_claim(:min_priority, :routing_keys, :or_without_key, :clock, :tokens,
     :lease_lengths, :count_attempt, :max_attempts, :may_take_suspect);
 
@@ -22,22 +22,40 @@ SELECT * FROM _skein_harel_finish(:clock, :seqs, :groups, :tokens, :actions, :le
     :new_groups, :new_keys, :new_payloads, :new_headers, :dead_letter_queues, :errors);
 
 -- name: attach(seq: int, group_id: text, token: text)
---     -> one (payload: text, lease_end: real, headers: text?, attempts: int)
+--     -> one (payload: text, lease_end: real, headers: text?, attempts: int, routing_key: text?)
 -- A claimed message, if the token still holds its group.
-SELECT m.event AS payload, g.lock_expiry AS lease_end, m.headers, m.attempts
+SELECT m.event AS payload, g.lock_expiry AS lease_end, m.headers, m.attempts, g.routing_key
 FROM harel_transport_messages m JOIN harel_transport_groups g ON g.group_id = m.group_id
 WHERE m.seq = :seq AND m.group_id = :group_id
     AND (g.locked_by = :token) IS TRUE;
 
--- name: peek(group_id: text)
---     -> one (seq: int, payload: text, headers: text?, attempts: int?, published_at: real?)
--- See `groups` for `to_jsonb`.
-SELECT m.seq, m.event AS payload, to_jsonb(m) ->> 'headers' AS headers,
-    (to_jsonb(m) ->> 'attempts')::bigint AS attempts,
-    (to_jsonb(m) ->> 'published_at')::float8 AS published_at
-FROM harel_transport_messages m
-WHERE m.group_id = (SELECT g.group_id FROM harel_transport_groups g WHERE g.group_id = :group_id)
-ORDER BY m.seq LIMIT 1;
+-- name: list(group_id: text, after_seq: int, limit: int)
+--     -> many (seq: int, payload: text, headers: text?, attempts: int?, published_at: real?)
+-- See `groups` for `to_jsonb`. A page ends with the message whose payload makes it long enough.
+SELECT m.seq, m.event AS payload, own.columns ->> 'headers' AS headers,
+    (own.columns ->> 'attempts')::bigint AS attempts,
+    (own.columns ->> 'published_at')::float8 AS published_at
+FROM (
+    SELECT m.*, sum(octet_length(m.event))
+        OVER (ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS bytes_before
+    FROM (SELECT * FROM harel_transport_messages m
+        WHERE m.group_id = (
+                SELECT g.group_id FROM harel_transport_groups g WHERE g.group_id = :group_id)
+            AND m.seq > :after_seq::bigint
+        ORDER BY m.seq LIMIT :limit) AS m
+) AS m, LATERAL (SELECT to_jsonb(m) WHERE coalesce(m.bytes_before, 0) < _skein_max_page_bytes()
+    OFFSET 0) AS own (columns)
+ORDER BY m.seq;
+
+-- name: last_of_group(group_id: text, through_seq: int?) -> one (time: int, id: int?)
+-- The upper bound of a purge, as a time and an id.
+SELECT 0 AS time, least(m.seq, :through_seq::bigint) AS id FROM harel_transport_messages m
+WHERE m.group_id BETWEEN :group_id AND :group_id ORDER BY m.group_id DESC, m.seq DESC LIMIT 1;
+
+-- name: purge(clock: real?, group_id: text, first: int, last: int, limit: int)
+--     -> one (count: int, time: int, id: int)
+SELECT p.removed_count AS count, 0 AS time, p.lowest_seq AS id
+FROM _skein_harel_purge(:clock, :group_id, :first, :last, :limit) AS p;
 
 -- fragment: now
 coalesce(:clock::float8, extract(epoch FROM now())::float8)

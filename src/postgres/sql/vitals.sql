@@ -78,8 +78,11 @@ FROM unnest(:queues::text[]) AS q (name), LATERAL (
         OFFSET 0) AS c) AS l;
 
 -- name: oldest_held(queues: text[])
---     -> many (queue: text, id: int, run_at: int, key: text?, list: text?)
-SELECT q.name AS queue, oldest.* FROM unnest(:queues::text[]) AS q (name), LATERAL (
+--     -> many (queue: text, id: int, run_at: int, key: text?, list: text?, is_key_paused: bool)
+SELECT q.name AS queue, oldest.*, oldest.list IS NULL AND (
+    SELECT s.concurrency = 0 FROM skein_key_settings s
+    WHERE s.queue = q.name AND s.key = oldest.key) IS TRUE AS is_key_paused
+FROM unnest(:queues::text[]) AS q (name), LATERAL (
     SELECT j.id, j.run_at, j.limit_key AS key,
         CASE WHEN j.state = _skein_waiting() THEN j.hold_subject END AS list
     FROM skein_jobs j

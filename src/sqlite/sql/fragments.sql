@@ -12,3 +12,9 @@ iif(:now >= :EARLIEST_TRUE_TIME, :EARLIEST_TRUE_TIME, :MIN_INTEGER)
 -- The job has attempts left and has not expired.
 -- fragment: is_runnable
 (attempts < max_attempts AND {{has_expired}} IS NOT TRUE)
+
+-- The keys of the live job `job`; see tables/job_keys.sql and tables/held_jobs.sql.
+-- fragment: keys_of_live_job
+coalesce((SELECT key FROM _skein_job_keys WHERE id = job.id),
+        (SELECT earlier_unique_key FROM _skein_jobs WHERE id = job.id)) AS unique_key,
+    (SELECT key FROM _skein_limited_jobs WHERE id = job.id) AS concurrency_key

@@ -233,7 +233,8 @@ asio::awaitable<reply> answer(context_ptr ctx)
     if (thrown && ctx->request.method == "POST") { // a part of it may have been committed
         describe_change(
             *ctx, ctx->request.body.find("do").value_or("change"),
-            url(ctx->request.page, ctx->request.query.with("payload", "").with("token", "")))
+            url(ctx->request.page,
+                ctx->request.query.with("payload", "").with("unique", "").with("token", "")))
             .write(ctx->monitor->guard.options().audit_log, 0, "failed");
     }
     co_return thrown ? failure_page(*ctx, thrown) : std::move(result);

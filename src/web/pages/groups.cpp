@@ -149,14 +149,84 @@ markup group_details(const page_context& ctx, const transport_group& group,
                            : markup();
     const markup retry =
         is_parked ? html(" The first one is tried again {}.", time_element(group.until)) : markup();
+    const markup routing =
+        group.routing_key ? html(" Its routing key is <q>{}</q>.", *group.routing_key) : markup();
     const markup error =
         first.last_error ? html(R"(<p class="last error">{}</p>)", *first.last_error) : markup();
     return html(R"(<div class="head"><h1>{} <span class="badge {}">{}</span></h1>{}</div>)"
-                "<p>This group has {}.{}{}</p>{}{}",
+                "<p>This group has {}.{}{}{}</p>{}{}",
                 beginning(group.name, 200), state, state, buttons,
                 text::at_least(group.has_more_messages) + counted(group.messages, "message"), age,
-                retry, error,
+                retry, routing, error,
                 payload_section(ctx, "Message " + std::to_string(first.seq), first.payload));
+}
+
+markup message_table(const page_context& ctx, const list_page<message_info>& messages)
+{
+    markup rows;
+    for (const message_info& stored : messages) {
+        rows += html(
+            R"(<tr><th scope="row" class="n">{}</th><td>{}</td><td class="rest">{}</td>)"
+            R"(<td class="do">{}</td></tr>)",
+            stored.seq, time_element(stored.published_at), payload_line(ctx, stored.payload),
+            ctx.may_change() ? button("purge", std::to_string(stored.seq), "Remove from here", true)
+                             : markup());
+    }
+    const markup next =
+        messages.next
+            ? html(R"(<p class="pages">{}</p>)",
+                   link(url("group", ctx.request.query.with("after", *messages.next)), "Next page"))
+            : markup();
+    const std::vector<column> columns{
+        {"Message", "n"}, {"Published"}, {"Payload"}, {"Action", "do"}};
+    return rows.empty() ? rows
+                        : html(R"(<h2>Messages</h2><form method="post" action="{}">{}</form>{})",
+                               ctx.address(), table("Messages", columns, rows), next);
+}
+
+/// Asks about the messages from `from_seq` on. The answer is the last of those that were counted.
+asio::awaitable<reply> ask_to_purge(context_ptr ctx, std::int64_t from_seq)
+{
+    const std::string prefix = transport_of(*ctx);
+    const skein::transport transport = ctx->monitor->db.transport({.prefix = prefix});
+    const std::string_view name = ctx->request.query["name"];
+    std::size_t count = 0;
+    std::int64_t last_seq = 0;
+    std::optional<std::string> next;
+    do {
+        const list_options options{.limit = 1000, .after = next};
+        const list_page<message_info> page = co_await transport.messages(name, options);
+        for (const message_info& stored : page) {
+            count += stored.seq >= from_seq ? 1 : 0;
+            last_seq = stored.seq;
+        }
+        next = page.next;
+    } while (next);
+    const std::string command = "Remove " + counted(count, "message");
+    co_return count == 0
+        ? back(*ctx, "Nothing was done: those messages are gone.")
+        : confirmation(*ctx, command + '?',
+                       html("<p>Messages {} to {} of the group <q>{}</q> are removed for good. One "
+                            "that is in flight stays.</p>",
+                            from_seq, last_seq, beginning(name, 200)),
+                       command, true, std::to_string(last_seq));
+}
+
+asio::awaitable<reply> purge_group(context_ptr ctx, std::int64_t from_seq)
+{
+    expect_selection(ctx->request.body, {"purge"});
+    const message_range range{from_seq, ctx->request.body.number("sure")};
+    if (!range.through_seq) {
+        reply question = co_await ask_to_purge(ctx, from_seq);
+        co_return question;
+    }
+    const std::string prefix = transport_of(*ctx);
+    const skein::transport transport = ctx->monitor->db.transport({.prefix = prefix});
+    const std::string_view name = ctx->request.query["name"];
+    const std::size_t count = co_await transport.purge(name, range);
+    log_change(*ctx, "purge", audit_name(prefix, name) + ", from " + std::to_string(from_seq),
+               count);
+    co_return back(*ctx, counted(count, "message") + " removed.");
 }
 
 } // namespace
@@ -209,16 +279,23 @@ asio::awaitable<reply> show_group(context_ptr ctx)
     // A name sorts before all others that begin with it.
     const list_page<transport_group> groups =
         co_await transport.groups({.name_prefix = name}, {.limit = 1});
+    const list_options options{.limit = 50, .after = ctx->request.query.find("after")};
+    const list_page<message_info> messages = co_await transport.messages(name, options);
     const markup content =
         first && !groups.empty() && groups.front().name == name
             ? group_details(*ctx, groups.front(), *first)
             : html("<h1>{}</h1>{}", beginning(name, 200), nothing("This group has no messages."));
-    co_return in_frame(*ctx, beginning(name, 100),
-                       html(R"(<div id="group" data-live>{}</div>)", content));
+    co_return in_frame(
+        *ctx, beginning(name, 100),
+        html(R"(<div id="group" data-live>{}{}</div>)", content, message_table(*ctx, messages)));
 }
 
 asio::awaitable<reply> change_group(context_ptr ctx)
 {
+    if (const std::optional<std::int64_t> from_seq = ctx->request.body.number("purge")) {
+        reply purged = co_await purge_group(ctx, *from_seq);
+        co_return purged;
+    }
     const std::optional<std::int64_t> seq = ctx->request.body.number("skip");
     if (!seq) {
         reply unparked = co_await change_groups(ctx);

@@ -32,7 +32,24 @@ markup fact(std::string_view name, const markup& value)
     return value.empty() ? value : html("<div><dt>{}</dt><dd>{}</dd></div>", name, value);
 }
 
-markup facts(const job_info& job, const workflow_info& workflow,
+markup key_facts(const page_context& ctx, const job_info& job)
+{
+    markup items;
+    if (job.unique_key) {
+        items +=
+            fact("Unique key", ctx.sees_payloads() ? html("<q>{}</q>", *job.unique_key)
+                                                   : html(R"(<span class="later">hidden</span>)"));
+    }
+    if (job.concurrency_key) {
+        const form jobs_of_key{{"name", job.queue},
+                               {"state", job.state == job_state::dead ? "dead" : ""},
+                               {"limited", *job.concurrency_key}};
+        items += fact("Concurrency key", link(url("queue", jobs_of_key), *job.concurrency_key));
+    }
+    return items;
+}
+
+markup facts(const page_context& ctx, const job_info& job, const workflow_info& workflow,
              const std::optional<job_info>& parent)
 {
     markup items = fact("Kind", html("{}", job.kind));
@@ -41,6 +58,7 @@ markup facts(const job_info& job, const workflow_info& workflow,
         items += fact("Lapsed leases", html("{}", job.lapses));
     }
     items += fact("Priority", html("{}", job.priority));
+    items += key_facts(ctx, job);
     items += fact("Enqueued", time_element(job.created_at));
     items += fact("Due", job.wait ? markup() : time_element(job.run_at));
     items += fact("Expires", time_element(job.expires_at));
@@ -111,7 +129,7 @@ markup description(const page_context& ctx, const job_info& job, const workflow_
     return html("<div class=\"head\"><h1>Job {} {}</h1>{}</div>\n<p>in the queue {}</p>\n"
                 "{}{}{}{}{}\n{}{}{}{}{}",
                 job.id, state_badge(job), job_buttons(ctx, job, workflow), queue_link(job.queue),
-                reasons, error, progress_of(job), facts(job, workflow, parent),
+                reasons, error, progress_of(job), facts(ctx, job, workflow, parent),
                 signal_form(ctx, job, workflow), workflow_sections(ctx, workflow), payload, result,
                 errors_of(job), ctx.sees_payloads() ? headers_of(job) : markup());
 }

@@ -18,10 +18,11 @@ namespace skein::web {
 
 namespace {
 
-constexpr std::array<job_command, 6> job_commands{{
+constexpr std::array<job_command, 7> job_commands{{
     {"redrive", "Redrive", "redriven", "dead"},
     {"purge", "Remove", "removed", "dead", true},
     {"priority", "Set priority", "changed", " pending scheduled held suspended"},
+    {"move", "Move to queue", "moved", " pending scheduled held suspended"},
     {"due", "Make due now", "made due", "scheduled"},
     {"stop", "Ask to stop", "asked to stop", "processing"},
     {"cancel", "Cancel", "cancelled", " pending scheduled held suspended processing", true},
@@ -35,17 +36,18 @@ struct job_condition {
     bool is_for_dead = true;
 };
 
-constexpr std::array<job_condition, 10> job_conditions{{
+constexpr std::array<job_condition, 11> job_conditions{{
     {"state", "state"},
     {"kind", "kind"},
     {"payload", "payload contains"},
     {.name = "error", .text = "error contains", .is_for_live = false},
     {.name = "group", .text = "error group", .is_for_live = false},
     {.name = "retrying", .text = "retrying", .is_for_dead = false},
-    {.name = "unique", .text = "unique key", .is_for_dead = false},
-    {.name = "limited", .text = "concurrency key", .is_for_dead = false},
+    {"unique", "unique key"},
+    {"limited", "concurrency key"},
     {.name = "priority", .text = "priority from", .is_for_dead = false},
     {"age", "older than, in seconds"},
+    {.name = "within", .text = "younger than, in seconds", .is_for_dead = false},
 }};
 
 /// Returns why a field that is set would be ignored; empty if it would not.
@@ -71,7 +73,8 @@ std::string_view why_ignored(const request& incoming, std::string_view name, std
     return name == "retrying" && value != "1" ? "only 1 is accepted" : "";
 }
 
-/// Returns the change that an action makes; empty for actions that change no field.
+/// Returns the change that an action makes, which refers to `fields`. It is empty for actions that
+/// change no field.
 job_change change_of(const job_command& command, const form& fields)
 {
     job_change change;
@@ -79,6 +82,11 @@ job_change change_of(const job_command& command, const form& fields)
         change.priority = fields.number("to");
         if (!change.priority) {
             throw error(errc::invalid_argument, "priority: give a whole number");
+        }
+    } else if (command.name == "move") {
+        change.queue = fields.find("queue");
+        if (!change.queue) {
+            throw error(errc::invalid_argument, "queue: give the name of the new queue");
         }
     } else if (command.name == "due") {
         change.due = duration::zero();
@@ -115,10 +123,11 @@ job_filter live_jobs(const form& query, const counted_ids& among)
     filter.concurrency_key = query.find("limited");
     filter.min_priority = query.number("priority");
     filter.created_before = time_before(query, "age");
+    filter.created_since = time_before(query, "within");
     filter.is_retrying = query.find("retrying").has_value();
     filter.all = !filter.state && !filter.is_retrying && !filter.kind && !filter.payload_contains &&
                  !filter.unique_key && !filter.concurrency_key && !filter.min_priority &&
-                 !filter.created_before && !among;
+                 !filter.created_before && !filter.created_since && !among;
     return filter;
 }
 
@@ -132,9 +141,12 @@ dead_letter_filter dead_jobs(const form& query, const counted_ids& among)
     filter.payload_contains = query.find("payload");
     filter.error_contains = query.find("error");
     filter.error_group = query.find("group");
+    filter.unique_key = query.find("unique");
+    filter.concurrency_key = query.find("limited");
     filter.died_before = time_before(query, "age");
     filter.all = !filter.kind && !filter.payload_contains && !filter.error_contains &&
-                 !filter.error_group && !filter.died_before && !among;
+                 !filter.error_group && !filter.unique_key && !filter.concurrency_key &&
+                 !filter.died_before && !among;
     return filter;
 }
 
@@ -156,7 +168,7 @@ markup text_field(const page_context& ctx, std::string_view name, std::string_vi
                 ctx.request.query[name]);
 }
 
-markup age_field(const page_context& ctx, std::string_view label)
+markup age_field(const page_context& ctx, std::string_view name, std::string_view label)
 {
     constexpr std::array<std::array<std::string_view, 2>, 6> ages{{{"", "any time"},
                                                                    {"60", "a minute"},
@@ -167,9 +179,9 @@ markup age_field(const page_context& ctx, std::string_view label)
     markup options;
     for (const auto& [value, text] : ages) {
         options += html(R"(<option value="{}"{}>{}</option>)", value,
-                        ctx.request.query["age"] == value ? html(" selected") : markup(), text);
+                        ctx.request.query[name] == value ? html(" selected") : markup(), text);
     }
-    return html(R"(<label>{} <select name="age">{}</select></label>)", label, options);
+    return html(R"(<label>{} <select name="{}">{}</select></label>)", label, name, options);
 }
 
 } // namespace
@@ -308,6 +320,9 @@ asio::awaitable<list_page<job_info>> find_jobs(context_ptr ctx, list_options opt
     if (query.find("payload") && !ctx->sees_payloads()) { // a search would reveal them bit by bit
         throw error(errc::invalid_argument, "payload: payloads are hidden from readers");
     }
+    if (query.find("unique") && !ctx->sees_payloads()) { // a key may be a copy of the payload
+        throw error(errc::invalid_argument, "unique: unique keys are hidden from readers");
+    }
     list_page<job_info> page;
     if (query["state"] == "dead") {
         const skein::dead_letters dead_letters = queue.dead_letters();
@@ -357,18 +372,19 @@ markup filter_form(const page_context& ctx)
     const std::string_view state = ctx.request.query["state"];
     markup fields = text_field(ctx, "kind", "Kind");
     fields += ctx.sees_payloads() ? text_field(ctx, "payload", "Payload contains") : markup();
+    fields += ctx.sees_payloads() ? text_field(ctx, "unique", "Unique key") : markup();
+    fields += text_field(ctx, "limited", "Concurrency key");
     if (state == "dead") {
         fields += text_field(ctx, "error", "Error contains");
         fields +=
             ctx.request.query.find("group") ? text_field(ctx, "group", "Error group") : markup();
-        fields += age_field(ctx, "Dead for");
+        fields += age_field(ctx, "age", "Dead for");
     } else {
-        fields += text_field(ctx, "unique", "Unique key");
-        fields += text_field(ctx, "limited", "Concurrency key");
         fields += html(R"(<label>Priority from <input name="priority" value="{}" size="4")"
                        R"( inputmode="numeric"></label>)",
                        ctx.request.query["priority"]);
-        fields += age_field(ctx, "Older than");
+        fields += age_field(ctx, "age", "Older than");
+        fields += age_field(ctx, "within", "Younger than");
         fields += html(R"(<input type="hidden" name="retrying" value="{}">)",
                        ctx.request.query["retrying"]);
     }

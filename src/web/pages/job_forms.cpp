@@ -95,10 +95,10 @@ asio::awaitable<std::size_t> count_displaced(skein::queue queue, std::int64_t gr
     co_return excess.jobs;
 }
 
-/// The result refers to `payload`.
+/// The result refers to `fields` and `payload`.
 job_change edited_details(const form& fields, const std::string& payload)
 {
-    expect_fields(fields, {"priority", "delay", "payload"});
+    expect_fields(fields, {"priority", "delay", "queue", "payload"});
     job_change change;
     if (is_edited(fields, "priority")) {
         change.priority = fields.numbers("priority").front();
@@ -106,6 +106,7 @@ job_change edited_details(const form& fields, const std::string& payload)
     if (const std::optional<duration> delay = duration_in(fields, "delay")) {
         change.due = *delay;
     }
+    change.queue = fields.find("queue");
     if (is_edited(fields, "payload")) {
         change.payload = payload;
     }
@@ -117,13 +118,14 @@ asio::awaitable<reply> change_details(context_ptr ctx, job_info job)
     const skein::queue queue = ctx->monitor->db.queue(job.queue);
     const std::string payload = with_line_feeds(ctx->request.body["payload"]);
     const job_change change = edited_details(ctx->request.body, payload);
-    if (!change.priority && !change.due && !change.payload) {
+    if (!change.priority && !change.due && !change.payload && !change.queue) {
         co_return back(*ctx, "Nothing was changed: no field was edited.");
     }
     if (change.due && job.wait) {
         co_return back(*ctx, "Nothing was changed: a due time does not end the job's wait.");
     }
-    const std::int64_t growth = change.payload ? std::ssize(payload) - std::ssize(job.payload) : 0;
+    const std::int64_t growth =
+        change.payload && !change.queue ? std::ssize(payload) - std::ssize(job.payload) : 0;
     const std::size_t displaced = co_await count_displaced(queue, growth);
     if (!accepts_loss(*ctx, {displaced})) {
         co_return confirmation(
@@ -134,7 +136,12 @@ asio::awaitable<reply> change_details(context_ptr ctx, job_info job)
     }
     const bool was_unclaimed = co_await queue.change(job.id, change);
     const std::string action = std::string("change") + (change.priority ? " priority" : "") +
-                               (change.due ? " due" : "") + (change.payload ? " payload" : "");
+                               (change.due ? " due" : "") + (change.payload ? " payload" : "") +
+                               (change.queue ? " queue" : "");
+    if (!was_unclaimed && change.queue) {
+        co_return back(*ctx, "Nothing was changed: the job is processing, or the new queue is full "
+                             "or has a job with its unique key.");
+    }
     co_return report_action(*ctx, job, action, was_unclaimed ? 1 : 0, "The job is changed.");
 }
 
@@ -280,7 +287,8 @@ markup job_buttons(const page_context& ctx, const job_info& job, const workflow_
         add(html("{}{}", wait_field(*wait), button("do", "end wait", "End the wait")));
     }
     for (const job_command& command : commands_for(to_string(job.state))) {
-        if (command.name != "priority" && (command.name != "stop" || !has_lapsed(job))) {
+        if (command.name != "priority" && command.name != "move" &&
+            (command.name != "stop" || !has_lapsed(job))) {
             add(button("do", command.name, command.text, command.is_destructive));
         }
     }
@@ -319,9 +327,9 @@ markup change_form(const page_context& ctx, const job_info& job, const workflow_
     if (is_dead) {
         fields = payload_field(job);
     } else if (find_command("priority")->applies_to(to_string(job.state))) {
-        fields = html("{}{}{}", edit_field("priority", "Priority", std::to_string(job.priority)),
+        fields = html("{}{}{}{}", edit_field("priority", "Priority", std::to_string(job.priority)),
                       job.wait ? markup() : edit_field("delay", "Due in", "", "e.g. 5min"),
-                      payload_field(job));
+                      edit_field("queue", "Move to queue", ""), payload_field(job));
     }
     if (!ctx.may_change() || fields.empty()) {
         return {};

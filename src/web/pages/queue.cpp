@@ -127,6 +127,10 @@ markup command_bar(const page_context& ctx)
             buttons += html(R"(<span class="with">{}<input name="to" size="3" value="0")"
                             R"( inputmode="numeric" aria-label="New priority"></span>)",
                             button("do", command.name, command.text));
+        } else if (command.name == "move") {
+            buttons += html(R"(<span class="with">{}<input name="queue" size="10")"
+                            R"( aria-label="New queue"></span>)",
+                            button("do", command.name, command.text));
         } else {
             buttons += button("do", command.name, command.text, command.is_destructive);
         }
@@ -212,7 +216,11 @@ asio::awaitable<list_page<job_info>> fill_page(context_ptr ctx)
 std::string selection_of(const page_context& ctx)
 {
     const form& query = ctx.request.query;
-    std::string target = "queue " + std::string(query["name"]) + ':';
+    std::string target = "queue " + std::string(query["name"]);
+    if (ctx.request.body["do"] == "move") {
+        target += " to " + std::string(ctx.request.body["queue"]);
+    }
+    target += ':';
     if (ctx.request.body["which"] != "all") {
         for (const std::int64_t id : ctx.request.body.numbers("id")) {
             target += ' ' + std::to_string(id);
@@ -222,7 +230,7 @@ std::string selection_of(const page_context& ctx)
     target += " all";
     for (const auto& [name, value] : query.fields()) {
         if (name != "name" && name != "after" && !value.empty()) {
-            target += ' ' + name + '=' + (name == "payload" ? "..." : value);
+            target += ' ' + name + '=' + (name == "payload" || name == "unique" ? "..." : value);
         }
     }
     return target;
@@ -303,15 +311,15 @@ asio::awaitable<reply> change_picked_jobs(context_ptr ctx, const job_command* co
         throw;
     }
     log_change(*ctx, command->name, selection_of(*ctx), changed);
-    co_return back(*ctx,
-                   done_text(changed, ids.size(), "job", command->done, "had changed meanwhile"));
+    const char* const rest = command->name == "move" ? "could not move" : "had changed meanwhile";
+    co_return back(*ctx, done_text(changed, ids.size(), "job", command->done, rest));
 }
 
 /// Checks the form of a list of jobs, and returns the command of its button.
 const job_command* posted_command(const page_context& ctx)
 {
     const form& fields = ctx.request.body;
-    expect_fields(fields, {"which", "to"}, "id");
+    expect_fields(fields, {"which", "to", "queue"}, "id");
     static_cast<void>(requested_state(ctx.request.query));
     if (fields.find("which") && fields["which"] != "all" && fields["which"] != "picked") {
         throw error(errc::invalid_argument, "which: give all or picked");

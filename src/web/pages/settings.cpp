@@ -21,6 +21,7 @@ namespace skein::web {
 namespace {
 
 constexpr std::size_t keys_on_a_page = 50;
+constexpr std::size_t largest_keys_on_a_page = 20;
 
 std::string setting_text(const std::optional<std::int64_t>& limit)
 {
@@ -35,6 +36,11 @@ std::string setting_text(const std::optional<paced>& rate)
 std::string setting_text(const std::optional<duration>& length)
 {
     return length ? text::in_seconds(*length) + " s" : "none";
+}
+
+std::string key_limit_text(const key_settings& settings)
+{
+    return setting_text(settings.concurrency) + (settings.concurrency == 0 ? " (paused)" : "");
 }
 
 markup limit_field(std::string_view name, std::string_view label,
@@ -187,7 +193,7 @@ markup key_table(const page_context& ctx, const list_page<configured_key>& keys)
         const form change{{"name", query["name"]}, {"after", query["after"]}, {"key", key}};
         rows += html(R"(<tr><th scope="row">{}</th><td class="n">{}</td>)"
                      R"(<td class="do">{}</td></tr>)",
-                     preview(key), setting_text(settings.concurrency),
+                     preview(key), key_limit_text(settings),
                      ctx.may_change() ? link(url("settings", change), "Change") : markup());
     }
     markup content = table("Keys", {{"Key"}, {"Concurrency", "n"}, {"Change", "do"}}, rows);
@@ -196,6 +202,26 @@ markup key_table(const page_context& ctx, const list_page<configured_key>& keys)
                         link(url("settings", query.with("after", *keys.next)), "Next page"));
     }
     return content;
+}
+
+markup largest_keys(const page_context& ctx, const std::vector<key_count>& keys)
+{
+    const std::string_view queue = ctx.request.query["name"];
+    markup rows;
+    for (const key_count& entry : keys) {
+        const std::string change = url("settings", {{"name", queue}, {"key", entry.key}});
+        rows += html(R"(<tr><th scope="row">{}</th>{}{}<td class="n">{}</td>)"
+                     R"(<td class="do">{}</td></tr>)",
+                     link(url("queue", {{"name", queue}, {"limited", entry.key}}),
+                          entry.key.empty() ? "(no name)" : entry.key),
+                     estimate_cell(entry.live, entry.is_estimated), number_cell(entry.processing),
+                     key_limit_text(entry.settings),
+                     ctx.may_change() ? link(change, "Limit or pause") : markup());
+    }
+    const std::vector<column> columns{
+        {"Key"}, {"Jobs", "n"}, {"Processing", "n"}, {"Concurrency", "n"}, {"Change", "do"}};
+    return rows.empty() ? rows
+                        : html("<h2>Largest keys</h2>{}", table("Largest keys", columns, rows));
 }
 
 /// `chosen`: the key whose link was followed. Absent: the form asks for a key.
@@ -209,7 +235,7 @@ markup key_form(const page_context& ctx, const std::optional<configured_key>& ch
         chosen ? html(R"(<p class="long">{}</p><input type="hidden" name="key*" value="{}">)",
                       preview(chosen->key), text::percent_encoded(chosen->key))
                : html(R"(<label>Key <input name="key" required></label>)");
-    fields += limit_field("concurrency", "Concurrency", settings.concurrency);
+    fields += limit_field("concurrency", "Concurrency (0 pauses)", settings.concurrency);
     return settings_form(ctx, fields, button("do", "configure key", "Save the key"));
 }
 
@@ -266,14 +292,16 @@ asio::awaitable<reply> show_settings(context_ptr ctx)
     const std::optional<std::string> after(query.find("after"));
     const list_options options{.limit = keys_on_a_page, .after = after};
     const list_page<configured_key> keys = co_await queue.configured_keys(options);
+    const std::vector<key_count> largest = co_await queue.key_counts(largest_keys_on_a_page);
     std::optional<configured_key> chosen;
     if (!query.values("key").empty()) { // a key may be empty
         const key_settings stored = co_await queue.settings(query["key"]);
         chosen = configured_key{std::string(query["key"]), stored};
     }
     co_return in_queue_frame(*ctx,
-                             html("{}<h2>Keys</h2>{}{}", queue_section(*ctx, settings, usage),
-                                  key_table(*ctx, keys), key_form(*ctx, chosen)),
+                             html("{}{}<h2>Keys</h2>{}{}", queue_section(*ctx, settings, usage),
+                                  largest_keys(*ctx, largest), key_table(*ctx, keys),
+                                  key_form(*ctx, chosen)),
                              true);
 }
 

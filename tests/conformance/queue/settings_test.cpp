@@ -98,7 +98,7 @@ TEST_F(StoredSettings, MustBePositive)
     expect_refused("concurrency", [&] { replace_settings({.concurrency = 0}); });
     expect_refused("key_concurrency", [&] { replace_settings({.key_concurrency = -1}); });
     expect_refused("permits", [&] { replace_settings({.rate = paced(0, 1s)}); });
-    expect_refused("concurrency", [&] { replace_settings("a", {.concurrency = 0}); });
+    expect_refused("concurrency", [&] { replace_settings("a", {.concurrency = -1}); });
     expect_refused("per", [&] { replace_settings({.rate = paced(1, 0s)}); });
     expect_refused("burst", [&] { replace_settings({.rate = paced(1, 1s, 0)}); });
     expect_refused("key", [&] { replace_settings(long_key, {.concurrency = 1}); });

@@ -39,6 +39,8 @@ bool selects(const core::dead_letter_filter& filter, const kept_job& letter)
            (!filter.died_before || letter.ended_at < *filter.died_before) &&
            (!filter.died_since || letter.ended_at >= *filter.died_since) &&
            (!filter.last_error || letter.last_error == *filter.last_error) &&
+           (!filter.unique_key || letter.unique_key == filter.unique_key) &&
+           (!filter.concurrency_key || letter.concurrency_key() == filter.concurrency_key) &&
            filter.accepts(letter.payload, letter.last_error) &&
            contains(letter.last_error, filter.error_part) &&
            contains(letter.payload, filter.payload_part);
@@ -180,7 +182,8 @@ bool kept_jobs::change(std::string_view queue, std::int64_t id, const core::job_
                        std::int64_t now)
 {
     kept_job* const job = find_live(queue, id);
-    if (job == nullptr || job->is_leased(now) || !job->is_wanted(now)) {
+    if (job == nullptr || job->is_leased(now) || !job->is_wanted(now) ||
+        (requested.queue && !move(*job, *requested.queue, now))) {
         return false;
     }
     job->end_lapsed_lease(); // its late worker must not finish the changed job

@@ -29,6 +29,10 @@ job_info shown(const kept_job& job)
     info.queue = job.queue;
     info.payload = job.payload;
     info.kind = core::kind_of(job.payload);
+    if (job.state != job_state::finished) {
+        info.unique_key = job.unique_key;
+        info.concurrency_key = job.concurrency_key();
+    }
     info.state = job.state;
     info.priority = job.priority;
     info.run_at = from_seconds(job.run_at);
@@ -165,6 +169,7 @@ bool kept_jobs::meets(const kept_job& job, const core::job_filter& filter, std::
            (!filter.concurrency_key || (job.limit && job.limit->key == *filter.concurrency_key)) &&
            (!filter.min_priority || job.priority >= *filter.min_priority) &&
            (!filter.created_before || job.created_at < *filter.created_before) &&
+           (!filter.created_since || job.created_at >= *filter.created_since) &&
            (!filter.is_retrying ||
             job.attempts - (job.state == job_state::processing ? 1 : 0) > job.history.uncounted) &&
            (!filter.due_before || job.run_at < *filter.due_before) &&
@@ -284,6 +289,30 @@ queue_counts kept_jobs::counts(std::string_view queue, std::int64_t now) const
             keep_earlier(counts.next_due, job.due_time(exact_now()));
         }
     }
+    return counts;
+}
+
+std::vector<key_count> kept_jobs::key_counts(const std::string& queue, std::int64_t limit) const
+{
+    std::map<std::string, key_count> by_key;
+    for (const auto& [id, job] : live_) {
+        if (job.queue == queue && job.limit) {
+            key_count& entry = by_key[job.limit->key];
+            ++entry.live;
+            entry.processing += job.state == job_state::processing ? 1 : 0;
+        }
+    }
+    std::vector<key_count> counts;
+    for (auto& [name, entry] : by_key) {
+        entry.key = name;
+        if (const auto stored = stored_limits_.find({queue, name});
+            stored != stored_limits_.end()) {
+            entry.settings.concurrency = stored->second;
+        }
+        counts.push_back(entry);
+    }
+    std::ranges::stable_sort(counts, std::greater(), &key_count::live);
+    counts.resize(std::min(counts.size(), static_cast<std::size_t>(limit)));
     return counts;
 }
 

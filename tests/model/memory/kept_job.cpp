@@ -14,7 +14,7 @@ core::claimed_job kept_job::claimed() const
     job.claimed_at = claimed_at;
     job.claim_expires_at = leased_until;
     job.run_at = run_at;
-    job.metadata = {headers, checkpoint};
+    job.metadata = {headers, checkpoint, unique_key, concurrency_key()};
     job.history = history;
     return job;
 }

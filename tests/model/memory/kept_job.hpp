@@ -57,6 +57,11 @@ struct kept_job {
     std::int64_t kept_until = 0; ///< if finished
     std::string last_error = {}; ///< if dead
 
+    [[nodiscard]] std::optional<std::string> concurrency_key() const
+    {
+        return limit ? std::optional(limit->key) : std::nullopt;
+    }
+
     /// The attempts that users see.
     [[nodiscard]] std::int64_t used_attempts() const { return history.attempts_of(attempts); }
 

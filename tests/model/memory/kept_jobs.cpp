@@ -171,6 +171,24 @@ void kept_jobs::limit_again(kept_job& job, kept_limit new_limit)
     job.limit = std::move(new_limit);
 }
 
+bool kept_jobs::move(kept_job& job, const std::string& target, std::int64_t now)
+{
+    if (job.unique_key && holder({target, *job.unique_key}, now)) {
+        return false;
+    }
+    const std::string source = std::exchange(job.queue, target);
+    if (job.unique_key) {
+        key_holder& last = keys_[{source, *job.unique_key}];
+        const bool is_last = last.id == job.id;
+        take_key(job, is_last ? std::exchange(last, {}).ends_at : std::nullopt);
+        job.requested_at = is_last ? job.requested_at : job.created_at;
+    }
+    if (job.limit) {
+        limit_again(job, *std::exchange(job.limit, std::nullopt));
+    }
+    return true;
+}
+
 /// Whether its key is full. Running jobs take the places first, then waiting jobs in their order.
 bool kept_jobs::is_blocked(const kept_job& job) const
 {

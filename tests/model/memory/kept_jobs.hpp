@@ -89,6 +89,8 @@ public:
                                                     const std::optional<backend::job_cursor>& after,
                                                     std::int64_t limit) const;
     [[nodiscard]] queue_counts counts(std::string_view queue, std::int64_t now) const;
+    [[nodiscard]] std::vector<key_count> key_counts(const std::string& queue,
+                                                    std::int64_t limit) const;
 
     // Dead letters.
 
@@ -147,6 +149,7 @@ private:
     void take_key_again(kept_job& job, const kept_job& letter, std::int64_t now);
     void limit(kept_job& job, kept_limit new_limit);
     void limit_again(kept_job& job, kept_limit new_limit);
+    bool move(kept_job& job, const std::string& target, std::int64_t now);
 
     void free_overtaken(std::string_view queue, std::int64_t now);
     [[nodiscard]] std::int64_t slots_of(const kept_job& job) const;

@@ -108,6 +108,7 @@ std::optional<core::claimed_message> message_groups::find(const core::message_fe
     claimed.payload = held->messages.front().payload;
     claimed.expires_at = held->lock->end;
     claimed.metadata = held->messages.front().metadata;
+    claimed.routing_key = held->routing_key;
     return claimed;
 }
 
@@ -168,6 +169,44 @@ bool message_groups::unpark(const std::string& name, double now)
         found->second.lock.reset();
     }
     return is_parked;
+}
+
+std::size_t message_groups::purge(const std::string& name, message_range range, double now)
+{
+    const auto found = groups_.find(name);
+    if (found == groups_.end()) {
+        return 0;
+    }
+    group& from = found->second;
+    const std::int64_t head = from.messages.front().seq;
+    const bool is_in_flight = !from.is_free(now) && !from.lock->name.empty();
+    const std::size_t count = std::erase_if(from.messages, [&](const kept_message& stored) {
+        return stored.seq >= range.from_seq &&
+               stored.seq <= range.through_seq.value_or(stored.seq) &&
+               (stored.seq != head || !is_in_flight);
+    });
+    if (from.messages.empty()) {
+        groups_.erase(found);
+    } else if (from.messages.front().seq != head) {
+        from.lock.reset();
+    }
+    return count;
+}
+
+std::vector<core::claimed_message>
+message_groups::messages(const std::string& name, std::int64_t after_seq, std::int64_t limit) const
+{
+    std::vector<core::claimed_message> page;
+    if (const auto found = groups_.find(name); found != groups_.end()) {
+        for (const kept_message& stored : found->second.messages) {
+            if (stored.seq > after_seq && std::ssize(page) < limit) {
+                page.push_back({.fence = {stored.seq, name, {}},
+                                .payload = stored.payload,
+                                .metadata = stored.metadata});
+            }
+        }
+    }
+    return page;
 }
 
 transport_counts message_groups::counts(double now) const

@@ -10,6 +10,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace skein::memory {
 
@@ -41,6 +42,10 @@ public:
     void forget_attempt(const core::message_fence& fence);
 
     bool unpark(const std::string& name, double now);
+    std::size_t purge(const std::string& name, message_range range, double now);
+
+    [[nodiscard]] std::vector<core::claimed_message>
+    messages(const std::string& name, std::int64_t after_seq, std::int64_t limit) const;
 
     [[nodiscard]] transport_counts counts(double now) const;
     [[nodiscard]] list_page<transport_group> list(const backend::group_query& wish,

@@ -116,6 +116,11 @@ runtime::request<queue_counts> plain_queue::counts() const
     return make_step([of = self()] { return of->jobs().counts(of->name(), of->now()); });
 }
 
+runtime::request<std::vector<key_count>> plain_queue::key_counts(std::int64_t limit) const
+{
+    return make_step([of = self(), limit] { return of->jobs().key_counts(of->name(), limit); });
+}
+
 runtime::request<bool> plain_queue::is_paused() const
 {
     return make_step([of = self()] { return of->jobs().is_paused(of->name()); });

@@ -71,6 +71,7 @@ public:
     list_finished(const std::optional<backend::job_cursor>& after,
                   std::int64_t limit) const override;
     runtime::request<queue_counts> counts() const override;
+    runtime::request<std::vector<key_count>> key_counts(std::int64_t limit) const override;
     runtime::request<bool> is_paused() const override;
     runtime::request<std::optional<clock::wall_time>> next_due() const override;
     runtime::request<bool> cancel(std::int64_t id) const override;

@@ -202,6 +202,21 @@ runtime::request<bool> plain_transport::unpark(std::string group) const
         [of = self(), name = std::move(group)] { return of->groups().unpark(name, of->now()); });
 }
 
+runtime::request<std::vector<core::claimed_message>>
+plain_transport::messages(std::string group, std::int64_t after_seq, std::int64_t limit) const
+{
+    return make_step([of = self(), name = std::move(group), after_seq, limit] {
+        return of->groups().messages(name, after_seq, limit);
+    });
+}
+
+backend::bulk_operation plain_transport::purge(std::string group, message_range range) const
+{
+    return all_at_once([of = self(), name = std::move(group), range] {
+        return of->groups().purge(name, range, of->now());
+    });
+}
+
 backend::bulk_operation plain_transport::repair() const
 {
     return {};

@@ -42,11 +42,9 @@ public:
     {
         return nullptr;
     }
-    runtime::request<std::optional<core::claimed_message>>
-    peek(std::string /*group*/) const override
-    {
-        throw std::logic_error("the model does not peek");
-    }
+    runtime::request<std::vector<core::claimed_message>>
+    messages(std::string group, std::int64_t after_seq, std::int64_t limit) const override;
+    backend::bulk_operation purge(std::string group, message_range range) const override;
 
 private:
     [[nodiscard]] std::shared_ptr<const plain_transport> self() const

@@ -62,6 +62,12 @@ FROM _skein_jobs LEFT JOIN _honker_live USING (id)
 WHERE wakes_at IS NOT iif(has_begun AND state = 'scheduled', run_at, NULL)
 UNION ALL SELECT 'is gone, but has a side row: ' || id FROM _skein_jobs
 WHERE id NOT IN (SELECT id FROM _honker_live UNION ALL SELECT id FROM _honker_dead)
+UNION ALL SELECT 'is ' || what || ' in another queue: ' || id FROM (
+    SELECT 'paused' AS what, id, queue FROM _skein_paused_jobs
+    UNION ALL SELECT 'limited', id, queue FROM _skein_limited_jobs
+    UNION ALL SELECT 'unique', id, queue FROM _skein_job_keys
+    UNION ALL SELECT 'described', id, queue FROM _skein_jobs) AS side
+JOIN _honker_live AS live USING (id) WHERE live.queue <> side.queue
 UNION ALL SELECT 'is still a candidate: ' || id FROM _skein_limited_jobs WHERE slot_state = 3
 UNION ALL SELECT 'a limit outlives its jobs: ' || key FROM _skein_concurrency_keys
 WHERE (queue, key) NOT IN (SELECT queue, key FROM _skein_limited_jobs)
@@ -233,6 +239,9 @@ private:
         }
         if (pick(2) == 0) {
             changes.delay = pick(6);
+        }
+        if (pick(2) == 0) {
+            changes.queue = queue_ == queue_names[0] ? queue_names[1] : queue_names[0];
         }
         any_of_ours().change(queue_, any_id(), changes, now_);
     }

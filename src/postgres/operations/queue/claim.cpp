@@ -285,7 +285,8 @@ private:
                                   .claim_expires_at = row.leased_until,
                                   .run_at = row.run_at,
                                   .had_lapsed = row.had_lapsed,
-                                  .metadata = {std::move(row.headers), std::move(row.checkpoint)},
+                                  .metadata = {std::move(row.headers), std::move(row.checkpoint),
+                                               std::move(row.unique_key), std::move(row.limit_key)},
                                   .history = {row.uncounted, row.lapses}};
         const std::int64_t length = lease_length_in(queue);
         auto lease = std::make_shared<backend::job_lease>(queue.self(), std::move(claimed), length);
@@ -389,7 +390,9 @@ server_queue::attach(core::job_fence fence) const
                                   .claimed_at = row->claimed_at,
                                   .claim_expires_at = row->leased_until,
                                   .run_at = row->run_at,
-                                  .metadata = {std::move(row->headers), std::move(row->checkpoint)},
+                                  .metadata = {std::move(row->headers), std::move(row->checkpoint),
+                                               std::move(row->unique_key),
+                                               std::move(row->limit_key)},
                                   .history = {.uncounted = row->uncounted}};
         return std::make_shared<backend::job_lease>(owner, std::move(claimed),
                                                     owner->settings().lease_length());

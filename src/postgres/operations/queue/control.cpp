@@ -2,6 +2,7 @@
 
 #include "postgres/sql/queue/control.hpp"
 #include "backend/events.hpp"
+#include "core/saturating.hpp"
 #include "postgres/engine/query.hpp"
 #include "postgres/operations/bulk.hpp"
 #include "postgres/operations/queue/candidates.hpp"
@@ -19,7 +20,7 @@ namespace skein::postgres {
 
 namespace {
 
-/// Sets the arguments that `change` and `change_slice` have in common.
+/// Sets the arguments that `change`, `change_slice` and `move_slice` have in common.
 template <class Parameters>
 void set_change(Parameters& arguments, const core::job_change& change)
 {
@@ -40,7 +41,7 @@ runtime::request<backend::row_position> find_last_job()
     return make_bound(queue_schema(), sql::queue::control::last_job());
 }
 
-/// The arguments that `find_candidates`, `cancel_slice` and `change_slice` have in common.
+/// The arguments that all statements about a slice of live jobs have in common.
 template <class Parameters>
 Parameters job_slice_arguments(const server_queue& queue, const core::job_filter& filter,
                                const slice_scope& scope)
@@ -64,6 +65,17 @@ auto live_candidates(std::shared_ptr<const server_queue> queue, core::job_filter
             job_slice_arguments<sql::queue::control::find_candidates_parameters>(*queue, filter,
                                                                                  scope));
     };
+}
+
+auto move_call(const server_queue& queue, const core::job_filter& filter, const slice_scope& scope,
+               const core::job_change& change)
+{
+    auto arguments =
+        job_slice_arguments<sql::queue::control::move_slice_parameters>(queue, filter, scope);
+    arguments.target = *change.queue;
+    arguments.edits_jobs = change.edits_job();
+    set_change(arguments, change);
+    return sql::queue::control::move_slice(arguments);
 }
 
 struct cancelled_slice {
@@ -92,8 +104,8 @@ void report_cancelled(runtime::event_sink& sink, const cancelled_slice& cancelle
     }
 }
 
-backend::slice_result
-to_changed_slice(const std::vector<sql::queue::control::change_slice_row>& jobs)
+template <class Row>
+backend::slice_result to_changed_slice(const std::vector<Row>& jobs)
 {
     backend::slice_result slice;
     slice.has_more = std::ssize(jobs) == backend::slice_size;
@@ -153,6 +165,12 @@ backend::bulk_operation server_queue::cancel_many(core::job_filter filter) const
 
 runtime::request<bool> server_queue::change(std::int64_t id, core::job_change change) const
 {
+    if (change.queue) {
+        const slice_scope only_job{
+            {.after = {.id = core::saturating_subtract(id, 1)}, .last = {.id = id}}};
+        return make_query(queue_schema(), move_call(*this, {}, only_job, change),
+                          [](const auto& jobs) { return to_changed_slice(jobs).count == 1; });
+    }
     sql::queue::control::change_parameters arguments{};
     arguments.queue = name_;
     arguments.id = id;
@@ -165,16 +183,20 @@ runtime::request<bool> server_queue::change(std::int64_t id, core::job_change ch
 backend::bulk_operation server_queue::change_many(core::job_filter filter,
                                                   core::job_change changes) const
 {
-    const auto run_slice = [queue = self(), filter,
-                            change = std::move(changes)](const slice_scope& scope) {
-        auto arguments = job_slice_arguments<sql::queue::control::change_slice_parameters>(
-            *queue, filter, scope);
-        set_change(arguments, change);
+    const auto run_slice =
+        [queue = self(), filter, change = std::move(changes)](
+            const slice_scope& scope) -> runtime::request<backend::slice_result> {
         const auto to_slice = [continuation = scope.continuation()](const auto& jobs) {
             backend::slice_result slice = to_changed_slice(jobs);
             continuation(slice);
             return slice;
         };
+        if (change.queue) {
+            return make_query(queue_schema(), move_call(*queue, filter, scope, change), to_slice);
+        }
+        auto arguments = job_slice_arguments<sql::queue::control::change_slice_parameters>(
+            *queue, filter, scope);
+        set_change(arguments, change);
         return make_query(queue_schema(), sql::queue::control::change_slice(arguments), to_slice);
     };
     return {{find_last_job,

@@ -2,6 +2,7 @@
 
 #include "postgres/operations/queue/inspect.hpp"
 
+#include "backend/census.hpp"
 #include "backend/headers.hpp"
 #include "backend/job.hpp"
 #include "core/envelope.hpp"
@@ -11,6 +12,7 @@
 #include "postgres/operations/queue/candidates.hpp"
 #include "postgres/operations/queue/queue.hpp"
 #include "postgres/operations/schema.hpp"
+#include "postgres/sql/census.hpp"
 #include "postgres/sql/constants.hpp"
 #include "postgres/sql/queue/counts.hpp"
 #include "postgres/sql/queue/forecast.hpp"
@@ -114,6 +116,10 @@ job_info to_job_info(sql::queue::list::job_row&& row)
     info.errors = read_errors(row.errors);
     info.progress = to_job_progress(row.progress, std::move(row.progress_text));
 
+    if (info.state != job_state::finished) {
+        info.unique_key = std::move(row.unique_key);
+        info.concurrency_key = std::move(row.limit_key);
+    }
     if (info.state == job_state::processing) {
         info.worker = std::move(row.worker);
         info.leased_until = to_wall_time(row.leased_until);
@@ -344,6 +350,27 @@ runtime::request<queue_counts> server_queue::counts() const
     return make_read(queue_schema(),
                      sql::queue::counts::count_queue({.clock = clock_argument(), .queue = name_}),
                      [](const auto& row) { return row ? to_queue_counts(*row) : queue_counts(); });
+}
+
+runtime::request<std::vector<key_count>> server_queue::key_counts(std::int64_t limit) const
+{
+    const auto to_counts = [](std::vector<sql::census::count_keys_row> keys) {
+        std::vector<key_count> counts;
+        counts.reserve(keys.size());
+        for (auto& row : keys) {
+            counts.push_back({.key = std::move(row.key),
+                              .live = static_cast<std::size_t>(row.live),
+                              .processing = static_cast<std::size_t>(row.processing),
+                              .is_estimated = row.is_estimated,
+                              .settings = {row.concurrency}});
+        }
+        return counts;
+    };
+    return make_read(
+        queue_schema(),
+        sql::census::count_keys.unprepared(
+            {.queue = name_, .max_jobs = backend::max_counted_keyed_jobs, .limit = limit}),
+        to_counts);
 }
 
 runtime::request<std::map<std::string, queue_counts>> count_queues(const server_engine& engine)

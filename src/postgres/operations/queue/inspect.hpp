@@ -43,6 +43,7 @@ template <class Parameters>
     arguments.limit_key = optional_view(filter.concurrency_key);
     arguments.min_priority = filter.min_priority;
     arguments.created_before = filter.created_before;
+    arguments.created_since = filter.created_since;
     arguments.due_before = filter.due_before;
     arguments.payload_part = optional_view(filter.payload_part);
     arguments.kind = optional_view(filter.kind);
@@ -62,6 +63,8 @@ template <class Parameters>
     arguments.ended_since = filter.died_since;
     arguments.last_error = optional_view(filter.last_error);
     arguments.error_part = optional_view(filter.error_part);
+    arguments.unique_key = optional_view(filter.unique_key);
+    arguments.limit_key = optional_view(filter.concurrency_key);
     arguments.payload_part = optional_view(filter.payload_part);
     arguments.kind = optional_view(filter.kind);
     return arguments;

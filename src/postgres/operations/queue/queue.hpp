@@ -137,6 +137,7 @@ public:
                       const std::optional<backend::job_cursor>& after,
                       std::int64_t limit) const override;
     runtime::request<queue_counts> counts() const override;
+    runtime::request<std::vector<key_count>> key_counts(std::int64_t limit) const override;
     runtime::request<core::job_standing> standing(std::int64_t id) const override;
     runtime::request<bool> is_paused() const override;
     runtime::request<std::optional<clock::wall_time>> next_due() const override;

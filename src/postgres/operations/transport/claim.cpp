@@ -122,7 +122,8 @@ bool message_claim::decode(rows row)
             .payload = std::move(found.event),
             .expires_at = found.lease_end,
             .had_lapsed = found.had_lapsed,
-            .metadata = {std::move(found.headers), found.attempts}};
+            .metadata = {std::move(found.headers), found.attempts},
+            .routing_key = std::move(found.routing_key)};
         had_lapsed_.push_back(claimed.had_lapsed);
         auto lease = std::make_shared<backend::message_lease>(
             transport_, std::move(claimed), request_.visibility, request_.counts_attempt);

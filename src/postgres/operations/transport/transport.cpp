@@ -139,7 +139,8 @@ server_transport::attach(core::message_fence fence) const
         core::claimed_message claimed{.fence = held,
                                       .payload = std::move(row->payload),
                                       .expires_at = row->lease_end,
-                                      .metadata = {std::move(row->headers), row->attempts}};
+                                      .metadata = {std::move(row->headers), row->attempts},
+                                      .routing_key = std::move(row->routing_key)};
         const bool is_counted = claimed.metadata.attempts != 0;
         return std::make_shared<backend::message_lease>(owner, std::move(claimed),
                                                         owner->visibility(), is_counted);
@@ -186,23 +187,44 @@ server_transport::groups(backend::group_query filter) const
     return make_read(statements->schema, std::move(request), read);
 }
 
-runtime::request<std::optional<core::claimed_message>>
-server_transport::peek(std::string group) const
+runtime::request<std::vector<core::claimed_message>>
+server_transport::messages(std::string group, std::int64_t after_seq, std::int64_t limit) const
 {
-    auto request = prefixed_call(sql::transport::peek, prefix(), {.group_id = group});
-    const auto read =
-        [group = std::move(group)](
-            std::optional<sql::transport::peek_row> row) -> std::optional<core::claimed_message> {
-        if (!row) {
-            return std::nullopt;
+    auto request = prefixed_call(sql::transport::list, prefix(),
+                                 {.group_id = group, .after_seq = after_seq, .limit = limit});
+    const auto read = [group = std::move(group)](std::vector<sql::transport::list_row> found) {
+        std::vector<core::claimed_message> page;
+        page.reserve(found.size());
+        for (sql::transport::list_row& row : found) {
+            page.push_back({.fence = {row.seq, group, {}},
+                            .payload = std::move(row.payload),
+                            .metadata = {std::move(row.headers), row.attempts.value_or(0)},
+                            .published_at = row.published_at});
         }
-        return core::claimed_message{
-            .fence = {row->seq, group, {}},
-            .payload = std::move(row->payload),
-            .metadata = {std::move(row->headers), row->attempts.value_or(0)},
-            .published_at = row->published_at};
+        return page;
     };
     return make_read(statements->schema, std::move(request), read);
+}
+
+backend::bulk_operation server_transport::purge(std::string group, message_range range) const
+{
+    const auto find_last = [own = statements, group, range] {
+        return make_bound(own->schema,
+                          prefixed_call(sql::transport::last_of_group, own->prefix,
+                                        {.group_id = group, .through_seq = range.through_seq}));
+    };
+    // The slices run downwards, so each one ends where the one before it has begun.
+    const auto run_slice = [owner = self(), group = std::move(group),
+                            range](const backend::slice_range& slice) {
+        return make_slice(owner->statements->schema,
+                          prefixed_call(sql::transport::purge, owner->prefix(),
+                                        {.clock = owner->clock_argument(),
+                                         .group_id = group,
+                                         .first = range.from_seq,
+                                         .last = slice.is_first ? slice.last.id : slice.after.id,
+                                         .limit = backend::slice_size}));
+    };
+    return {{.find_last = find_last, .run_slice = run_slice}};
 }
 
 runtime::request<bool> server_transport::unpark(std::string group) const

@@ -82,7 +82,9 @@ public:
     attach(core::message_fence fence) const override;
     runtime::request<transport_counts> counts() const override;
     runtime::request<list_page<transport_group>> groups(backend::group_query filter) const override;
-    runtime::request<std::optional<core::claimed_message>> peek(std::string group) const override;
+    runtime::request<std::vector<core::claimed_message>>
+    messages(std::string group, std::int64_t after_seq, std::int64_t limit) const override;
+    backend::bulk_operation purge(std::string group, message_range range) const override;
     runtime::request<bool> unpark(std::string group) const override;
     backend::bulk_operation repair() const override;
     backend::bulk_step repair_future_times() const override;

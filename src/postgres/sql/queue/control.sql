@@ -11,10 +11,14 @@ CASE WHEN :is_observed::bool THEN (SELECT old.payload FROM skein_jobs old WHERE 
 SELECT {{cancelled_payload}}
 FROM _skein_cancel(:queue, ARRAY[:id::bigint], _skein_instant(:clock)) AS c (id);
 
+-- fragment: keeps_due_time
+-- The due time of a job in a wait belongs to that wait.
+num_nonnulls(:run_at::bigint, :delay::float8) > 0 AND NOT :starts_over::bool
+    AND _skein_is_in_wait(s.id, s.now)
+
 -- fragment: apply_change
--- Changes the job `s.id` at the time `s.now`. The due time of a job in a wait belongs to that wait.
-CASE WHEN num_nonnulls(:run_at::bigint, :delay::float8) > 0 AND NOT :starts_over::bool
-        AND _skein_is_in_wait(s.id, s.now) THEN false
+-- Changes the job `s.id` at the time `s.now`.
+CASE WHEN {{keeps_due_time}} THEN false
     ELSE _skein_change(:queue, s.id, floor(s.now)::bigint, :payload, :priority,
         due.run_at, due.due_at, :starts_over, :first_step) END
 
@@ -58,6 +62,7 @@ WHERE j.queue = :queue AND j.state < _skein_finished()
     AND (:limit_key::text IS NULL OR j.limit_key = :limit_key)
     AND (:min_priority::bigint IS NULL OR j.priority >= :min_priority)
     AND (:created_before::bigint IS NULL OR j.created_at < :created_before)
+    AND (:created_since::bigint IS NULL OR j.created_at >= :created_since)
     AND (:due_before::bigint IS NULL OR j.run_at < :due_before)
     AND (:payload_part::text IS NULL OR _skein_may_contain(j.payload, :payload_part))
     AND {{may_be_of_kind}} AND (:payloads::text[] IS NULL OR j.payload = ANY (:payloads))
@@ -66,9 +71,10 @@ WHERE j.queue = :queue AND j.state < _skein_finished()
     AND j.id > :after_id::bigint AND j.id <= :last_id::bigint
 
 -- name: find_candidates(queue: text, state: int?, unique_key: text?, limit_key: text?,
---     min_priority: int?, created_before: int?, due_before: int?, payload_part: text?, kind: text?,
---     is_retrying: bool, payloads: text[]?, ids: int[]?, after_id: int, last_id: int, limit: int,
---     clock: real?) -> many (time: int, id: int, payload: text, last_error: text?)
+--     min_priority: int?, created_before: int?, created_since: int?, due_before: int?,
+--     payload_part: text?, kind: text?, is_retrying: bool, payloads: text[]?, ids: int[]?,
+--     after_id: int, last_id: int, limit: int, clock: real?) -> many (time: int, id: int,
+--     payload: text, last_error: text?)
 -- Returns the next jobs that may match, no more than a page of a list holds.
 SELECT page.time, page.id, page.payload, NULL AS last_error FROM (
     SELECT job.*, sum(octet_length(job.payload))
@@ -79,19 +85,21 @@ SELECT page.time, page.id, page.payload, NULL AS last_error FROM (
 WHERE coalesce(page.bytes_before, 0) < _skein_max_page_bytes();
 
 -- name: cancel_slice(queue: text, state: int?, unique_key: text?, limit_key: text?,
---     min_priority: int?, created_before: int?, due_before: int?, payload_part: text?, kind: text?,
---     is_retrying: bool, payloads: text[]?, ids: int[]?, after_id: int, last_id: int, limit: int,
---     clock: real?, is_observed: bool) -> many (id: int, payload: text?)
+--     min_priority: int?, created_before: int?, created_since: int?, due_before: int?,
+--     payload_part: text?, kind: text?, is_retrying: bool, payloads: text[]?, ids: int[]?,
+--     after_id: int, last_id: int, limit: int, clock: real?, is_observed: bool) -> many (id: int,
+--     payload: text?)
 -- Returns the cancelled jobs. The lock keeps them matching the filter until the commit.
 SELECT c.id, {{cancelled_payload}} FROM _skein_cancel(:queue, ARRAY(
     SELECT j.id FROM {{jobs_in_slice}} ORDER BY j.id LIMIT :limit FOR UPDATE OF j),
     _skein_instant(:clock)) AS c (id);
 
 -- name: change_slice(queue: text, state: int?, unique_key: text?, limit_key: text?,
---     min_priority: int?, created_before: int?, due_before: int?, payload_part: text?, kind: text?,
---     is_retrying: bool, payloads: text[]?, ids: int[]?, after_id: int, last_id: int, limit: int,
---     clock: real?, payload: text?, priority: int?, run_at: int?, delay: real?, starts_over: bool,
---     first_step: text?) -> many (id: int, is_changed: bool)
+--     min_priority: int?, created_before: int?, created_since: int?, due_before: int?,
+--     payload_part: text?, kind: text?, is_retrying: bool, payloads: text[]?, ids: int[]?,
+--     after_id: int, last_id: int, limit: int, clock: real?, payload: text?, priority: int?,
+--     run_at: int?, delay: real?, starts_over: bool, first_step: text?) -> many (id: int,
+--     is_changed: bool)
 -- A worker that ends a job locks its concurrency key, and then the next job of that key. To avoid
 -- a deadlock, this also locks the keys first; the count forces that order. It leaves out jobs with
 -- a valid lease, which cannot be changed and whose heartbeats a lock would delay.
@@ -110,3 +118,26 @@ WITH keys AS MATERIALIZED (
 SELECT s.id, {{apply_change}} AS is_changed
 FROM (SELECT id, now FROM slice, _skein_instant(:clock) AS now ORDER BY limit_key, id) AS s
 CROSS JOIN LATERAL _skein_due_time(s.now, :delay, :run_at) AS due;
+
+-- name: move_slice(queue: text, state: int?, unique_key: text?, limit_key: text?,
+--     min_priority: int?, created_before: int?, created_since: int?, due_before: int?,
+--     payload_part: text?, kind: text?, is_retrying: bool, payloads: text[]?, ids: int[]?,
+--     after_id: int, last_id: int, limit: int, clock: real?, target: text, edits_jobs: bool,
+--     payload: text?, priority: int?, run_at: int?, delay: real?, starts_over: bool,
+--     first_step: text?) -> many (id: int, is_changed: bool)
+-- Moves the jobs, and then applies the rest of the change. A job that would refuse that stays.
+WITH slice AS MATERIALIZED (
+    SELECT j.id FROM {{jobs_in_slice}} ORDER BY j.id LIMIT :limit
+), moved AS MATERIALIZED (
+    SELECT t.now, _skein_move_jobs(:queue, :target, ARRAY(
+        SELECT s.id FROM (SELECT slice.id, t.now FROM slice) AS s
+        WHERE NOT ({{keeps_due_time}}) AND (:first_step::text IS NULL OR EXISTS (
+            SELECT FROM skein_steps step WHERE step.job_id = s.id AND step.name = :first_step))),
+        t.now, octet_length(:payload::text)) AS ids
+    FROM _skein_instant(:clock) AS t (now)
+)
+SELECT slice.id, CASE WHEN slice.id <> ALL (moved.ids) THEN false
+    WHEN NOT :edits_jobs::bool THEN true
+    ELSE _skein_change(:target, slice.id, floor(moved.now)::bigint, :payload, :priority,
+        due.run_at, due.due_at, :starts_over, :first_step) END AS is_changed
+FROM moved CROSS JOIN LATERAL _skein_due_time(moved.now, :delay, :run_at) AS due, slice;

@@ -66,6 +66,8 @@ WHERE j.queue = :queue AND j.state = :state::bigint AND j.state >= _skein_finish
     AND (:ended_since::bigint IS NULL OR j.ended_at >= :ended_since)
     AND (:last_error::text IS NULL OR j.last_error = :last_error)
     AND (:error_part::text IS NULL OR strpos(j.last_error, :error_part) > 0)
+    AND (:unique_key::text IS NULL OR j.unique_key = :unique_key)
+    AND (:limit_key::text IS NULL OR j.limit_key = :limit_key)
     AND (:payload_part::text IS NULL OR _skein_may_contain(j.payload, :payload_part))
     AND {{may_be_of_kind}} AND (:ids::bigint[] IS NULL OR j.id = ANY (:ids))
     AND (j.ended_at, j.id) > (:after_time::bigint, :after_id::bigint)
@@ -73,9 +75,10 @@ WHERE j.queue = :queue AND j.state = :state::bigint AND j.state >= _skein_finish
 ORDER BY j.ended_at, j.id LIMIT :limit
 
 -- name: find_candidates(queue: text, state: int, ended_before: int?, ended_since: int?,
---     last_error: text?, error_part: text?, payload_part: text?, kind: text?, ids: int[]?,
---     after_time: int, after_id: int, last_time: int, last_id: int, limit: int)
---     -> many (time: int, id: int, payload: text, last_error: text?)
+--     last_error: text?, error_part: text?, unique_key: text?, limit_key: text?,
+--     payload_part: text?, kind: text?, ids: int[]?, after_time: int, after_id: int,
+--     last_time: int, last_id: int, limit: int) -> many (time: int, id: int, payload: text,
+--     last_error: text?)
 -- Returns the next dead letters that may match, no more than a page of a list holds.
 SELECT page.time, page.id, page.payload, page.last_error FROM (
     SELECT job.*, sum(octet_length(job.payload))
@@ -85,9 +88,10 @@ SELECT page.time, page.id, page.payload, page.last_error FROM (
 WHERE coalesce(page.bytes_before, 0) < _skein_max_page_bytes();
 
 -- name: redrive_slice(queue: text, state: int, ended_before: int?, ended_since: int?,
---     last_error: text?, error_part: text?, payload_part: text?, kind: text?, ids: int[]?,
---     after_time: int, after_id: int, last_time: int, last_id: int, limit: int, clock: real?,
---     new_payload: text?, is_observed: bool) -> many redriven_row
+--     last_error: text?, error_part: text?, unique_key: text?, limit_key: text?,
+--     payload_part: text?, kind: text?, ids: int[]?, after_time: int, after_id: int,
+--     last_time: int, last_id: int, limit: int, clock: real?, new_payload: text?,
+--     is_observed: bool) -> many redriven_row
 -- The redrives would lock their concurrency keys in the order of the dead letters, and could
 -- deadlock. So this locks all keys first, in the order of their names; counting them forces that.
 WITH slice AS MATERIALIZED (
@@ -100,9 +104,9 @@ WITH slice AS MATERIALIZED (
 {{select_redriven}} AND (SELECT count(*) FROM keys) >= 0;
 
 -- name: remove_slice(queue: text, state: int, ended_before: int?, ended_since: int?,
---     last_error: text?, error_part: text?, payload_part: text?, kind: text?, ids: int[]?,
---     after_time: int, after_id: int, last_time: int, last_id: int, limit: int)
---     -> one (count: int, time: int, id: int)
+--     last_error: text?, error_part: text?, unique_key: text?, limit_key: text?,
+--     payload_part: text?, kind: text?, ids: int[]?, after_time: int, after_id: int,
+--     last_time: int, last_id: int, limit: int) -> one (count: int, time: int, id: int)
 -- Returns how many dead letters it has removed, and the time and the id of the last.
 WITH slice AS MATERIALIZED (SELECT j.ended_at, j.id FROM {{letters_in_slice}} FOR UPDATE)
 SELECT _skein_remove_dead_letters(array_agg(id)) AS count, (max(ARRAY[ended_at, id]))[1] AS time,

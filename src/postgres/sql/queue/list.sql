@@ -15,8 +15,9 @@
 --     errors: text, progress: real?, progress_text: text?, last_error: text?, uncounted: int,
 --     lapses: int, origin_transport: text?, origin_group: text?, due_at: int?, exact_now: int,
 --     is_paused: bool, holding_key: text?, list: text?, wait_kind: text?, wait_name: text,
---     wait_deadline: int?, awaited_job: int?, is_wait_over: bool, turn: int,
---     turn_priority: int, turn_time: int, turn_number: int, is_match: bool, is_last_checked: bool)
+--     wait_deadline: int?, awaited_job: int?, is_wait_over: bool, unique_key: text?,
+--     limit_key: text?, turn: int, turn_priority: int, turn_time: int, turn_number: int,
+--     is_match: bool, is_last_checked: bool)
 -- The columns named `turn` are the job's position in its list. A page with a filter also has the
 -- last job that it has checked, so that the next page can go on from there.
 
@@ -37,6 +38,7 @@ SELECT j.id, j.queue, j.payload, present.shown, j.priority, j.run_at, j.worker, 
     CASE WHEN j.state = _skein_held() THEN j.limit_key END AS holding_key,
     CASE WHEN j.state = _skein_waiting() THEN j.hold_subject END AS list,
     w.wait_kind, w.wait_name, w.wait_deadline, w.awaited_job, w.is_wait_over,
+    j.unique_key, j.limit_key,
     p.turn, p.turn_priority, p.turn_time, p.turn_number, p.is_match, p.is_last_checked
 FROM skein_shown_jobs j CROSS JOIN LATERAL (SELECT {{shown_now}} OFFSET 0) AS present (shown)
 LEFT JOIN LATERAL (SELECT * FROM _skein_wait_of(j.id, j.attempts, :clock)
@@ -77,7 +79,7 @@ SELECT id, queue, payload, shown, priority, run_at, worker, leased_until, claime
     attempts, max_attempts, created_at, expires_at, ended_at, headers, errors, progress,
     progress_text, last_error, uncounted, lapses, origin_transport, origin_group, due_at, exact_now,
     is_paused, holding_key, list, wait_kind, wait_name, wait_deadline, awaited_job, is_wait_over,
-    turn, turn_priority, turn_time, turn_number, is_match, is_last_checked
+    unique_key, limit_key, turn, turn_priority, turn_time, turn_number, is_match, is_last_checked
 FROM (
     SELECT job.*, {{bytes_before}} AS bytes_before
     FROM (SELECT * FROM checked WHERE is_match OR is_last_checked LIMIT :limit) AS p,
@@ -185,9 +187,9 @@ WHERE (o.turn, ~o.priority, o.time, o.number) > (:after_turn, ~ :after_priority,
 ORDER BY o.turn, o.priority DESC, o.time, o.number
 
 -- name: list_live(queue: text, state: int?, unique_key: text?, limit_key: text?,
---     min_priority: int?, created_before: int?, due_before: int?, payload_part: text?, kind: text?,
---     is_retrying: bool, after_turn: int, after_priority: int, after_time: int, after_id: int,
---     limit: int, clock: real?) -> many job_row
+--     min_priority: int?, created_before: int?, created_since: int?, due_before: int?,
+--     payload_part: text?, kind: text?, is_retrying: bool, after_turn: int, after_priority: int,
+--     after_time: int, after_id: int, limit: int, clock: real?) -> many job_row
 -- `control.sql` has the same filter.
 WITH positions (turn, turn_priority, turn_time, turn_number, id) AS (
     SELECT walked.* FROM ({{list_scope}}) AS s, LATERAL (
@@ -208,6 +210,7 @@ WITH positions (turn, turn_priority, turn_time, turn_number, id) AS (
             AND (:limit_key IS NULL OR j.limit_key = :limit_key)
             AND (:min_priority::bigint IS NULL OR j.priority >= :min_priority)
             AND (:created_before::bigint IS NULL OR j.created_at < :created_before)
+            AND (:created_since::bigint IS NULL OR j.created_at >= :created_since)
             AND (:due_before::bigint IS NULL OR j.run_at < :due_before)
             AND (:payload_part::text IS NULL OR _skein_may_contain(j.payload, :payload_part))
             AND {{may_be_of_kind}}
@@ -225,6 +228,8 @@ WITH positions (turn, turn_priority, turn_time, turn_number, id) AS (
 SELECT 0 AS turn, 0 AS turn_priority, j.ended_at AS turn_time, j.id AS turn_number, j.id,
     (:last_error::text IS NULL OR j.last_error = :last_error)
         AND (:error_part::text IS NULL OR strpos(j.last_error, :error_part) > 0)
+        AND (:unique_key::text IS NULL OR j.unique_key = :unique_key)
+        AND (:limit_key::text IS NULL OR j.limit_key = :limit_key)
         AND (:payload_part::text IS NULL OR _skein_may_contain(j.payload, :payload_part))
         AND {{may_be_of_kind}} AS is_match
 FROM skein_jobs j
@@ -235,8 +240,9 @@ WHERE j.queue = :queue AND j.state = :state::bigint AND j.state >= _skein_finish
     ARRAY[coalesce(:ended_since::bigint, _skein_min_bigint()), _skein_min_bigint()]))
 
 -- name: list_ended(queue: text, state: int, ended_before: int?, ended_since: int?,
---     last_error: text?, error_part: text?, payload_part: text?, kind: text?, after_time: int,
---     after_id: int, limit: int, clock: real?) -> many job_row
+--     last_error: text?, error_part: text?, unique_key: text?, limit_key: text?,
+--     payload_part: text?, kind: text?, after_time: int, after_id: int, limit: int, clock: real?)
+--     -> many job_row
 WITH checked AS (
     SELECT *, {{is_last_checked}} FROM (
         {{walk_ended}} AND (j.ended_at, j.id) > ({{oldest_start}}[1], {{oldest_start}}[2])
@@ -251,8 +257,9 @@ WITH checked AS (
     ARRAY[:ended_before::bigint, _skein_min_bigint()]))
 
 -- name: list_ended_newest_first(queue: text, state: int, ended_before: int?, ended_since: int?,
---     last_error: text?, error_part: text?, payload_part: text?, kind: text?, after_time: int,
---     after_id: int, limit: int, clock: real?) -> many job_row
+--     last_error: text?, error_part: text?, unique_key: text?, limit_key: text?,
+--     payload_part: text?, kind: text?, after_time: int, after_id: int, limit: int, clock: real?)
+--     -> many job_row
 WITH checked AS (
     SELECT *, {{is_last_checked}} FROM (
         {{walk_ended}} AND (j.ended_at, j.id) < ({{newest_start}}[1], {{newest_start}}[2])

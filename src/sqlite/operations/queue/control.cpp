@@ -69,6 +69,9 @@ bool change_in(const file_queue& queue, engine::batch& batch, std::int64_t id,
     if (is_changed) {
         batch.notify_waiters(*queue.source);
     }
+    if (is_changed && changes.queue) {
+        batch.notify_all_waiters(); // those of the new queue, and whoever waits for the job's end
+    }
     if (is_changed && changes.payload) {
         announce_drops(batch, queue.name());
     }

@@ -5,6 +5,7 @@
 #include "core/envelope.hpp"
 #include "runtime/time.hpp"
 #include "sqlite/sql/queue/held_jobs.hpp"
+#include "sqlite/sql/queue/metadata.hpp"
 #include "sqlite/sql/queue/states.hpp"
 #include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/queue/due_times.hpp"
@@ -88,6 +89,14 @@ job_info common_info(StoredJob& job, job_state state, store::stored_metadata met
     return info;
 }
 
+void add_keys(job_info& info, std::optional<sql::queue::metadata::keys_row> keys)
+{
+    if (keys) {
+        info.unique_key = std::move(keys->unique_key);
+        info.concurrency_key = std::move(keys->concurrency_key);
+    }
+}
+
 } // namespace
 
 job_info make_info(session& db, store::live_job job, core::exact_time now)
@@ -105,6 +114,7 @@ job_info make_info(session& db, store::live_job job, core::exact_time now)
 
     job_info info = common_info(job, state, store::find_job_metadata(db, job.id),
                                 store::find_attempt_history(db, job.id, job.attempts));
+    add_keys(info, sql::queue::metadata::find_live_keys(db, {.id = job.id}));
     if (state == job_state::held || state == job_state::suspended) {
         const auto reasons =
             sql::queue::held_jobs::find_reasons(db, {.id = job.id, .queue = info.queue}).value();
@@ -159,6 +169,7 @@ job_info make_info(session& db, store::dead_job job)
 {
     job_info info = common_info(job, job_state::dead, store::find_dead_job_metadata(db, job),
                                 store::find_attempt_history(db, job.id, job.attempts));
+    add_keys(info, sql::queue::metadata::find_dead_keys(db, {.id = job.id}));
     info.last_error = std::move(job.last_error);
     info.died_at = runtime::from_seconds(job.died_at.second);
     if (auto origin = sql::queue::dead_letters::find_origin(db, {.id = job.id})) {

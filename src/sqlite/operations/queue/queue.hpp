@@ -86,6 +86,9 @@ public:
     runtime::request<bool> is_paused() const override;
     runtime::request<std::optional<clock::wall_time>> next_due() const override;
 
+    // key_counts.cpp
+    runtime::request<std::vector<key_count>> key_counts(std::int64_t limit) const override;
+
     // settings.cpp
     runtime::request<bool> replace_settings(queue_settings settings) const override;
     runtime::request<bool> replace_key_settings(std::string key,

@@ -10,6 +10,7 @@
 #include "sqlite/operations/transport/finish.hpp"
 #include "sqlite/operations/workers.hpp"
 #include "sqlite/sql/transport/groups.hpp"
+#include "sqlite/sql/transport/messages.hpp"
 #include "sqlite/store/transport/inspect.hpp"
 #include "sqlite/store/transport/lease_tokens.hpp"
 #include "sqlite/store/transport/messages.hpp"
@@ -130,13 +131,30 @@ file_transport::attach(core::message_fence fence) const
     return make_read_op(engine(), read, source->schema);
 }
 
-runtime::request<std::optional<core::claimed_message>> file_transport::peek(std::string group) const
+runtime::request<std::vector<core::claimed_message>>
+file_transport::messages(std::string group, std::int64_t after_seq, std::int64_t limit) const
 {
-    const auto read = [owner = self(), group = std::move(group)](session& db,
-                                                                 std::int64_t /*now*/) {
-        return store::peek_message(db, group);
+    const auto read = [owner = self(), group = std::move(group), after_seq,
+                       limit](session& db, std::int64_t /*now*/) {
+        return store::list_messages(db, group, after_seq, limit);
     };
     return make_read_op(engine(), read, source->schema);
+}
+
+backend::bulk_operation file_transport::purge(std::string group, message_range range) const
+{
+    const auto find_last = [owner = self(), group, range](engine::batch& batch) {
+        const auto last =
+            sql::transport::messages::last_seq(owner->tables(batch), {.group_id = group});
+        return last ? std::optional(std::min(*last, range.through_seq.value_or(*last))) : last;
+    };
+    const auto remove = [owner = self(), group = std::move(group),
+                         range](engine::batch& batch, std::int64_t last, std::int64_t limit) {
+        batch.notify_waiters(*owner->source);
+        return store::purge_messages(owner->tables(batch), group, range.from_seq, last, limit,
+                                     runtime::to_epoch(batch.now()));
+    };
+    return {make_removal(find_last, remove)};
 }
 
 runtime::request<bool> file_transport::unpark(std::string group) const

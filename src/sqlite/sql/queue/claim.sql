@@ -26,9 +26,12 @@ WHERE state = 'processing' AND queue = :queue AND claim_expires_at < :now
     AND (state = 'processing' OR EXISTS (
         SELECT 1 FROM _skein_jobs AS side WHERE side.id = _honker_live.id AND lapses > 0))))
 
+-- Only a job that was claimed before can have left its unique key to a newer job.
 -- fragment: claimable_job
 id, payload, attempts + 1 AS attempt, max_attempts, run_at, state = 'processing' AS had_lapsed,
-    EXISTS (SELECT 1 FROM _skein_job_contents AS contents WHERE contents.id = _honker_live.id)
+    iif(attempts > 0 AND EXISTS (SELECT 1 FROM _skein_jobs AS side
+            WHERE side.id = _honker_live.id AND earlier_unique_key IS NOT NULL), 1,
+        EXISTS (SELECT 1 FROM _skein_job_contents AS contents WHERE contents.id = _honker_live.id))
         AS has_metadata
 
 -- name: select_pending(queue: text, now: int, limit: int, skips_suspects: bool)

@@ -43,12 +43,14 @@ WHERE name = '_honker_live';
 SELECT id, queue, payload, priority, run_at, attempts, max_attempts, last_error, created_at, died_at
 FROM _honker_dead WHERE id = :id;
 
--- name: matches_texts(id: int, last_error: text?, error_part: text?)
---     -> exists
-SELECT 1 FROM _honker_dead
+-- name: matches_texts(id: int, last_error: text?, error_part: text?, unique_key: text?,
+--     concurrency_key: text?) -> exists
+SELECT 1 FROM _honker_dead LEFT JOIN _skein_jobs USING (id)
 WHERE id = :id
     AND (:last_error IS NULL OR last_error = :last_error)
-    AND (:error_part IS NULL OR instr(last_error, :error_part));
+    AND (:error_part IS NULL OR instr(last_error, :error_part))
+    AND (:unique_key IS NULL OR unique_key = :unique_key)
+    AND (:concurrency_key IS NULL OR limit_key = :concurrency_key);
 
 -- name: rows_of_queue(queue: text) -> many (id: int, time: time)
 -- The <rows> of time_order.sql.

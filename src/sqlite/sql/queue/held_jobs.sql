@@ -111,7 +111,7 @@ WHERE queue = :queue AND key = :key AND coalesce(requested_limit, slot_count) = 
 INSERT INTO _skein_limited_jobs (id, queue, key, slot_state, priority, run_at)
 VALUES (:id, :queue, :key, :slot_state, :priority, :run_at);
 
--- name: add_redriven_job(id: int, key: text)
+-- name: add_stored_job(id: int, key: text)
 -- If a pause already holds the job, the state and due time that it had before apply.
 INSERT INTO _skein_limited_jobs (id, queue, key, slot_state, priority, run_at)
 SELECT live.id, live.queue, :key,

@@ -45,7 +45,7 @@ ORDER BY priority DESC LIMIT 1;
 -- ---- Filters -----------------------------------------------------------------------------------
 
 -- name: match_filter(id: int, queue: text, min_priority: int?,
---     created_before: int?, due_before: int?)
+--     created_before: int?, created_since: int?, due_before: int?)
 --     -> one (hides_due_time: bool, ended_attempts: int)
 -- Returns a row if the job matches. A NULL parameter matches every job.
 -- The caller compares the real due time of a job that is held, or awaits its turn.
@@ -55,6 +55,7 @@ FROM _honker_live
 WHERE id = :id AND queue = :queue AND state IN ('pending', 'scheduled', 'processing')
     AND (:min_priority IS NULL OR priority >= :min_priority)
     AND (:created_before IS NULL OR created_at < :created_before)
+    AND (:created_since IS NULL OR created_at >= :created_since)
     AND (:due_before IS NULL OR run_at < :due_before
         OR (state = 'scheduled' AND run_at = :HELD_UNTIL));
 

@@ -7,8 +7,19 @@ SELECT (SELECT headers FROM _skein_job_contents WHERE id = :id) AS headers,
     (SELECT progress FROM _skein_jobs WHERE id = :id) AS progress,
     (SELECT progress_text FROM _skein_jobs WHERE id = :id) AS progress_text;
 
--- name: select_for_claim(ids: int[]) -> many (id: int, headers: text?, checkpoint: text?)
-SELECT id, headers, checkpoint FROM _skein_job_contents WHERE id IN :ids;
+-- name: select_for_claim(ids: int[])
+--     -> many (id: int, headers: text?, checkpoint: text?, unique_key: text?,
+--     concurrency_key: text?)
+SELECT id, headers, checkpoint, {{keys_of_live_job}}
+FROM _honker_live AS job LEFT JOIN _skein_job_contents USING (id) WHERE id IN :ids;
+
+-- row: keys_row(unique_key: text?, concurrency_key: text?)
+
+-- name: find_live_keys(id: int) -> one keys_row
+SELECT {{keys_of_live_job}} FROM (SELECT :id AS id) AS job;
+
+-- name: find_dead_keys(id: int) -> one keys_row
+SELECT unique_key, limit_key AS concurrency_key FROM _skein_jobs WHERE id = :id;
 
 -- name: select_contents(ids: int[]) -> many int
 SELECT id FROM _skein_job_contents WHERE id IN :ids;

@@ -11,9 +11,7 @@
 --     headers: text?, errors: text?, last_error: text?, ending: text?)
 -- SQLite merges the three tables in the order of their ids, and sorts nothing.
 SELECT job.id AS id, job.queue AS queue, job.payload AS payload,
-    coalesce((SELECT key FROM _skein_job_keys WHERE id = job.id),
-        (SELECT earlier_unique_key FROM _skein_jobs WHERE id = job.id)) AS unique_key,
-    (SELECT key FROM _skein_limited_jobs WHERE id = job.id) AS concurrency_key,
+    {{keys_of_live_job}},
     {{headers}} AS headers, {{errors}} AS errors, NULL AS last_error, NULL AS ending
 FROM _honker_live AS job WHERE job.id <= :highest_id
 UNION ALL

@@ -82,12 +82,15 @@ SELECT 1 FROM {{pending_jobs}} AND {{may_be_taken}} LIMIT 1;
 SELECT 1 WHERE {{has_expired_jobs}};
 
 -- name: find_sweep_work(queue: text, now: int, exact_now: int)
---     -> one (has_due: bool, has_expired: bool, has_lapsed: bool, has_features: bool)
+--     -> one (has_due: bool, has_expired: bool, has_lapsed: bool, has_features: bool,
+--     has_keys: bool)
 SELECT
     {{has_due_jobs}} AS has_due,
     {{has_expired_jobs}} AS has_expired,
     EXISTS (SELECT 1 FROM {{lapsed_jobs}}) AS has_lapsed,
-    EXISTS (SELECT 1 FROM _skein_queues WHERE queue = :queue AND has_features) AS has_features;
+    EXISTS (SELECT 1 FROM _skein_queues WHERE queue = :queue AND has_features) AS has_features,
+    EXISTS (SELECT 1 FROM _skein_job_keys WHERE queue = :queue)
+        OR EXISTS (SELECT 1 FROM _skein_concurrency_keys WHERE queue = :queue) AS has_keys;
 
 -- ---- The effects of time -----------------------------------------------------------------------
 

@@ -54,6 +54,12 @@ SET id = :id, is_unique_running = :while_running, taken_at = :now, ends_at = :en
     requested_at = NULL
 WHERE queue = :queue AND key = :key;
 
+-- name: remove(queue: text, key: text)
+DELETE FROM _skein_job_keys WHERE queue = :queue AND key = :key;
+
+-- name: set_queue(id: int, queue: text)
+UPDATE _skein_job_keys SET queue = :queue WHERE id = :id;
+
 -- name: find_first_request(id: int) -> one int
 -- In epoch microseconds.
 SELECT coalesce((SELECT requested_at FROM _skein_job_keys WHERE id = :id), created_at * 1000000)

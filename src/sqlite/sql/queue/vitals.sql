@@ -41,13 +41,16 @@ SELECT id FROM (
     ORDER BY died_at DESC, id DESC LIMIT :limit)
 WHERE last_error = :error ORDER BY died_at DESC, id DESC LIMIT 1;
 
--- name: oldest_held(queue: text) -> one (id: int, run_at: int, key: text?, list: text?)
+-- name: oldest_held(queue: text)
+--     -> one (id: int, run_at: int, key: text?, list: text?, is_key_paused: bool)
 SELECT * FROM (
-    SELECT id, run_at, key, NULL AS list FROM _skein_limited_jobs
+    SELECT id, run_at, key, NULL AS list, EXISTS (SELECT 1 FROM _skein_concurrency_keys
+        WHERE queue = :queue AND key = jobs.key AND concurrency = 0) AS is_key_paused
+    FROM _skein_limited_jobs AS jobs
     WHERE queue = :queue AND slot_state = :SLOT_BLOCKED ORDER BY run_at, id LIMIT 1)
 UNION ALL
 SELECT * FROM (
-    SELECT id, hold_run_at, NULL, hold_subject FROM _skein_jobs
+    SELECT id, hold_run_at, NULL, hold_subject, 0 FROM _skein_jobs
     WHERE queue = :queue AND is_on_hold AND hold_reason = 'rate_limit'
     ORDER BY hold_run_at, id LIMIT 1)
 ORDER BY run_at, id LIMIT 1;

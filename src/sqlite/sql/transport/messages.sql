@@ -41,19 +41,35 @@ DELETE FROM harel_transport_groups WHERE rowid IN :ids;
 DELETE FROM harel_transport_messages WHERE seq IN :ids;
 
 -- name: read_leased(seq: int, group_id: text, locked_by: text)
---     -> one (payload: text, expires_at: real, headers: text?, attempts: int)
-SELECT event AS payload, lock_expiry AS expires_at, headers, attempts FROM {{messages_with_notes}}
-WHERE {{fence_matches}};
+--     -> one (payload: text, expires_at: real, headers: text?, attempts: int, routing_key: text?)
+SELECT event AS payload, lock_expiry AS expires_at, headers, attempts, (
+    SELECT routing_key FROM harel_transport_groups g
+    WHERE g.group_id = harel_transport_messages.group_id) AS routing_key
+FROM {{messages_with_notes}} WHERE {{fence_matches}};
 
 -- name: find_group_id(seq: int) -> one text
 SELECT group_id FROM harel_transport_messages WHERE seq = :seq;
 
--- name: peek(group_id: text)
---     -> one (seq: int, payload: text, headers: text?, attempts: int, published_at: real?)
+-- name: list(group_id: text, after_seq: int, limit: int)
+--     -> many (seq: int, payload: text, headers: text?, attempts: int, published_at: real?)
 SELECT seq, event AS payload, headers, attempts,
     iif(published_at BETWEEN 0 AND 1e15, published_at, NULL) AS published_at
 FROM {{messages_with_notes}}
-WHERE group_id = :group_id ORDER BY seq LIMIT 1;
+WHERE group_id = :group_id AND seq > :after_seq ORDER BY seq LIMIT :limit;
+
+-- name: last_seq(group_id: text) -> one int
+SELECT max(seq) FROM harel_transport_messages WHERE group_id = :group_id;
+
+-- name: purge(group_id: text, first: int, last: int, parked: text, now: real, limit: int)
+DELETE FROM harel_transport_messages WHERE seq IN (
+    SELECT seq FROM harel_transport_messages
+    WHERE group_id = :group_id AND seq BETWEEN :first AND :last
+        AND (locked_by <> :parked AND lock_expiry >= :now) IS NOT TRUE
+    ORDER BY seq DESC LIMIT :limit);
+
+-- name: delete_group_if_empty(group_id: text)
+DELETE FROM harel_transport_groups WHERE group_id = :group_id
+    AND NOT EXISTS (SELECT 1 FROM harel_transport_messages WHERE group_id = :group_id);
 
 -- fragment: messages_with_notes
 harel_transport_messages LEFT JOIN _skein_harel_message_notes USING (seq)

@@ -86,7 +86,9 @@ void add_metadata(session& db, std::vector<core::claimed_job>& jobs, std::vector
         const auto row = std::ranges::lower_bound(rows, job.fence.id, {}, &row_type::id);
         if (row != rows.end() && row->id == job.fence.id) {
             job.metadata = {.headers = std::move(row->headers),
-                            .checkpoint = std::move(row->checkpoint)};
+                            .checkpoint = std::move(row->checkpoint),
+                            .unique_key = std::move(row->unique_key),
+                            .concurrency_key = std::move(row->concurrency_key)};
         }
     }
 }
@@ -148,8 +150,11 @@ selection select_jobs(session& db, claim_query& select, const job_claim& claim, 
 }
 
 job_claim_result lease_selection(session& db, selection selected, const job_claim& claim,
-                                 std::int64_t now)
+                                 const sweep_result& swept, std::int64_t now)
 {
+    if (swept.has_keys) {
+        selected.ids_with_metadata = ids_in_order(selected.result.jobs);
+    }
     if (!selected.result.jobs.empty()) {
         lease_jobs(db, selected.result.jobs, claim, now);
     }
@@ -173,7 +178,8 @@ void continue_pause(session& db, std::string_view queue)
 
 /// The claim of a queue that may have stored settings, or jobs that await their turn.
 job_claim_result claim_within_settings(session& db, claim_query& select, const job_claim& claim,
-                                       std::int64_t limit, core::exact_time now)
+                                       const sweep_result& swept, std::int64_t limit,
+                                       core::exact_time now)
 {
     apply_settings(db, claim.queue, now);
     if (sql::queue::held_jobs::is_paused(db, {.queue = claim.queue})) {
@@ -193,7 +199,7 @@ job_claim_result claim_within_settings(session& db, claim_query& select, const j
         selected = select_jobs(db, select, claim, max_jobs, now.second);
     } while (review_keys_of(db, claim.queue, ids_in_order(selected.result.jobs)));
 
-    job_claim_result result = lease_selection(db, std::move(selected), claim, now.second);
+    job_claim_result result = lease_selection(db, std::move(selected), claim, swept, now.second);
     result.is_finished = !(allowance.next_review && *allowance.next_review <= now);
     result.is_limited = allowance.max_jobs == 0;
     if (!result.jobs.empty()) {
@@ -212,9 +218,9 @@ job_claim_result select_and_lease(session& db, claim_query& select, const job_cl
     const std::int64_t max_jobs = std::min(limit, db.limits.max_rows);
     job_claim_result result =
         swept.has_features
-            ? claim_within_settings(db, select, claim, max_jobs, now)
+            ? claim_within_settings(db, select, claim, swept, max_jobs, now)
             : lease_selection(db, select_jobs(db, select, claim, max_jobs, now.second), claim,
-                              now.second);
+                              swept, now.second);
     if (max_jobs < limit && std::ssize(result.jobs) == max_jobs) {
         result.is_finished = false;
     }

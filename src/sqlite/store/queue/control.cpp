@@ -11,6 +11,7 @@
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/queue/inspect.hpp"
 #include "sqlite/store/queue/metadata.hpp"
+#include "sqlite/store/queue/move.hpp"
 #include "sqlite/store/schema/upgrade.hpp"
 #include "sqlite/store/workflow/steps.hpp"
 
@@ -32,15 +33,8 @@ bool record_if_cancelled(session& db, std::int64_t id, int deleted_rows)
 }
 
 bool apply_job_change(session& db, std::string_view queue, std::int64_t id,
-                      const core::job_change& change, core::exact_time now)
+                      const core::job_change& change, std::int64_t first_step, core::exact_time now)
 {
-    const std::optional<std::int64_t> first_step =
-        change.first_step
-            ? sql::workflow::steps::last_number_of(db, {.job_id = id, .name = *change.first_step})
-            : 0;
-    if (!first_step) {
-        return false;
-    }
     const bool is_new_payload = change.payload && control_sql::has_other_payload(
                                                       db, {.id = id, .payload = *change.payload});
     const bool had_worker = control_sql::is_processing(db, {.id = id});
@@ -56,7 +50,7 @@ bool apply_job_change(session& db, std::string_view queue, std::int64_t id,
         count_job_lapse(db, id);
     }
     const bool starts_over = change.starts_over || (is_new_payload && !has_job_begun(db, id));
-    const bool has_ended_wait = starts_over && remove_steps(db, id, *first_step);
+    const bool has_ended_wait = starts_over && remove_steps(db, id, first_step);
     // The handler may wait for another signal with the new payload.
     const bool must_look_again =
         is_new_payload &&
@@ -111,7 +105,23 @@ bool change_job(session& db, std::string_view queue, std::int64_t id,
         find_live_state(db, id, now) == live_state::suspended) {
         return false; // its due time belongs to its wait
     }
-    const auto apply = [&] { return apply_job_change(db, queue, id, change, now); };
+    const std::optional<std::int64_t> first_step =
+        change.first_step
+            ? sql::workflow::steps::last_number_of(db, {.job_id = id, .name = *change.first_step})
+            : 0;
+    if (!first_step) {
+        return false;
+    }
+    if (change.queue) {
+        const job_move route{queue, *change.queue,
+                             change.payload ? std::ssize(*change.payload) : 0};
+        const bool is_moved = move_job(db, route, id, now.second);
+        if (!is_moved || !change.edits_job()) {
+            return is_moved;
+        }
+        queue = *change.queue;
+    }
+    const auto apply = [&] { return apply_job_change(db, queue, id, change, *first_step, now); };
     return change.payload ? deferring_capacity(db, queue, now.second, apply) : apply();
 }
 

@@ -21,7 +21,8 @@ bool cancel_job(session& db, std::string_view queue, std::int64_t id);
 
 /// Changes a job that can still be claimed, whether due or not, and whether held or not. If it
 /// starts over, that renews the attempts, and removes the progress, the checkpoint and the steps.
-/// Returns false if the queue has no such job, if a worker holds it, or if it lacks `first_step`.
+/// Returns false if the queue has no such job, if a worker holds it, if it lacks `first_step`, or
+/// if it cannot move.
 ///
 /// `require_change` must accept `change`. Needs a savepoint.
 bool change_job(session& db, std::string_view queue, std::int64_t id,

@@ -57,11 +57,14 @@ bool matches_dead_job(session& db, std::int64_t id, const core::dead_letter_filt
             return false;
         }
     }
-    if (!filter.last_error && !filter.error_part) {
+    if (!filter.last_error && !filter.error_part && !filter.unique_key && !filter.concurrency_key) {
         return true;
     }
-    return dead_letters_sql::matches_texts(
-        db, {.id = id, .last_error = filter.last_error, .error_part = filter.error_part});
+    return dead_letters_sql::matches_texts(db, {.id = id,
+                                                .last_error = filter.last_error,
+                                                .error_part = filter.error_part,
+                                                .unique_key = filter.unique_key,
+                                                .concurrency_key = filter.concurrency_key});
 }
 
 /// Adds the live job of a dead letter, which stays. Returns the id that both have.

@@ -75,13 +75,19 @@ void add_limited_job(session& db, std::int64_t id, const limited_job& job, slot_
                                     .run_at = job.run_at});
 }
 
+void join_concurrency_key(session& db, std::string_view queue, std::int64_t id,
+                          const core::job_limit& limit)
+{
+    if (!held_jobs_sql::has_jobs(db, {.queue = queue, .key = limit.key})) {
+        store_limit(db, queue, limit.key, limit.max_concurrent);
+    }
+    held_jobs_sql::add_stored_job(db, {.id = id, .key = limit.key});
+}
+
 void restore_concurrency_key(session& db, std::string_view queue, std::int64_t id)
 {
     if (const auto limit = held_jobs_sql::find_dead_job_limit(db, {.id = id})) {
-        if (!held_jobs_sql::has_jobs(db, {.queue = queue, .key = limit->key})) {
-            store_limit(db, queue, limit->key, limit->slots);
-        }
-        held_jobs_sql::add_redriven_job(db, {.id = id, .key = limit->key});
+        join_concurrency_key(db, queue, id, {limit->key, limit->slots});
     }
 }
 

@@ -65,8 +65,11 @@ struct limited_job {
 /// Records the job once it is inserted.
 void add_limited_job(session& db, std::int64_t id, const limited_job& job, slot_state slot);
 
-/// Gives a redriven job the key of its dead letter, if that has one. If the key has a limit at
-/// present, that limit stays.
+/// Gives a key to a job that is stored in the queue. If other jobs have that key, its limit stays.
+void join_concurrency_key(session& db, std::string_view queue, std::int64_t id,
+                          const core::job_limit& limit);
+
+/// Gives a redriven job the key of its dead letter, if that has one.
 void restore_concurrency_key(session& db, std::string_view queue, std::int64_t id);
 
 } // namespace skein::sqlite::store

@@ -167,6 +167,7 @@ bool is_job_selected(session& db, std::string_view queue, std::int64_t id,
                                     .queue = queue,
                                     .min_priority = filter.min_priority,
                                     .created_before = filter.created_before,
+                                    .created_since = filter.created_since,
                                     .due_before = filter.due_before});
     if (!job) {
         return false;

@@ -59,7 +59,9 @@ core::claim_metadata find_claim_metadata(session& db, std::int64_t id)
         return {};
     }
     return {.headers = std::move(rows.front().headers),
-            .checkpoint = std::move(rows.front().checkpoint)};
+            .checkpoint = std::move(rows.front().checkpoint),
+            .unique_key = std::move(rows.front().unique_key),
+            .concurrency_key = std::move(rows.front().concurrency_key)};
 }
 
 void set_job_headers(session& db, std::int64_t id, std::optional<std::string_view> headers)

@@ -112,7 +112,8 @@ sweep_result sweep_before_claim(session& db, const job_sweep& sweep, core::exact
                           .value();
     sweep_result result{.had_expired_jobs = work.has_expired,
                         .had_lapsed_leases = work.has_lapsed,
-                        .has_features = work.has_features};
+                        .has_features = work.has_features,
+                        .has_keys = work.has_keys};
 
     const auto sweep_slice = [&](const auto& select) {
         const auto step = [&](std::int64_t limit) {

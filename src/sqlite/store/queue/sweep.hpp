@@ -33,6 +33,7 @@ struct sweep_result {
     bool had_expired_jobs = false;  ///< that were not claimed
     bool had_lapsed_leases = false; ///< even of jobs with attempts left
     bool has_features = false;      ///< see `_skein_queues`
+    bool has_keys = false;          ///< whether any of its jobs may have a key
     bool may_have_more_due = false;
     bool may_have_more_dead = false;
     std::vector<swept_job> jobs = {};

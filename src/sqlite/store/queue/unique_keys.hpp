@@ -25,6 +25,10 @@ void acquire_unique_key(session& db, std::string_view queue, std::int64_t id,
 /// has not ended goes on. Call it just before the job is live again.
 void restore_unique_key(session& db, std::string_view queue, std::int64_t id, std::int64_t now);
 
+/// Gives a live job its key in another queue, where that key must be free. Its period goes on.
+void move_unique_key(session& db, std::string_view queue, std::int64_t id, std::string_view key,
+                     std::int64_t now);
+
 /// Visits at most `limit` keys whose period has ended, and removes those without a live job.
 /// Returns how many it removed.
 std::int64_t prune_unique_keys(session& db, std::int64_t limit, std::int64_t now);

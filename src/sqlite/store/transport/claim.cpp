@@ -108,6 +108,7 @@ std::vector<std::int64_t> add_free_heads(session& db, std::vector<core::claimed_
             message.fence.seq = *head->seq;
             message.payload = std::move(head->payload);
             message.metadata = {std::move(head->headers), head->attempts};
+            message.routing_key = std::move(head->routing_key);
             message.had_lapsed = had_lapsed;
         }
     }

@@ -1,5 +1,6 @@
 #include "sqlite/store/transport/messages.hpp"
 
+#include "core/page_size.hpp"
 #include "sqlite/sql/lapsed_leases.hpp"
 #include "sqlite/sql/transport/groups.hpp"
 #include "sqlite/sql/transport/messages.hpp"
@@ -112,18 +113,37 @@ bool ack_message(session& db, const core::message_fence& fence)
     return ack_messages(db, {&pointer, 1}).front();
 }
 
-std::optional<core::claimed_message> peek_message(session& db, std::string_view group_id)
+std::vector<core::claimed_message> list_messages(session& db, std::string_view group_id,
+                                                 std::int64_t after_seq, std::int64_t limit)
 {
-    auto row = message_sql::peek(db, {.group_id = group_id});
-    if (!row) {
-        return std::nullopt;
+    std::vector<core::claimed_message> page;
+    std::size_t bytes = 0;
+    auto rows =
+        message_sql::list.open(db, {.group_id = group_id, .after_seq = after_seq, .limit = limit});
+    for (auto row = rows.next(); row && bytes < core::max_page_bytes; row = rows.next()) {
+        bytes += row->payload.size();
+        core::claimed_message& stored = page.emplace_back();
+        stored.fence = {row->seq, std::string(group_id), {}};
+        stored.payload = std::move(row->payload);
+        stored.metadata = {std::move(row->headers), row->attempts};
+        stored.published_at = row->published_at;
     }
-    core::claimed_message first;
-    first.fence = {row->seq, std::string(group_id), {}};
-    first.payload = std::move(row->payload);
-    first.metadata = {std::move(row->headers), row->attempts};
-    first.published_at = row->published_at;
-    return first;
+    return page;
+}
+
+std::int64_t purge_messages(session& db, std::string_view group_id, std::int64_t first,
+                            std::int64_t last, std::int64_t limit, double now)
+{
+    const int removed = message_sql::purge(db, {.group_id = group_id,
+                                                .first = first,
+                                                .last = last,
+                                                .parked = core::parked_marker,
+                                                .now = now,
+                                                .limit = limit});
+    if (removed != 0) {
+        message_sql::delete_group_if_empty(db, {.group_id = group_id});
+    }
+    return removed;
 }
 
 std::optional<core::claimed_message> find_message(session& db, const core::message_fence& fence)
@@ -137,6 +157,7 @@ std::optional<core::claimed_message> find_message(session& db, const core::messa
     claimed.payload = std::move(row->payload);
     claimed.expires_at = row->expires_at;
     claimed.metadata = {std::move(row->headers), row->attempts};
+    claimed.routing_key = std::move(row->routing_key);
     claimed.fence = fence;
     return claimed;
 }

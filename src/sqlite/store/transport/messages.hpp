@@ -39,9 +39,14 @@ inline void publish_message(session& db, const new_message& message, double now)
 [[nodiscard]] std::optional<core::claimed_message> find_message(session& db,
                                                                 const core::message_fence& fence);
 
-/// The first message of a group, without its lease; `nullopt` if there is none.
-[[nodiscard]] std::optional<core::claimed_message> peek_message(session& db,
-                                                                std::string_view group_id);
+/// The messages of a group that follow `after_seq`, without their leases, until they fill a page.
+[[nodiscard]] std::vector<core::claimed_message>
+list_messages(session& db, std::string_view group_id, std::int64_t after_seq, std::int64_t limit);
+
+/// Removes the newest `limit` messages from `first` to `last` that are not in flight, and returns
+/// how many there were.
+std::int64_t purge_messages(session& db, std::string_view group_id, std::int64_t first,
+                            std::int64_t last, std::int64_t limit, double now);
 
 /// Removes the messages. Returns whether each fence was valid.
 std::vector<bool> ack_messages(session& db, std::span<const core::message_fence* const> fences);

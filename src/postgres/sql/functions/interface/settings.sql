@@ -60,7 +60,7 @@ DECLARE
 BEGIN
     PERFORM _skein_require_read_committed();
     RETURN _skein_set_key_settings(NULL, _skein_required_name('queue', queue),
-        _skein_required_name('key', key), _skein_number_option(given, 'concurrency', 1));
+        _skein_required_name('key', key), _skein_number_option(given, 'concurrency', 0));
 END $$;
 
 COMMENT ON FUNCTION skein_replace_key_settings(TEXT, TEXT, ANYCOMPATIBLE, REGCLASS) IS

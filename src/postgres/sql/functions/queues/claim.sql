@@ -124,7 +124,7 @@ CREATE OR REPLACE FUNCTION _skein_claim_jobs(clock DOUBLE PRECISION, queues TEXT
 RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, dead_letters JSON, id BIGINT, queue TEXT,
     payload TEXT, attempts BIGINT, max_attempts BIGINT, leased_until BIGINT, run_at BIGINT,
     claimed_at BIGINT, headers TEXT, checkpoint TEXT, had_lapsed BOOLEAN, uncounted BIGINT,
-    lapses BIGINT, plain_for DOUBLE PRECISION)
+    lapses BIGINT, plain_for DOUBLE PRECISION, unique_key TEXT, limit_key TEXT)
 LANGUAGE plpgsql AS $$
 DECLARE
     exact_now CONSTANT BIGINT := _skein_exact_now(clock);
@@ -197,7 +197,8 @@ BEGIN
             CASE WHEN request.number = first_numbers[1] THEN dead_letters END,
             j.id, j.queue, j.payload, j.attempts, j.max_attempts, j.leased_until, j.run_at, now,
             j.headers, j.checkpoint, j.id = ANY (lapsed_ids), j.uncounted, j.lapses,
-            CASE WHEN _skein_is_plain(j) THEN nullif(plain_until - exact_now, 0) / 1e6::float8 END;
+            CASE WHEN _skein_is_plain(j) THEN nullif(plain_until - exact_now, 0) / 1e6::float8 END,
+            j.unique_key, j.limit_key;
     END IF;
     IF unended IS NOT NULL THEN
         PERFORM _skein_end_search(s, clock, now) FROM unnest(unended) AS s;

@@ -18,7 +18,7 @@ CREATE OR REPLACE FUNCTION _skein_claim_plain_jobs(clock DOUBLE PRECISION, queue
     workers TEXT[], lease_lengths BIGINT[])
 RETURNS TABLE (number BIGINT, id BIGINT, payload TEXT, attempts BIGINT, max_attempts BIGINT,
     leased_until BIGINT, run_at BIGINT, claimed_at BIGINT, headers TEXT, checkpoint TEXT,
-    uncounted BIGINT)
+    uncounted BIGINT, unique_key TEXT)
 LANGUAGE plpgsql AS $$
 DECLARE
     now CONSTANT BIGINT := _skein_now(clock);
@@ -54,7 +54,7 @@ BEGIN
         unnest(workers) AS worker, unnest(lease_lengths) AS length) AS request
     WHERE request.id IS NOT NULL AND j.id = ANY (ARRAY[request.id])
     RETURNING request.number::bigint, j.id, j.payload, j.attempts, j.max_attempts, j.leased_until,
-        j.run_at, now, j.headers, j.checkpoint, j.uncounted;
+        j.run_at, now, j.headers, j.checkpoint, j.uncounted, j.unique_key;
 
     IF chosen.needs_merge
         OR _skein_is_time_to_raise_jobs(chosen.ids[cardinality(chosen.ids)], chosen.ids)

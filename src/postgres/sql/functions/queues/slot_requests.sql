@@ -78,7 +78,7 @@ BEGIN
                         WHERE s.key_concurrency IS NOT NULL OFFSET 0)
                     -- Reading this column rules out an index-only scan of all keys.
                     OR EXISTS (SELECT FROM skein_key_settings s
-                        WHERE s.queue = q AND s.concurrency > 0
+                        WHERE s.queue = q AND s.concurrency >= 0
                         ORDER BY s.key DESC OFFSET 0)))
         ),
         ARRAY(SELECT unnest(r.arrivals) FROM unnest(requests) AS r), _skein_now(clock));

@@ -147,7 +147,8 @@ CREATE OR REPLACE FUNCTION _skein_harel_claim(min_priority BIGINT, routing_keys 
     or_without_key BOOLEAN, moment DOUBLE PRECISION, tokens TEXT[], lengths DOUBLE PRECISION[],
     are_counted BOOLEAN[], max_attempts BIGINT = 0, may_take_suspect BOOLEAN = false)
 RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, seq BIGINT, group_id TEXT, event TEXT,
-    lease_end DOUBLE PRECISION, had_lapsed BOOLEAN, headers TEXT, attempts BIGINT)
+    lease_end DOUBLE PRECISION, had_lapsed BOOLEAN, headers TEXT, attempts BIGINT,
+    routing_key TEXT)
 LANGUAGE plpgsql AS $$
 DECLARE
     requested CONSTANT BIGINT := cardinality(tokens);
@@ -201,15 +202,15 @@ BEGIN
             UPDATE harel_transport_groups g
             SET locked_by = tokens[h.number], lock_expiry = moment + lengths[h.number],
                 claimed_at = moment, turn = h.turn
-            FROM heads h WHERE g.ctid = h.tid
+            FROM heads h WHERE g.ctid = h.tid RETURNING h.*, g.routing_key
         ), counted AS (
             UPDATE harel_transport_messages m SET attempts = m.attempts + 1
             FROM heads h WHERE m.ctid = h.head AND (m.seq = h.seq) IS TRUE AND are_counted[h.number]
         )
         SELECT h.number, NULL::DOUBLE PRECISION, h.seq, h.group_id, h.event,
             moment + lengths[h.number], h.had_lapsed, h.headers,
-            h.attempts + are_counted[h.number]::INT
-        FROM heads h ORDER BY h.number;
+            h.attempts + are_counted[h.number]::INT, h.routing_key
+        FROM leased h ORDER BY h.number;
         GET DIAGNOSTICS claimed_now = ROW_COUNT;
 
         claimed := claimed + claimed_now;
@@ -234,7 +235,8 @@ BEGIN
         SELECT 0::BIGINT,
             CASE WHEN is_unfinished THEN _skein_unfinished_pause()
                 ELSE min(g.lock_expiry) - moment + 0.000001 END,
-            NULL::BIGINT, NULL, NULL, NULL::DOUBLE PRECISION, NULL::BOOLEAN, NULL, NULL::BIGINT
+            NULL::BIGINT, NULL, NULL, NULL::DOUBLE PRECISION, NULL::BOOLEAN, NULL, NULL::BIGINT,
+            NULL
         FROM harel_transport_groups g
         WHERE g.locked_by IS NOT NULL AND g.lock_expiry BETWEEN moment AND moment + 5;
     END IF;

@@ -155,6 +155,43 @@ BEGIN
     RETURN QUERY SELECT n, moment + lengths[n] FROM unnest(held || extended) AS n ORDER BY n;
 END $$;
 
+-- Removes the newest `most` of a group's messages from `first_seq` to `last_seq`, apart from one
+-- that is in flight. Returns how many there were, and the lowest of their numbers.
+CREATE OR REPLACE FUNCTION _skein_harel_purge(clock DOUBLE PRECISION, name TEXT, first_seq BIGINT,
+    last_seq BIGINT, most BIGINT, OUT removed_count BIGINT, OUT lowest_seq BIGINT)
+LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
+DECLARE
+    owner RECORD;
+    moment DOUBLE PRECISION;
+    head_seq BIGINT;
+BEGIN
+    SELECT g.ctid AS tid, g.locked_by, g.lock_expiry INTO owner FROM harel_transport_groups g
+    WHERE g.group_id = name FOR NO KEY UPDATE;
+    moment := _skein_instant(clock);
+    head_seq := (SELECT m.seq FROM harel_transport_messages m
+        WHERE m.group_id BETWEEN name AND name ORDER BY m.group_id, m.seq LIMIT 1);
+    IF owner.locked_by <> '__parked__'
+        AND (owner.lock_expiry >= moment OR _skein_is_extended(owner.locked_by, moment))
+    THEN
+        first_seq := greatest(first_seq, head_seq + 1);
+    END IF;
+    WITH removed AS (
+        DELETE FROM harel_transport_messages m WHERE m.group_id = name AND m.seq = ANY (ARRAY(
+            SELECT own.seq FROM harel_transport_messages own
+            WHERE (own.group_id, own.seq) BETWEEN (name, first_seq) AND (name, last_seq)
+                AND own.group_id BETWEEN name AND name
+            ORDER BY own.group_id DESC, own.seq DESC LIMIT most))
+        RETURNING m.seq
+    )
+    SELECT count(*), min(r.seq) INTO removed_count, lowest_seq FROM removed r;
+    IF lowest_seq = head_seq THEN -- a park or a lapsed lease ends with its message
+        PERFORM _skein_harel_remove_empty(ARRAY[owner.tid]);
+        UPDATE harel_transport_groups g SET locked_by = NULL, lock_expiry = moment
+        WHERE g.ctid = owner.tid AND g.group_id = name AND (g.locked_by IS NOT NULL) IS TRUE;
+    END IF;
+    PERFORM _skein_wake('transport harel_'); -- claims have skipped the locked group
+END $$;
+
 -- Does for messages what `_skein_renew_lapsed_jobs` does for jobs. A parked group has no holder.
 CREATE OR REPLACE FUNCTION _skein_harel_renew_lapsed(clock DOUBLE PRECISION,
     look_back DOUBLE PRECISION, length DOUBLE PRECISION, step DOUBLE PRECISION)
