@@ -133,6 +133,12 @@ public:
     /// Leaves out workers, totals, backlogs and overdue schedules, which api/inspection adds.
     [[nodiscard]] virtual asio::awaitable<inventory> inspect() const = 0;
     [[nodiscard]] virtual asio::awaitable<storage_check> check() const = 0;
+    /// If a transaction keeps all other writers out, returns a number that changes with each
+    /// commit.
+    [[nodiscard]] virtual asio::awaitable<std::optional<std::uint32_t>> find_open_write() const
+    {
+        co_return std::nullopt;
+    }
     /// The operation is empty if the engine notices every deletion of a job.
     [[nodiscard]] virtual bulk_operation repair_queues() const { return {}; }
 

@@ -2,6 +2,7 @@
 
 #include "command/format/values.hpp"
 #include "command/help_formatter.hpp"
+#include "command/terminal/input.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -74,7 +75,9 @@ void make_strict(CLI::Option& option)
     }
     option.transform([minimum = minimum_of(type_of(option)),
                       may_be_empty = is_passed_on(option)](const std::string& marked) {
-        const std::string value = marked.substr(marked.starts_with(value_mark) ? 1 : 0);
+        // A value may come from a file, as in "$(cat payload.json)".
+        const std::string value(without_byte_order_mark(
+            std::string_view(marked).substr(marked.starts_with(value_mark))));
         if (value.empty() && !may_be_empty) {
             throw CLI::ValidationError("the value must not be empty");
         }

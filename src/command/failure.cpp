@@ -51,12 +51,9 @@ failure explained(const error& thrown)
 {
     const std::string text = thrown.what();
     const int sqlite_code = thrown.sqlite_code() & 0xff;
-    if (thrown.code() == errc::busy && !thrown.sqlstate().empty()) {
-        return {exit_code::later, text + ". Try again, or wait longer with --timeout"};
-    }
     if (thrown.code() == errc::busy) {
-        return {exit_code::later, "the file is locked: another program has been writing to it for "
-                                  "a long time. Try again, or wait longer with --timeout"};
+        return {exit_code::later, skein::text::reason_for_operator(thrown) +
+                                      ". Try again, or wait longer with --timeout"};
     }
     if (thrown.code() == errc::unavailable || thrown.code() == errc::outcome_unknown ||
         thrown.code() == errc::lock_lost) {

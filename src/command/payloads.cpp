@@ -3,7 +3,6 @@
 #include "command/failure.hpp"
 #include "command/format/values.hpp"
 #include "command/process/own_process.hpp"
-#include "command/terminal/input.hpp"
 #include "command/terminal/progress.hpp"
 
 #include <skein/error.hpp>
@@ -21,56 +20,13 @@ namespace {
 /// Limits the size of a commit, because other writers wait for it.
 constexpr std::size_t max_batch_size = 1000;
 
-bool is_blank(std::string_view line)
-{
-    return line.find_first_not_of(" \t\r") == std::string_view::npos;
-}
-
 void require_json(const std::string& text, const std::string& name)
 {
     if (!nlohmann::json::accept(text)) {
         throw failure(exit_code::misuse,
-                      name + " is not valid JSON. To store any text, give --text");
+                      name + " is not valid JSON" + std::string(advice_for_plain_text(text)));
     }
 }
-
-std::vector<std::string> payloads_of(std::span<const std::string> texts, payload_format format)
-{
-    std::vector<std::string> payloads;
-    for (const std::string& text : texts) {
-        if (format == payload_format::text) {
-            payloads.push_back(payload_codec<nlohmann::json>::encode(text));
-        } else if (format == payload_format::any || !is_blank(text)) {
-            payloads.push_back(text);
-        }
-    }
-    return payloads;
-}
-
-/// Reads standard input, and returns lines only if all that have arrived are well-formed.
-class checked_input {
-public:
-    explicit checked_input(payload_format format) : format_(format) {}
-
-    asio::awaitable<std::vector<std::string>> next_lines()
-    {
-        std::vector<std::string> lines = co_await source_.next_lines();
-        for (const std::string& line : lines) {
-            ++number_;
-            if (format_ == payload_format::text) {
-                static_cast<void>(payload_codec<nlohmann::json>::encode(line)); // it needs UTF-8
-            } else if (format_ == payload_format::json && !is_blank(line)) {
-                require_json(line, "line " + std::to_string(number_));
-            }
-        }
-        co_return lines;
-    }
-
-private:
-    input source_;
-    payload_format format_;
-    std::size_t number_ = 0;
-};
 
 asio::awaitable<void> check_input_file(payload_format format)
 {
@@ -78,11 +34,11 @@ asio::awaitable<void> check_input_file(payload_format format)
     if (!start) {
         co_return;
     }
-    checked_input source(format);
-    std::vector<std::string> lines;
+    payload_reader source(format);
+    std::vector<input_text> texts;
     do {
-        lines = co_await source.next_lines();
-    } while (!lines.empty());
+        texts = co_await source.next();
+    } while (!texts.empty());
     seek_input(*start);
 }
 
@@ -101,11 +57,12 @@ public:
     }
 
     /// Sends the texts in one commit.
-    asio::awaitable<void> send(std::span<const std::string> texts)
+    asio::awaitable<void> send(std::vector<std::string> payloads)
     {
-        const std::vector<std::string> payloads = payloads_of(texts, format_);
-        if (payloads.empty()) {
-            co_return;
+        if (format_ == payload_format::text) {
+            for (std::string& text : payloads) {
+                text = payload_codec<nlohmann::json>::encode(text);
+            }
         }
         if (!db_) {
             const first_write rehearse = [&](const skein::database& scratch) {
@@ -139,31 +96,33 @@ private:
     asio::awaitable<void> send_arriving_lines()
     {
         progress meter("lines");
-        checked_input source(format_);
-        std::vector<std::string> lines;
+        payload_reader source(format_);
+        std::vector<input_text> texts;
         do {
-            lines = co_await source.next_lines();
-            for (std::size_t i = 0; i < lines.size(); i += max_batch_size) {
-                const std::size_t size = std::min(max_batch_size, lines.size() - i);
-                co_await send_lines(std::span(lines).subspan(i, size), &meter);
+            texts = co_await source.next();
+            for (std::size_t i = 0; i < texts.size(); i += max_batch_size) {
+                const std::size_t size = std::min(max_batch_size, texts.size() - i);
+                co_await send_texts(std::span(texts).subspan(i, size), &meter);
             }
-        } while (!lines.empty());
+        } while (!texts.empty());
     }
 
-    /// Sends the lines one by one if their queue has no room for all.
-    asio::awaitable<void> send_lines(std::span<const std::string> lines, progress* meter)
+    /// Sends the texts one by one if their queue has no room for all.
+    asio::awaitable<void> send_texts(std::span<const input_text> texts, progress* meter)
     {
+        std::vector<std::string> payloads(texts.size());
+        std::ranges::transform(texts, payloads.begin(), &input_text::text);
         try {
-            co_await send(lines);
-            meter->advance(lines.size());
+            co_await send(std::move(payloads));
+            meter->reach(texts.back().last_line, 0);
             co_return;
         } catch (const error& rejection) {
-            if (rejection.code() != errc::queue_full || lines.size() == 1) {
+            if (rejection.code() != errc::queue_full || texts.size() == 1) {
                 throw;
             }
         }
-        for (std::size_t i = 0; i < lines.size(); ++i) {
-            co_await send_lines(lines.subspan(i, 1), meter);
+        for (std::size_t i = 0; i < texts.size(); ++i) {
+            co_await send_texts(texts.subspan(i, 1), meter);
         }
     }
 

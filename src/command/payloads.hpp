@@ -1,5 +1,6 @@
 #pragma once
 
+#include "command/payload_reader.hpp"
 #include "command/subcommands.hpp"
 
 #include <skein/payload.hpp>
@@ -10,15 +11,8 @@
 
 namespace skein::command {
 
-/// Which texts a command takes as payloads.
-enum class payload_format {
-    json,
-    text, ///< any text, which is stored as a JSON string
-    any,  ///< any text, which is stored as it is
-};
-
-/// Where the payloads of a command come from: from its arguments or, without any, from the lines of
-/// standard input.
+/// Where the payloads of a command come from: from its arguments or, without any, from standard
+/// input.
 struct payload_options {
     std::vector<std::string> values;
     payload_format format = payload_format::json;

@@ -104,7 +104,7 @@ void add_state(CLI::App& command, std::optional<std::string>& state, accepted_st
             names.push_back(to_string(entry.state));
         }
     }
-    command.add_option("--state", state, "Jobs in this state")->check(CLI::IsMember(names));
+    command.add_option("--state", state, "Jobs in this state")->transform(one_of(names));
 }
 
 void add_conditions(CLI::App& command, job_conditions& conditions, accepted_states states)

@@ -461,4 +461,25 @@ void require_unambiguous_days(std::string_view text, bool match_both_days)
     }
 }
 
+void require_fitting_steps(std::string_view text)
+{
+    const cron_expression parsed = parse_cron(text, cron_grammar::registered);
+    const std::vector<std::string_view> pieces = split(parsed.text);
+    auto piece = pieces.rbegin();
+    for (int unit = static_cast<int>(cron_unit::weekday);
+         unit >= 0 && piece != pieces.rend() && !piece->starts_with(zone_prefix); --unit, ++piece) {
+        const unit_range& range = range_of(static_cast<cron_unit>(unit));
+        for (std::string_view rest = *piece; rest.find('/') != std::string_view::npos;) {
+            rest.remove_prefix(rest.find('/') + 1);
+            const std::string_view step = rest.substr(0, rest.find(','));
+            if (read_number(step) > range.highest - range.lowest + 1) {
+                throw invalid_argument("expression: the step " + std::string(step) +
+                                       " is longer than the field " + std::string(range.name) +
+                                       ", so only its first value would match. For a fixed "
+                                       "interval, use @every, as in \"@every 90m\"");
+            }
+        }
+    }
+}
+
 } // namespace skein::core

@@ -73,4 +73,8 @@ inline constexpr std::int64_t cron_horizon = std::int64_t{36525} * 86400;
 /// fields, so it needs either a time zone or `match_both_days`. Throws `core::invalid_argument`.
 void require_unambiguous_days(std::string_view text, bool match_both_days);
 
+/// Throws `core::invalid_argument` for a step that is longer than its field, as in `*/90 * * * *`.
+/// That is no interval: it matches only the first value.
+void require_fitting_steps(std::string_view text);
+
 } // namespace skein::core

@@ -301,6 +301,9 @@ schedule added_schedule(const std::optional<schedule>& existing, const new_sched
 {
     std::optional<schedule> continued =
         existing ? continued_schedule(*existing, definition, now) : std::nullopt;
+    if (!continued) {
+        require_fitting_steps(definition.expression);
+    }
     return continued ? *std::move(continued) : restarted_schedule(existing, definition, now);
 }
 

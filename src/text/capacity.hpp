@@ -2,6 +2,7 @@
 
 #include "text/format.hpp"
 #include "text/inventories.hpp"
+#include "text/typed_values.hpp"
 
 #include <skein/queue_settings.hpp>
 
@@ -29,7 +30,7 @@ inline constexpr std::array overflow_policies{overflow_policy::wait, overflow_po
 [[nodiscard]] inline std::optional<overflow_policy> parse_overflow_policy(std::string_view name)
 {
     for (const overflow_policy policy : overflow_policies) {
-        if (name == name_of(policy)) {
+        if (keyword(name) == name_of(policy)) {
             return policy;
         }
     }

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "text/format.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cctype>
@@ -97,6 +99,21 @@ inline std::string listed(const std::string& field, std::span<const std::string_
     return joined(parts);
 }
 
+/// Lists the values of a field such as "*/45". A step starts again at the field's lowest value, so
+/// it is a true interval only if it divides the `size` of the field.
+inline void spell_out_uneven_step(std::string& field, unsigned lowest, unsigned size)
+{
+    const unsigned step =
+        field.starts_with("*/") ? parse_number<unsigned>(field.substr(2)).value_or(0) : 0;
+    if (step == 0 || (size % step == 0 && step < size)) {
+        return;
+    }
+    field = std::to_string(lowest);
+    for (unsigned offset = step; offset < size; offset += step) {
+        field += ',' + std::to_string(lowest + offset);
+    }
+}
+
 /// The times of the day, if there are only a few: "at 09:00 and 18:00".
 inline std::string clock_times(const std::string& minute, const std::string& hour)
 {
@@ -133,15 +150,16 @@ inline std::string time_words(const std::string& minute, const std::string& hour
     return text + ", in hour " + listed(hour);
 }
 
-inline std::string day_words(const std::string& day, const std::string& weekday, bool has_zone)
+inline std::string day_words(const std::string& day, const std::string& weekday,
+                             bool takes_either_day)
 {
-    const bool has_day = !day.starts_with('*') || day != "*";
+    const bool has_day = day != "*";
     const bool has_weekday = weekday != "*";
     const std::string of_month = "on day " + listed(day) + " of the month";
     const std::string of_week = "on " + listed(weekday, days);
     if (has_day && has_weekday) {
-        return ", " + of_month + (has_zone ? " or " : ", if that is ") +
-               (has_zone ? of_week : of_week.substr(3));
+        return ", " + of_month + (takes_either_day ? " or " : ", if that is ") +
+               (takes_either_day ? of_week : of_week.substr(3));
     }
     return has_day ? ", " + of_month : has_weekday ? ", " + of_week : "";
 }
@@ -169,11 +187,20 @@ inline std::string day_words(const std::string& day, const std::string& weekday,
     }
     std::string second;
     if (fields.size() > 5) {
+        spell_out_uneven_step(fields.front(), 0, 60);
         second = ", at second " + listed(fields.front());
         fields.erase(fields.begin());
     }
+    // Like cron, the library requires both day fields to match if one begins with a star.
+    const bool takes_either_day =
+        !zone.empty() && !fields.at(2).starts_with('*') && !fields.at(4).starts_with('*');
+    constexpr std::array<std::array<unsigned, 2>, 5> ranges{
+        {{0, 60}, {0, 24}, {1, 31}, {1, 12}, {0, 7}}};
+    for (std::size_t i = 0; i < ranges.size(); ++i) {
+        spell_out_uneven_step(fields.at(i), ranges.at(i)[0], ranges.at(i)[1]);
+    }
     std::string text = time_words(fields.at(0), fields.at(1)) + second +
-                       day_words(fields.at(2), fields.at(4), !zone.empty());
+                       day_words(fields.at(2), fields.at(4), takes_either_day);
     if (fields.at(3) != "*") {
         text += ", in " + listed(fields.at(3), months);
     }

@@ -2,6 +2,7 @@
 
 #include "text/states.hpp"
 
+#include <skein/inspection/finding.hpp>
 #include <skein/inspection/inventory.hpp>
 #include <skein/inspection/worker_info.hpp>
 #include <skein/job_info.hpp>
@@ -139,6 +140,15 @@ slowest_first(const std::map<std::string, std::int64_t>& consumers)
         find_named(contents.configured_queues, queue).value_or(queue_settings());
     limits.keep_finished.reset();
     return limits != queue_settings();
+}
+
+/// Whether a locked file explains a finding whose own advice would not help: workers and schedulers
+/// can neither work nor report then.
+[[nodiscard]] inline bool may_be_due_to_lock(const finding& problem)
+{
+    using enum finding_kind;
+    return problem.kind == no_worker || problem.kind == backlog || problem.kind == lapsed_leases ||
+           problem.kind == dead_worker || problem.kind == overdue_schedule;
 }
 
 } // namespace skein::text

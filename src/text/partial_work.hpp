@@ -37,4 +37,12 @@ template <class Result>
            counted(failure.completed(), "item") + " had already been changed or removed";
 }
 
+/// Returns the text of an error for somebody who cannot change the program that got it.
+[[nodiscard]] inline std::string reason_for_operator(const error& failure)
+{
+    return failure.code() == errc::busy && failure.sqlstate().empty()
+               ? "the file is locked: another program has been writing to it for a long time"
+               : failure.what();
+}
+
 } // namespace skein::text

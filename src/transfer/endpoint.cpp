@@ -2,6 +2,7 @@
 
 #include <skein/error.hpp>
 
+#include <absl/strings/match.h>
 #include <absl/strings/str_replace.h>
 
 namespace skein::transfer {
@@ -110,6 +111,18 @@ void endpoint::refuse_newer_schema() const
     throw error(errc::schema_too_new,
                 name() + ": a newer skein has upgraded this database, and this version could lose"
                          " data in a move");
+}
+
+std::vector<std::string> endpoint::other_tables()
+{
+    std::vector<std::string> tables = read_column(sql_.list_other_tables);
+    for (const std::string& prefix : transport_prefixes()) {
+        std::erase_if(tables, [&](const std::string& table) {
+            return absl::EqualsIgnoreCase(table, prefix + "_transport_messages") ||
+                   absl::EqualsIgnoreCase(table, prefix + "_transport_groups");
+        });
+    }
+    return tables;
 }
 
 } // namespace skein::transfer

@@ -53,6 +53,7 @@ struct endpoint_sql {
     std::string_view drop_record;
     std::string_view count_leased_jobs;
     std::string_view count_leased_messages;
+    std::string_view list_other_tables;
 };
 
 /// The source or the target of a transfer: a file or a server, on a blocking connection of its own.
@@ -115,6 +116,9 @@ public:
 
     /// False also if the table does not exist.
     [[nodiscard]] bool has_rows(const std::string& table);
+
+    /// The tables that belong to neither skein nor a transport.
+    [[nodiscard]] std::vector<std::string> other_tables();
 
     /// How many jobs and messages workers hold.
     [[nodiscard]] std::int64_t count_leases(const std::vector<std::string>& prefixes);

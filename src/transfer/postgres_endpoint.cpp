@@ -36,8 +36,8 @@ constexpr endpoint_sql server_statements{.record_table = "skein_transfer",
                                          .insert_record = server_sql::insert_record,
                                          .drop_record = server_sql::drop_record,
                                          .count_leased_jobs = server_sql::count_leased_jobs,
-                                         .count_leased_messages =
-                                             server_sql::count_leased_messages};
+                                         .count_leased_messages = server_sql::count_leased_messages,
+                                         .list_other_tables = server_sql::list_other_tables};
 
 /// Throws unless the result is that of a statement that has succeeded.
 void require_success(PGconn* server, const PGresult* result)

@@ -49,7 +49,8 @@ constexpr endpoint_sql file_statements{.record_table = "_skein_transfer",
                                        .insert_record = file_sql::insert_record,
                                        .drop_record = file_sql::drop_record,
                                        .count_leased_jobs = file_sql::count_leased_jobs,
-                                       .count_leased_messages = file_sql::count_leased_messages};
+                                       .count_leased_messages = file_sql::count_leased_messages,
+                                       .list_other_tables = file_sql::list_other_tables};
 
 constexpr int busy_timeout_ms = 10'000;
 

@@ -112,6 +112,20 @@ asio::awaitable<void> await_end(std::shared_ptr<transfer_run> run)
     co_await runtime::await_run(std::move(run));
 }
 
+/// `open`: called on the thread of the run.
+asio::awaitable<std::vector<std::string>>
+find_other_tables(std::filesystem::path file, std::function<std::unique_ptr<endpoint>()> open)
+{
+    const auto names = std::make_shared<std::vector<std::string>>();
+    const auto work = [names, open](const transfer_run& /*run*/) {
+        *names = open()->other_tables();
+        return transfer_counts();
+    };
+    const auto run = std::make_shared<transfer_run>(file, work);
+    co_await runtime::await_run(run);
+    co_return std::move(*names);
+}
+
 /// Fills `<file>.part`, and renames it once everything is in it.
 transfer_counts fill_file(const transfer_run& run, const std::filesystem::path& file,
                           endpoint& server, const transfer_options& options)
@@ -181,6 +195,18 @@ asio::awaitable<transfer_counts> transfer::to_file() const
         };
         return moving::await_counts(std::make_shared<moving::transfer_run>(file_, work));
     });
+}
+
+asio::awaitable<std::vector<std::string>> transfer::other_tables_in_file() const
+{
+    return moving::find_other_tables(file_,
+                                     [*this] { return moving::open_sqlite(file_, options_); });
+}
+
+asio::awaitable<std::vector<std::string>> transfer::other_tables_on_server() const
+{
+    return moving::find_other_tables(
+        file_, [*this] { return moving::open_postgres(server_, options_.schema); });
 }
 
 asio::awaitable<void> transfer::reopen_file() const

@@ -62,7 +62,7 @@ skein schema | sql --single-transaction --file=-
 skein --db app.db schema postgres | sql --single-transaction --file=-
 sql -c 'SELECT xmin, * FROM skein_parts ORDER BY 2' > before
 skein enqueue q 1 && skein publish g 1 && skein stream publish t 1
-skein schedule add s q @daily && skein lock run l -- true
+skein schedule add s q @daily --zone UTC && skein lock run l -- true
 sql -c 'SELECT xmin, * FROM skein_parts ORDER BY 2' | diff before -)sh");
 }
 
@@ -104,7 +104,7 @@ skein schedule fire night > /dev/null
 skein claim reports | tail -n 1
 skein schedule pause night
 skein schedule ls | grep -o paused
-skein schedule rm night
+skein schedule rm night 2> /dev/null
 skein lock run nightly -- sh -c 'skein lock run nightly --wait 0 -- echo never; echo $?'
 skein lock run nightly -- echo free)sh"),
               "2\n{\"a\":1}\npaused\nskein: somebody else holds the lock 'nightly'\n75\nfree\n");
@@ -147,6 +147,19 @@ skein enqueue q 3)sh"),
               "skein: app.db: workers hold 1 jobs or messages; stop them, or wait for them: --wait "
               "1min\n75\njobs     2\n\"jobs\":2\neverything was moved\njobs   2\n1\n3\n");
     EXPECT_EQ(run("skein move").code, 2);
+}
+
+TEST_F(CommandOnPostgres, MoveAsksAboutTheTablesThatStayBehind)
+{
+    const std::string text = output_of(R"sh(
+skein --db app.db publish g 1 2> /dev/null
+sqlite3 app.db 'CREATE TABLE balances (cents)'
+skein --db app.db move "$SKEIN_DB" || echo "code $?"
+skein --db app.db move "$SKEIN_DB" --yes 2> /dev/null
+psql -q "$SKEIN_DB" -c 'CREATE TABLE orders ()'
+skein move back.db || echo "code $?")sh");
+    EXPECT_THAT(text, ::testing::ContainsRegex("behind: balances\\..*--yes\ncode 2\nMOVED.*"
+                                               "behind: orders\\..*--yes\ncode 2"));
 }
 
 TEST_F(CommandOnPostgres, ReportsAnUnreachableServerAsRetryable)

@@ -151,6 +151,14 @@ class Units(unittest.TestCase):
         service.terminate()
         self.assertEqual(service.wait(60), 0)
 
+    def test_the_dashboard_prints_no_token_to_the_journal(self):
+        with open(self.folder / "journal", "w+") as journal:
+            status = os.fstat(journal.fileno())
+            end = subprocess.run([PROGRAM, "web", "--listen=0"], stdout=journal, stderr=journal, timeout=60,
+                                 env=os.environ | {"JOURNAL_STREAM": f"{status.st_dev}:{status.st_ino}"})
+        self.assertEqual(end.returncode, 2)
+        self.assertIn("Set SKEIN_WEB_TOKEN", (self.folder / "journal").read_text())
+
 
 if __name__ == "__main__":
     PROGRAM = os.path.abspath(sys.argv.pop(1))

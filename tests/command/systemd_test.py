@@ -26,6 +26,7 @@ class UnderSystemd(unittest.TestCase):
         self.make_package()
         self.sh("dpkg -i /skein.deb; useradd --groups skein shop")
         self.set_command("cat")
+        self.container.write("/etc/default/skein-web", b"SKEIN_WEB_TOKEN=a-token-for-this-test\n")
 
     def make_package(self):
         """The real packages need a build of their own; tests/packages installs those."""

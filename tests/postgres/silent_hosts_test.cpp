@@ -27,10 +27,10 @@ TEST(SilentHosts, ArePassedOverInAUrlWithoutPorts)
     const asio::local::stream_protocol::acceptor socket(
         context, asio::local::stream_protocol::endpoint((silent / ".s.PGSQL.5432").string()));
     const std::string server = support::postgres_connection();
-    const std::size_t begin = server.find("host=") + 5;
+    const std::size_t first = server.find("host=") + 5;
     std::string hosts;
     for (const char character :
-         silent.path().string() + ',' + server.substr(begin, server.find(' ', begin) - begin)) {
+         silent.path().string() + ',' + server.substr(first, server.find(' ', first) - first)) {
         hosts += character == '/' ? std::string("%2F") : std::string(1, character);
     }
     const database db =

@@ -68,6 +68,7 @@ bool is_true(const stage& parts, const std::list<worker>& workers, const item_re
     case reason_kind::running:
         return job.is_held && !must_have_lapsed(job, clocks);
     case reason_kind::not_due:
+    case reason_kind::given_back:
         return may_wait && !job.delay.is_over(clocks) && !job.delay.is_overdue(clocks);
     case reason_kind::sleeping:
     case reason_kind::awaits_signal:
@@ -105,6 +106,7 @@ bool is_true(const stage& parts, const std::list<worker>& workers, const item_re
                });
     case reason_kind::disk_full:
         return may_wait && clocks.is_disk_full();
+    case reason_kind::key_paused:   // no limit is 0
     case reason_kind::out_of_order: // no deploy changes a step
     case reason_kind::unknown:
         break;

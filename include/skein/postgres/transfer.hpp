@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <vector>
 
 namespace skein::postgres::inline v1_0 {
 
@@ -100,6 +101,12 @@ public:
     /// Throws: also `errc::invalid_argument` if there is such a file already. It also refuses the
     /// names that `skein::database::backup` refuses.
     [[nodiscard]] asio::awaitable<transfer_counts> to_file() const;
+
+    /// Return the names of the tables that are not skein's, in the file or in skein's schema on the
+    /// server. A transfer leaves them behind, although it moves the offsets of the consumers that
+    /// may have filled them.
+    [[nodiscard]] asio::awaitable<std::vector<std::string>> other_tables_in_file() const;
+    [[nodiscard]] asio::awaitable<std::vector<std::string>> other_tables_on_server() const;
 
     /// Makes the source of a transfer writable again. The data in the destination stays there;
     /// remove it before the next transfer.

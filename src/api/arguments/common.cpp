@@ -219,7 +219,7 @@ backend::lock_settings checked_lock(const runtime::engine& database, std::string
     backend::lock_settings settings;
     settings.ttl = checked_seconds("ttl", ttl, accepted_length::more_than_zero);
     settings.name = owned_name("name", name);
-    settings.owner = owner.empty() ? database.process_name() : owned_text(database, "owner", owner);
+    settings.owner = owner.empty() ? database.process_name() : owned_name("owner", owner);
     return settings;
 }
 

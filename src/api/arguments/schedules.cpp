@@ -200,6 +200,7 @@ backend::schedule_change checked_change(const runtime::engine& database, std::st
     if (expression) {
         require_expression(*expression,
                            std::holds_alternative<match_both_days>(*change.expression));
+        checked([&] { core::require_fitting_steps(*expression); });
     }
     const core::job_options jobs = to_core(keys, change.headers);
     backend::schedule_change result{.expression = copy_of(expression),

@@ -6,11 +6,14 @@
 #include "api/inspection/listing.hpp"
 #include "backend/driver.hpp"
 #include "backend/worker_registry.hpp"
+#include "runtime/asio.hpp"
 #include "runtime/await.hpp"
+#include "text/inventories.hpp"
 
 #include <skein/database.hpp>
 
 #include <algorithm>
+#include <chrono>
 #include <set>
 #include <utility>
 
@@ -136,6 +139,24 @@ bool is_due_to_missing_jobs(const finding& problem, const std::vector<finding>& 
            });
 }
 
+/// Returns whether one transaction keeps all other writers out for seconds. It waits in real time,
+/// since that is how long writers wait.
+asio::awaitable<bool> stays_locked(shared_driver driver)
+{
+    const auto end = std::chrono::steady_clock::now() + std::chrono::seconds{3};
+    const asio::any_io_executor executor = co_await asio::this_coro::executor;
+    const std::optional<std::uint32_t> first = co_await driver->find_open_write();
+    for (std::optional<std::uint32_t> latest = first; latest && latest == first;) {
+        if (std::chrono::steady_clock::now() >= end) {
+            co_return true;
+        }
+        asio::steady_timer pause(executor, std::chrono::milliseconds{20});
+        co_await pause.async_wait(asio::use_awaitable);
+        latest = co_await driver->find_open_write();
+    }
+    co_return false;
+}
+
 asio::awaitable<std::vector<finding>> run_checks(shared_driver driver, check_options options)
 {
     backend::storage_check check = co_await driver->check();
@@ -159,9 +180,18 @@ asio::awaitable<std::vector<finding>> run_checks(shared_driver driver, check_opt
                                       "correct the name of the database or of its schema; if it is "
                                       "new, run `skein init`"});
         }
+        const bool is_locked = co_await stays_locked(driver);
+        if (is_locked) {
+            check.findings.push_back(
+                {finding_kind::locked, log_level::warning,
+                 "the file is locked: a transaction has kept all other writers out for 3 s or more",
+                 "find the program with the open transaction, such as a `sqlite3` shell, with "
+                 "`fuser -v FILE`, and end it"});
+        }
         diagnose_storage(*check.contents, check.findings);
         for (finding& problem : diagnose(*check.contents, options)) {
-            if (!is_due_to_missing_jobs(problem, check.findings)) {
+            if (!is_due_to_missing_jobs(problem, check.findings) &&
+                !(is_locked && text::may_be_due_to_lock(problem))) {
                 check.findings.push_back(std::move(problem));
             }
         }
@@ -180,9 +210,12 @@ asio::awaitable<std::size_t> inspect_and_repair_times(shared_driver driver)
 /// A restarted worker often has the name of the dead one, so the time of the claim counts too.
 bool holds(const worker_info& worker, const job_info& job)
 {
-    if (job.worker != worker.name || !job.claimed_at ||
+    if (job.worker != worker.name ||
         std::ranges::find(worker.queues, job.queue) == worker.queues.end()) {
         return false;
+    }
+    if (!job.claimed_at) { // its lease has lapsed
+        return !worker.is_alive;
     }
     constexpr std::chrono::seconds margin{5}; // a claim may precede the report that follows it
     return runtime::time_between(*job.claimed_at, worker.started_at) <= margin &&

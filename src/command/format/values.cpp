@@ -27,12 +27,16 @@ struct time_reader {
         return is_next;
     }
 
-    int field(std::string_view separator, std::size_t width, unsigned maximum)
+    /// `may_be_short`: whether a leading zero may be missing, as in "9:00".
+    int field(std::string_view separator, std::size_t width, unsigned maximum,
+              bool may_be_short = false)
     {
         const bool is_separated = separator.empty() || skip(separator);
-        const std::string_view digits = rest.substr(0, width);
+        const std::string_view digits =
+            rest.substr(0, std::min(width, rest.find_first_not_of("0123456789")));
         const unsigned number = text::parse_number<unsigned>(digits).value_or(maximum + 1);
-        is_valid = is_valid && is_separated && digits.size() == width && number <= maximum;
+        is_valid = is_valid && is_separated && (may_be_short || digits.size() == width) &&
+                   number <= maximum;
         rest.remove_prefix(digits.size());
         return static_cast<int>(number);
     }
@@ -82,8 +86,8 @@ std::set<std::time_t> moments_of(const std::tm& parts, std::time_t (*convert)(st
 
 std::int64_t parse_integer(const std::string& text, std::int64_t minimum)
 {
-    const std::optional<std::int64_t> number = text::parse_number(text);
-    if (!number || *number < minimum || std::to_string(*number) != text) {
+    const std::optional<std::int64_t> number = text::parse_integer(text);
+    if (!number || *number < minimum) {
         const std::string range = minimum < 0 ? "" : " of at least " + std::to_string(minimum);
         throw CLI::ValidationError("'" + text + "' is not accepted; expected a 64-bit integer" +
                                    range + ", in decimal digits without leading zeros");
@@ -109,29 +113,32 @@ clock::wall_time parse_time(const std::string& text)
             throw CLI::ValidationError("'" + text + "' " + complaint);
         }
     };
-    if (constexpr std::string_view ago = " ago"; text.ends_with(ago)) {
-        const duration age = parse_duration(text.substr(0, text.size() - ago.size()));
+    const std::string_view typed = text::trimmed(text);
+    if (constexpr std::string_view ago = " ago"; text::in_lower_case(typed).ends_with(ago)) {
+        const duration age = parse_duration(std::string(typed, 0, typed.size() - ago.size()));
         require(age <= std::chrono::years(200), "is too far away; 200 years are accepted");
         return std::chrono::system_clock::now() -
                std::chrono::round<clock::wall_time::duration>(age);
     }
-    time_reader reader{text};
+    time_reader reader{typed};
     std::tm parts = {};
     const int year = reader.field("", 4, 9999);
     parts.tm_year = year - 1900;
-    parts.tm_mon = reader.field("-", 2, 12) - 1;
-    parts.tm_mday = reader.field("-", 2, 31);
+    parts.tm_mon = reader.field("-", 2, 12, true) - 1;
+    parts.tm_mday = reader.field("-", 2, 31, true);
     std::chrono::microseconds addend{0};
     bool has_offset = false;
-    if (reader.skip("T ")) {
-        parts.tm_hour = reader.field("", 2, 23);
+    if (reader.skip("Tt ")) {
+        parts.tm_hour = reader.field("", 2, 23, true);
         parts.tm_min = reader.field(":", 2, 59);
         addend = reader.skip(":") ? reader.seconds() : addend;
+        reader.skip(" ");
         has_offset = reader.rest.find_first_of("+-") == 0;
         addend -= has_offset ? reader.offset() : std::chrono::minutes(0);
     }
-    const bool is_local = !has_offset && !reader.skip("Z");
-    require(reader.is_valid && reader.rest.empty(),
+    const std::string zone = text::keyword(reader.rest);
+    const bool is_local = !has_offset && zone != "z" && zone != "utc";
+    require(reader.is_valid && (zone.empty() || (!has_offset && !is_local)),
             "is not a time; examples: 2026-12-24 18:00, 2026-12-24T18:00:00+01:00, 10min ago");
     require(year >= 1678 && year <= 2261, "is too far away; the years 1678 to 2261 are accepted");
     require(!moments_of(parts, ::timegm).empty(), "names a day that does not exist");
@@ -146,6 +153,11 @@ CLI::Option& add_parsed(CLI::App& command, const std::string& name, const std::s
                         const std::string& description)
 {
     return *command.add_option(name, description)->each(read)->type_name(type);
+}
+
+CLI::Validator one_of(const std::vector<std::string>& keywords)
+{
+    return CLI::IsMember(keywords, [](const std::string& typed) { return text::keyword(typed); });
 }
 
 CLI::Option& add_duration(CLI::App& command, const std::string& name, duration& value,

@@ -11,6 +11,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace skein::command {
 
@@ -22,8 +23,8 @@ namespace skein::command {
 /// Reads "90s", "1.5h", "500ms", "2min", "1h30m", "7d", "0" or "forever".
 [[nodiscard]] duration parse_duration(const std::string& text);
 
-/// Reads "2026-12-24", "2026-12-24 18:00" or "2026-12-24T18:00:30.5". The time is local unless "Z"
-/// or an offset such as "+01:00" follows. A local time must occur exactly once.
+/// Reads "2026-12-24", "2026-12-24 9:00", "2026-12-24T18:00:30.5" or "10min ago". The time is local
+/// unless "Z", "UTC" or an offset such as "+01:00" follows. A local time must occur exactly once.
 [[nodiscard]] clock::wall_time parse_time(const std::string& text);
 
 /// Adds an option whose value `read` parses and stores. Its errors get the name of the option.
@@ -63,5 +64,8 @@ using text::grouped;
 
 /// Quotes a name for a shell, if it needs that.
 [[nodiscard]] std::string shell_word(const std::string& name);
+
+/// Accepts these words in any case. As the `transform` of an option, it corrects their spelling.
+[[nodiscard]] CLI::Validator one_of(const std::vector<std::string>& keywords);
 
 } // namespace skein::command

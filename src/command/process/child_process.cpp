@@ -2,6 +2,7 @@
 
 #include "command/failure.hpp"
 #include "command/process/supervisor.hpp"
+#include "command/terminal/input.hpp"
 
 #include <asio/error.hpp>
 #include <asio/this_coro.hpp>
@@ -112,6 +113,7 @@ child_process::child_process(const asio::any_io_executor& executor, const child_
     environment.push_back(nullptr);
 
     file_descriptor input;
+    file_descriptor output_end;
     file_descriptor errors_end;
     if (options.input) {
         input = memory_file(*options.input);
@@ -119,7 +121,8 @@ child_process::child_process(const asio::any_io_executor& executor, const child_
         events_.add(errors_.number());
     }
     if (options.keeps_output) {
-        output_ = memory_file("");
+        std::tie(output_, output_end) = make_pipe();
+        events_.add(output_.number());
     }
     file_descriptor report_end;
     std::tie(report_, report_end) = make_pipe();
@@ -129,7 +132,7 @@ child_process::child_process(const asio::any_io_executor& executor, const child_
     supervisor_ = start_supervisor(
         {.arguments = arguments.data(),
          .environment = environment.data(),
-         .standard = {input.number(), output_.number(), errors_end.number()},
+         .standard = {input.number(), output_end.number(), errors_end.number()},
          .report = report_end.number(),
          .lifeline = {lifeline_.number(), lifeline_end.number()},
          // A background process group could not read from the terminal.
@@ -168,8 +171,10 @@ asio::awaitable<void> child_process::wait()
     while (!has_ended()) {
         co_await events_.wait();
         relay_errors();
+        collect_output();
     }
     relay_errors();
+    collect_output();
 }
 
 bool child_process::has_ended()
@@ -187,25 +192,48 @@ bool child_process::has_ended()
     return end_.has_value();
 }
 
+std::string_view child_process::read_some(file_descriptor& pipe, std::span<char> buffer)
+{
+    const ::ssize_t count =
+        pipe.number() < 0 ? -1 : ::read(pipe.number(), buffer.data(), buffer.size());
+    if (count == 0) {
+        stop_reading(pipe);
+    }
+    return {buffer.data(), static_cast<std::size_t>(std::max<::ssize_t>(count, 0))};
+}
+
+void child_process::stop_reading(file_descriptor& pipe) noexcept
+{
+    events_.remove(pipe.number()); // a new supervisor may still have a copy of it
+    pipe.close();
+}
+
 void child_process::relay_errors()
 {
     std::array<char, 4096> buffer{};
-    while (errors_.number() >= 0) {
-        const ::ssize_t count = ::read(errors_.number(), buffer.data(), buffer.size());
-        if (count == 0) {
-            events_.remove(errors_.number()); // a new supervisor may still have a copy of it
-            errors_.close();
-        }
-        if (count <= 0) {
-            break;
-        }
-        const auto size = static_cast<std::size_t>(count);
-        error_text_.append(buffer.data(), size);
+    for (std::string_view text; !(text = read_some(errors_, buffer)).empty();) {
+        error_text_ += text;
         error_text_.erase(0, error_text_.size() - std::min(error_text_.size(), kept_errors));
-        if (::write(STDERR_FILENO, buffer.data(), size) < 0) {
+        if (::write(STDERR_FILENO, text.data(), text.size()) < 0) {
             break; // our standard error is closed; the command continues
         }
     }
+}
+
+void child_process::collect_output()
+{
+    std::array<char, 16384> buffer{};
+    for (std::string_view text; !(text = read_some(output_, buffer)).empty();) {
+        output_text_ += text;
+        if (has_printed_too_much()) {
+            stop_reading(output_); // its next write ends it with SIGPIPE
+        }
+    }
+}
+
+bool child_process::has_printed_too_much() const noexcept
+{
+    return output_text_.size() > max_text_size;
 }
 
 std::string child_process::last_errors() const

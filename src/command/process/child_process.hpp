@@ -8,7 +8,9 @@
 #include <sys/types.h>
 
 #include <optional>
+#include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace skein::command {
@@ -58,7 +60,10 @@ public:
     [[nodiscard]] asio::awaitable<child_end> run();
 
     /// Returns what it has written to its standard output.
-    [[nodiscard]] std::string output() const { return contents_of(output_); }
+    [[nodiscard]] const std::string& output() const noexcept { return output_text_; }
+
+    /// Whether that is more than `max_text_size`, and incomplete.
+    [[nodiscard]] bool has_printed_too_much() const noexcept;
 
     /// Returns the last few kB that it has written to standard error.
     [[nodiscard]] std::string last_errors() const;
@@ -66,7 +71,10 @@ public:
 private:
     [[nodiscard]] asio::awaitable<void> wait();
     [[nodiscard]] bool has_ended();
+    [[nodiscard]] std::string_view read_some(file_descriptor& pipe, std::span<char> buffer);
+    void stop_reading(file_descriptor& pipe) noexcept;
     void relay_errors();
+    void collect_output();
 
     const std::string program_;
     readable_descriptors events_;
@@ -77,6 +85,7 @@ private:
     ::pid_t supervisor_ = 0;
     bool was_interrupted_ = false;
     std::optional<child_end> end_;
+    std::string output_text_;
     std::string error_text_; ///< the tail of its standard error
 };
 

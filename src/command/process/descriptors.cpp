@@ -46,22 +46,6 @@ file_descriptor memory_file(std::string_view text)
     return file;
 }
 
-std::string contents_of(const file_descriptor& memory_file)
-{
-    const ::off_t size = ::lseek(memory_file.number(), 0, SEEK_END);
-    std::string text(static_cast<std::size_t>(size), '\0');
-    std::size_t done = 0;
-    while (done < text.size()) {
-        const ::ssize_t count = ::pread(memory_file.number(), text.data() + done,
-                                        text.size() - done, static_cast<::off_t>(done));
-        if (count <= 0) {
-            fail("memfd");
-        }
-        done += static_cast<std::size_t>(count);
-    }
-    return text;
-}
-
 void log_without_blocking(std::string_view line)
 {
     constexpr std::size_t max_bytes = 4000; // a pipe that can be written has room for a page

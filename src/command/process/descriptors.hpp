@@ -33,9 +33,6 @@ private:
 /// Returns a file in memory that has this text, to be read from its beginning.
 [[nodiscard]] file_descriptor memory_file(std::string_view text);
 
-/// Returns everything that was written to a `memory_file`.
-[[nodiscard]] std::string contents_of(const file_descriptor& memory_file);
-
 /// Writes a line to standard error, from any thread. If that would block because nobody reads, the
 /// line is dropped, and a later line says how many were. Lines are cut after 4,000 bytes.
 void log_without_blocking(std::string_view line);

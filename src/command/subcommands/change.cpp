@@ -254,6 +254,9 @@ asio::awaitable<exit_code> change(session ctx, change_arguments args)
 {
     const selection_arguments& selection = args.selection;
     selection.require_one_way(args.conditions != job_conditions());
+    if (args.payload && selection.ids.size() != 1) {
+        throw failure(exit_code::misuse, "--set-payload needs exactly one id");
+    }
     const job_change changes = change_of(args);
     const skein::database db = co_await open_for(ctx, selection);
     if (is_blind_move(args, changes)) {

@@ -10,10 +10,8 @@
 #include <skein/queue_settings.hpp>
 
 #include <algorithm>
-#include <array>
 #include <cmath>
 #include <cstdint>
-#include <limits>
 #include <memory>
 #include <optional>
 #include <string>
@@ -76,26 +74,14 @@ std::int64_t parse_concurrency(const std::string& limit)
     return parse_integer(limit, 0);
 }
 
-/// Reads "4096", "500kB" or "64MiB".
 std::int64_t parse_size(const std::string& size)
 {
-    constexpr auto factors =
-        std::to_array<std::pair<std::string_view, std::int64_t>>({{"", 1},
-                                                                  {"B", 1},
-                                                                  {"kB", 1000},
-                                                                  {"MB", 1'000'000},
-                                                                  {"GB", 1'000'000'000},
-                                                                  {"KiB", 1024},
-                                                                  {"MiB", 1'048'576},
-                                                                  {"GiB", 1'073'741'824}});
-    const std::string digits = size.substr(0, size.find_first_not_of("0123456789"));
-    for (const auto& [suffix, factor] : factors) {
-        if (!digits.empty() && size.substr(digits.size()) == suffix &&
-            parse_limit(digits) <= std::numeric_limits<std::int64_t>::max() / factor) {
-            return parse_limit(digits) * factor;
-        }
+    const std::optional<std::int64_t> bytes = text::parse_size(size);
+    if (!bytes) {
+        throw CLI::ValidationError("'" + size +
+                                   "' is not a size; examples: 4096, 500kB, 64MiB, none");
     }
-    throw CLI::ValidationError("'" + size + "' is not a size; examples: 4096, 500kB, 64MiB, none");
+    return *bytes;
 }
 
 std::string spelling_of(overflow_policy policy)
@@ -107,10 +93,8 @@ std::string spelling_of(overflow_policy policy)
 
 overflow_policy parse_policy(const std::string& name)
 {
-    for (const overflow_policy policy : text::overflow_policies) {
-        if (name == spelling_of(policy)) {
-            return policy;
-        }
+    if (const std::optional<overflow_policy> policy = text::parse_overflow_policy(name)) {
+        return *policy;
     }
     throw CLI::ValidationError("'" + name + "' is not a policy; give wait, refuse or drop-oldest");
 }
@@ -137,7 +121,7 @@ CLI::Option& add_setting(CLI::App& command, const std::string& name, const std::
 {
     const auto read = [&argument, parse](const std::string& value) {
         argument.is_given = true;
-        if (value != "none") {
+        if (text::keyword(value) != "none") {
             argument.value = parse(value);
         }
     };

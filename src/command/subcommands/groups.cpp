@@ -279,8 +279,7 @@ void add_groups(const command_group& program)
     listing.add_option("--name-prefix", args->beginning,
                        "Only groups whose name begins with this text");
     listing.add_option("--state", args->state, "free, in-flight or parked")
-        ->check(
-            CLI::IsMember(std::vector<std::string>(state_choices.begin(), state_choices.end())));
+        ->transform(one_of({state_choices.begin(), state_choices.end()}));
     listing.add_option("-n", args->limit, "List at most this many (default: 100)")
         ->type_name("COUNT");
 

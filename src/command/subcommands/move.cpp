@@ -21,6 +21,7 @@ struct move_arguments {
     duration timeout = duration::zero();
     bool is_dry_run = false;
     bool is_undone = false;
+    bool is_confirmed = false;
 };
 
 /// Runs the transfer from a file to a server, or from a server to a file.
@@ -43,6 +44,31 @@ asio::awaitable<postgres::transfer_counts> move_all(std::string from, std::strin
         counts = co_await transfer.to_file();
     }
     co_return counts;
+}
+
+/// Names the user's own tables, and asks whether they may stay behind.
+asio::awaitable<void> confirm_other_tables(session ctx, move_arguments args)
+{
+    const std::string& from = ctx.database();
+    const postgres::transfer_options options{.schema = ctx.schema()};
+    const postgres::transfer source(is_server(from) ? "" : from, is_server(from) ? from : "",
+                                    options);
+    auto listing =
+        is_server(from) ? source.other_tables_on_server() : source.other_tables_in_file();
+    const std::vector<std::string> tables = co_await std::move(listing);
+    if (tables.empty()) {
+        co_return;
+    }
+    std::string names;
+    for (const std::string& name : tables) {
+        names += (names.empty() ? "" : ", ") + name;
+    }
+    print_error("these tables are not skein's, and stay behind: " + names +
+                ". Copy them yourself, because the offsets of consumers move without the rows "
+                "that they have written");
+    if (!args.is_confirmed && !args.is_dry_run) {
+        co_await confirm("Move without " + counted(tables.size(), "table") + '?');
+    }
 }
 
 asio::awaitable<exit_code> reopen(std::string location, std::string schema)
@@ -95,6 +121,7 @@ asio::awaitable<exit_code> move(session ctx, move_arguments args)
                       "where to? Everything moves from a file to a PostgreSQL server, or back");
     }
     co_await ctx.open(intent::read); // a mistyped source would look like an empty one
+    co_await confirm_other_tables(ctx, args);
     postgres::transfer_options options;
     options.schema = ctx.schema();
     options.patience = args.timeout;
@@ -125,12 +152,13 @@ void add_move(const command_group& program)
                  "How long to wait for workers that hold jobs or messages (default: not at all)");
     command.add_flag("--dry-run", args->is_dry_run,
                      "Only count the rows, and check that they can be moved");
+    command.add_flag("--yes", args->is_confirmed, "Do not ask about the tables that stay behind");
     command
         .add_flag("--undo", args->is_undone, "Make the source of an earlier move writable again")
         ->excludes("TO", "--wait", "--dry-run");
     command.footer(
         R"text(Then start your programs on the other database: they continue where they stopped. Jobs
-and events keep their ids. Locks are not moved.
+and events keep their ids. Locks and your own tables are not moved.
 
 Nobody can change the old database any longer; what is in it stays there until you
 remove it. If the command is interrupted, run it again to continue the move.)text");

@@ -1,22 +1,28 @@
 // schedule and cron: manage schedules, and explain their expressions.
 
 #include "command/failure.hpp"
+#include "command/format/expressions.hpp"
 #include "command/format/records.hpp"
 #include "command/format/values.hpp"
 #include "command/payloads.hpp"
 #include "command/process/service_manager.hpp"
 #include "command/subcommands.hpp"
 #include "text/cron_words.hpp"
+#include "text/occurrences.hpp"
 
 #include <skein/json.hpp>
 
 #include <algorithm>
+#include <iterator>
 #include <memory>
+#include <set>
 #include <utility>
 
 namespace skein::command {
 
 namespace {
+
+constexpr std::size_t max_listed_occurrences = 10'000;
 
 struct schedule_arguments {
     std::string name;
@@ -38,9 +44,7 @@ struct listing_arguments {
 
 asio::awaitable<exit_code> add_schedule(session ctx, schedule_arguments args)
 {
-    if (!args.zone.empty()) {
-        args.expression.insert(0, "CRON_TZ=" + args.zone + ' ');
-    }
+    args.expression = spell_expression(args.expression, args.zone).text;
     if (args.is_text) {
         args.payload = payload_codec<nlohmann::json>::encode(args.payload);
     }
@@ -87,36 +91,21 @@ asio::awaitable<exit_code> list_schedules(session ctx)
     co_return schedules.empty() ? exit_code::nothing : exit_code::done;
 }
 
-/// Returns the remaining occurrences of a schedule, at most `count`.
-std::vector<clock::wall_time> occurrences_of(const skein::schedule& schedule, std::size_t count)
-{
-    if (!schedule.next_at || schedule.is_paused) {
-        return {};
-    }
-    if (schedule.runs_left) {
-        count = std::min(count, static_cast<std::size_t>(*schedule.runs_left));
-    }
-    std::vector<clock::wall_time> times =
-        scheduler::occurrences(schedule.expression, count - 1, *schedule.next_at);
-    times.insert(times.begin(), *schedule.next_at);
-    std::erase_if(times, [&](auto time) { return schedule.ends_at && time > *schedule.ends_at; });
-    return times;
-}
-
 asio::awaitable<exit_code> list_occurrences(session ctx, listing_arguments args)
 {
     const skein::database db = co_await ctx.open(intent::read);
     const std::vector<skein::schedule> schedules = co_await db.scheduler().list();
-    std::vector<std::pair<clock::wall_time, std::string>> upcoming;
+    std::set<std::pair<clock::wall_time, std::string>> upcoming;
     for (const skein::schedule& schedule : schedules) {
         if (args.name.empty() || schedule.name == args.name) {
-            for (const clock::wall_time time : occurrences_of(schedule, args.count)) {
-                upcoming.emplace_back(time, schedule.name);
+            for (const clock::wall_time time : text::remaining_occurrences(schedule, args.count)) {
+                upcoming.emplace(time, schedule.name);
             }
         }
+        while (upcoming.size() > args.count) {
+            upcoming.erase(std::prev(upcoming.end()));
+        }
     }
-    std::ranges::sort(upcoming);
-    upcoming.resize(std::min(upcoming.size(), args.count));
     table rows({{"TIME"}, {""}, {"NAME"}});
     for (const auto& [time, name] : upcoming) {
         if (ctx.out.is_json()) {
@@ -145,7 +134,11 @@ asio::awaitable<skein::database> open_with_schedule(session ctx, std::string nam
 asio::awaitable<exit_code> remove_schedule(session ctx, listing_arguments args)
 {
     const skein::database db = co_await open_with_schedule(ctx, args.name);
+    const std::optional<skein::schedule> old = co_await db.scheduler().find(args.name);
     co_await db.scheduler().remove(args.name);
+    if (old) {
+        print_error("this removes the schedule " + object_of(*old).text());
+    }
     co_return exit_code::done;
 }
 
@@ -187,6 +180,18 @@ asio::awaitable<exit_code> serve_schedules(session ctx)
     co_return exit_code::done;
 }
 
+void add_occurrence_count(CLI::App& command, std::size_t& count)
+{
+    const auto read = [&count](const std::string& typed) {
+        count = static_cast<std::size_t>(parse_integer(typed, 1));
+        if (count > max_listed_occurrences) {
+            throw CLI::ValidationError("at most 10,000 occurrences are listed");
+        }
+    };
+    add_parsed(command, "-n", "COUNT", read,
+               "How many occurrences (default: " + std::to_string(count) + ")");
+}
+
 void add_schedule_add(const command_group& schedules)
 {
     const auto args = std::make_shared<schedule_arguments>();
@@ -207,7 +212,7 @@ void add_schedule_add(const command_group& schedules)
         .add_option("--missed", args->missed,
                     "For missed occurrences, enqueue one job each (all, the default), one job in "
                     "total (once), or none (skip)")
-        ->check(CLI::IsMember({"all", "once", "skip"}));
+        ->transform(one_of({"all", "once", "skip"}));
     command.add_flag("--no-overlap", args->skips_overlap,
                      "Skip an occurrence if the previous job has not ended");
     command.add_flag("--both-days", args->options.match_both_days,
@@ -234,10 +239,8 @@ struct cron_arguments {
 
 asio::awaitable<exit_code> explain(session ctx, cron_arguments args)
 {
-    std::string expression = args.expression;
-    if (!args.zone.empty()) {
-        expression.insert(0, "CRON_TZ=" + args.zone + ' ');
-    }
+    const zoned_expression spelled = spell_expression(args.expression, args.zone);
+    const std::string& expression = spelled.text;
     const std::vector<clock::wall_time> times = scheduler::occurrences(expression, args.count);
     if (ctx.out.is_json()) {
         nlohmann::ordered_json next = nlohmann::ordered_json::array();
@@ -253,7 +256,7 @@ asio::awaitable<exit_code> explain(session ctx, cron_arguments args)
     }
     ctx.out.print(text::cron_words(expression));
     for (const clock::wall_time time : times) {
-        ctx.out.print("  " + local_time(time, args.zone) + "  " + distance(time));
+        ctx.out.print("  " + local_time(time, spelled.zone) + "  " + distance(time));
     }
     co_return exit_code::done;
 }
@@ -270,7 +273,7 @@ void add_schedules(const command_group& program)
     const auto args = std::make_shared<listing_arguments>();
     CLI::App& listing = schedules.add("next", "List the next occurrences", args, list_occurrences);
     listing.add_option("NAME", args->name, "The schedule (default: all)");
-    listing.add_option("-n", args->count, "How many (default: 10)")->type_name("COUNT");
+    add_occurrence_count(listing, args->count);
     for (CLI::App* const command :
          {&schedules.add("fire", "Enqueue a job of a schedule now", args, fire_schedule),
           &schedules.add("pause", "Pause a schedule", args, pause_schedule),
@@ -290,7 +293,7 @@ void add_cron(const command_group& program)
         ->required();
     command.add_option("--zone", args->zone, "A time zone, such as Europe/Berlin")
         ->type_name("ZONE");
-    command.add_option("-n", args->count, "How many occurrences (default: 5)")->type_name("COUNT");
+    add_occurrence_count(command, args->count);
 }
 
 } // namespace skein::command

@@ -2,6 +2,7 @@
 
 #include "command/failure.hpp"
 #include "command/process/descriptors.hpp"
+#include "command/process/own_process.hpp"
 #include "command/process/service_manager.hpp"
 #include "command/process/stop_signals.hpp"
 #include "command/subcommands.hpp"
@@ -81,12 +82,16 @@ bool is_loopback(const std::string& address)
     return address.starts_with("127.") || address == "::1";
 }
 
+bool has_configured_access(const web::dashboard_options& options)
+{
+    return !options.token.empty() || !options.read_token.empty() || !options.user_header.empty();
+}
+
 /// A secret that was configured is not printed, since the output of a service goes to a log.
 void print_links(const output& out, const web::server& server,
                  const web::dashboard_options& options)
 {
-    const bool is_configured =
-        !options.token.empty() || !options.read_token.empty() || !options.user_header.empty();
+    const bool is_configured = has_configured_access(options);
     const auto link = [&](web::access rights) {
         const std::string address = server.link(rights);
         return is_configured ? address.substr(0, address.find('?')) : address;
@@ -174,6 +179,11 @@ asio::awaitable<exit_code> serve_pages(session ctx, web_arguments args)
 {
     args.options.token = token_in("SKEIN_WEB_TOKEN");
     args.options.read_token = token_in("SKEIN_WEB_READ_TOKEN");
+    if (!has_configured_access(args.options) && is_output_journal()) {
+        throw failure(exit_code::misuse,
+                      "a random token would be printed to the journal, where others can read it. "
+                      "Set SKEIN_WEB_TOKEN, for the unit skein-web in /etc/default/skein-web");
+    }
     const service_manager manager;
     const web::server_options endpoint = address_of(args.listen);
     if (!is_loopback(endpoint.address)) {

@@ -8,6 +8,7 @@
 #include "command/process/stop_signals.hpp"
 #include "command/process/supervisor.hpp"
 #include "command/subcommands.hpp"
+#include "command/terminal/input.hpp"
 #include "text/excerpt.hpp"
 #include "text/states.hpp"
 
@@ -49,11 +50,11 @@ struct skein::payload_codec<skein::command::printed_result> {
 
     static std::string encode(const command::printed_result& printed)
     {
-        if (nlohmann::json::accept(printed.text)) {
-            return printed.text;
+        std::string text(command::without_byte_order_mark(printed.text));
+        if (nlohmann::json::accept(text)) {
+            return text;
         }
-        std::string text = printed.text;
-        text.erase(text.find_last_not_of('\n') + 1);
+        text.erase(text.find_last_not_of("\r\n") + 1);
         return payload_codec<nlohmann::json>::encode(text);
     }
 };
@@ -230,6 +231,9 @@ asio::awaitable<std::string> run_command(duration later, child_options options)
     child_process child(executor, options);
     const child_end end = co_await child.run();
     const int code = end.code;
+    if (child.has_printed_too_much()) {
+        throw permanent_failure("the command has printed more than 100 MB as its result");
+    }
     if (end.saw_sigterm || code == 128 + SIGTERM || code == 128 + SIGINT || code == 128 + SIGHUP) {
         const bool is_stop = co_await is_being_stopped();
         if (is_stop) {

@@ -19,7 +19,7 @@ public:
 
     void advance(std::size_t count);
 
-    /// Sets the count, for work whose total is known.
+    /// Sets the count, and the total if that is known; otherwise `total` is 0.
     void reach(std::size_t done, std::size_t total);
 
 private:

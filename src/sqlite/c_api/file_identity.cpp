@@ -64,21 +64,26 @@ std::vector<file_identity> log_files(connection owner)
     return files;
 }
 
+log_index find_log_index(connection owner)
+{
+    log_index index;
+    if (!file_identity(write_ahead_log_file(owner)).is_known()) {
+        return index;
+    }
+    sqlite3_file_control(owner.handle(), "main", SQLITE_FCNTL_FILE_POINTER,
+                         static_cast<void*>(&index.file));
+    const sqlite3_io_methods& methods = *index.file->pMethods;
+    if (methods.iVersion >= 2 && methods.xShmMap != nullptr) { // a layer may lack shared memory
+        constexpr int first_region_size = 32 * 1024;
+        methods.xShmMap(index.file, 0, first_region_size, 0, &index.memory);
+    }
+    return index;
+}
+
 bool has_deleted_index(connection owner)
 {
-    if (!file_identity(write_ahead_log_file(owner)).is_known()) {
-        return false;
-    }
-    sqlite3_file* file = nullptr;
-    sqlite3_file_control(owner.handle(), "main", SQLITE_FCNTL_FILE_POINTER,
-                         static_cast<void*>(&file));
-    if (file->pMethods->iVersion < 2 || file->pMethods->xShmMap == nullptr) {
-        return false; // a layer without shared memory
-    }
-    constexpr int first_region_size = 32 * 1024;
-    volatile void* index = nullptr;
-    file->pMethods->xShmMap(file, 0, first_region_size, 0, &index);
-    return platform::is_mapped_file_deleted(index);
+    const log_index index = find_log_index(owner);
+    return index.memory != nullptr && platform::is_mapped_file_deleted(index.memory);
 }
 
 bool is_unlocked(connection owner) noexcept

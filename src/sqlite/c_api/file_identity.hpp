@@ -49,6 +49,15 @@ private:
 /// deletes them while it is open. Without a log, `is_known` is false.
 [[nodiscard]] std::vector<file_identity> log_files(connection owner);
 
+/// The shared memory with the index of a connection's log.
+struct log_index {
+    sqlite3_file* file = nullptr;
+    volatile void* memory = nullptr; ///< null if there is no such index
+};
+
+/// Call this after the connection's first read.
+[[nodiscard]] log_index find_log_index(connection owner);
+
 /// Whether the index of this connection's log was deleted. All connections of a process share the
 /// index, so a new connection would use the deleted one and miss the commits of other processes.
 /// Call this after the connection's first read. Always false except on Linux.

@@ -232,6 +232,11 @@ public:
         return runtime::await_request(file_, operations::check_file(file_));
     }
 
+    asio::awaitable<std::optional<std::uint32_t>> find_open_write() const override
+    {
+        return runtime::await_request(file_, operations::look_for_open_write());
+    }
+
     runtime::request<bool> has_tables(backend::feature tables) const override
     {
         return operations::make_write_op(

@@ -6,6 +6,7 @@
 #include "runtime/time.hpp"
 #include "sqlite/c_api/file_identity.hpp"
 #include "sqlite/c_api/wal_reset_bug.hpp"
+#include "sqlite/c_api/write_lock.hpp"
 #include "sqlite/engine/location.hpp"
 #include "sqlite/engine/open.hpp"
 #include "sqlite/engine/operation.hpp"
@@ -344,6 +345,13 @@ check_file(const std::shared_ptr<engine::file_engine>& engine)
     return make_file_read_op(
         engine::read_length::report,
         [engine](const engine::read_context& context) { return run_checks(*engine, context); });
+}
+
+runtime::request<std::optional<std::uint32_t>> look_for_open_write()
+{
+    return make_file_read_op(engine::read_length::lookup, [](const engine::read_context& context) {
+        return find_open_write(context.tables.connection());
+    });
 }
 
 } // namespace skein::sqlite::operations

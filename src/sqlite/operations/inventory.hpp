@@ -20,4 +20,7 @@ take_inventory(const std::shared_ptr<engine::file_engine>& engine);
 [[nodiscard]] runtime::request<backend::storage_check>
 check_file(const std::shared_ptr<engine::file_engine>& engine);
 
+/// See `sqlite::find_open_write`.
+[[nodiscard]] runtime::request<std::optional<std::uint32_t>> look_for_open_write();
+
 } // namespace skein::sqlite::operations

@@ -98,6 +98,14 @@ protected:
             return incident{enqueue(), 15min, "long_running"};
         case reason_kind::not_due:
             return incident{enqueue("0", {.due = 1000h}), 999h, ""};
+        case reason_kind::given_back:
+            enqueue();
+            db_.run(claim().snooze(1000h));
+            return incident{1, 999h, ""};
+        case reason_kind::key_paused:
+            start_busy_worker();
+            db_.run(queue_.replace_settings("ann", {.concurrency = 0}));
+            return incident{enqueue("0", {.concurrency = {.key = "ann"}}), 24h, ""};
         case reason_kind::sleeping:
             return incident{suspend([](job& held) { return held.sleep("trial", 1000h); }), 999h,
                             ""};

@@ -1,5 +1,7 @@
 #include "conformance/schedule/schedule_fixture.hpp"
 
+#include <gmock/gmock.h>
+
 #include <string_view>
 
 namespace {
@@ -49,6 +51,17 @@ TEST_F(AddingAtEachStart, DoesNotStartTheCountOfRunsAgain)
     EXPECT_EQ(jobs(), 2U);
     live(1h, "@every 1m");
     EXPECT_GT(jobs(), 2U); // without a limit it goes on
+}
+
+TEST_F(AddingAtEachStart, RefusesAStepThatIsLongerThanItsField)
+{
+    for (const char* const expression :
+         {"*/90 * * * *", "CRON_TZ=UTC 0 1,2-23/36 * * *", "*/61 * * * * *"}) {
+        EXPECT_THAT([&] { add("s", expression); },
+                    ::testing::ThrowsMessage<error>(::testing::HasSubstr("@every")));
+    }
+    live(2h, "*/60 * * * *");
+    EXPECT_EQ(jobs(), 2U);
 }
 
 TEST_F(AddingAtEachStart, MayLowerTheNumberOfRuns)

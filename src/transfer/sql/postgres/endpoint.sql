@@ -97,6 +97,12 @@ WHERE relkind = 'r' AND relname LIKE 'skein\_%'
     AND relnamespace = (SELECT oid FROM pg_namespace WHERE nspname = current_schema())
 ORDER BY relname;
 
+-- text: list_other_tables
+SELECT relname FROM pg_class
+WHERE relkind IN ('r', 'p') AND NOT relispartition AND relname NOT LIKE 'skein\_%'
+    AND relnamespace = (SELECT oid FROM pg_namespace WHERE nspname = current_schema())
+ORDER BY relname;
+
 -- text: refuse_changes
 CREATE OR REPLACE TRIGGER skein_moved_changes BEFORE INSERT OR UPDATE OR DELETE ON <table>
 FOR EACH STATEMENT EXECUTE FUNCTION _skein_refuse_moved(<reason>);

@@ -65,6 +65,12 @@ SELECT name FROM sqlite_schema
 WHERE type = 'table' AND (name GLOB '_honker_*' OR name GLOB '_skein_*')
     AND name <> '_skein_transfer';
 
+-- text: list_other_tables
+SELECT name FROM sqlite_schema
+WHERE type = 'table' AND name NOT GLOB '_honker_*' AND name NOT GLOB '_skein_*'
+    AND name NOT GLOB 'sqlite_*'
+ORDER BY name;
+
 -- text: refuse_change
 -- <change> is INSERT, UPDATE or DELETE.
 CREATE TRIGGER IF NOT EXISTS _skein_moved_<table>_<change> BEFORE <change> ON <table>

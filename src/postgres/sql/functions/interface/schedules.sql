@@ -64,10 +64,15 @@ CREATE OR REPLACE FUNCTION _skein_store_schedule(added skein_schedules)
 RETURNS VOID LANGUAGE plpgsql AS $$
 DECLARE
     old skein_schedules;
+    is_new CONSTANT BOOLEAN := NOT EXISTS (SELECT FROM skein_schedules s
+        WHERE s.name = added.name AND s.expression = added.expression);
 BEGIN
-    IF _skein_cron_lacks_zone(added.expression) AND NOT EXISTS (SELECT FROM skein_schedules s
-        WHERE s.name = added.name AND s.expression = added.expression)
-    THEN
+    IF is_new AND _skein_cron_has_long_step(added.expression) THEN
+        PERFORM _skein_refuse('expression',
+            format('"%s", which has a step that is longer than its field,', added.expression),
+            'a fixed interval such as "@every 90m"');
+    END IF;
+    IF is_new AND _skein_cron_lacks_zone(added.expression) THEN
         PERFORM _skein_refuse('expression',
             format('"%s", which names hours or days without a time zone,', added.expression),
             format('"CRON_TZ=<zone> %s"', added.expression));

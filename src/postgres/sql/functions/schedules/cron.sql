@@ -134,6 +134,17 @@ BEGIN
         AND (cron.fields[4] LIKE '*%' OR cron.fields[6] LIKE '*%');
 END $$;
 
+-- Whether a stored expression is one that `core::require_fitting_steps` refuses.
+CREATE OR REPLACE FUNCTION _skein_cron_has_long_step(expression TEXT) RETURNS BOOLEAN
+LANGUAGE sql IMMUTABLE AS $$
+    SELECT EXISTS (SELECT
+        FROM string_to_array(regexp_replace(expression, '^CRON_TZ=[^ ]* ', ''), ' ') AS words,
+            unnest(words) WITH ORDINALITY AS field (word, place),
+            regexp_matches(field.word, '/([0-9]+)', 'g') AS step
+        WHERE step[1]::numeric
+            > ('{60,60,24,31,12,7}'::integer[])[6 - cardinality(words) + field.place])
+$$;
+
 -- Checks an expression. Returns the form in which it is stored, and its first occurrence after a
 -- time.
 CREATE OR REPLACE FUNCTION _skein_read_cron(expression TEXT, after BIGINT, match_both_days BOOLEAN,
