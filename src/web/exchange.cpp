@@ -27,7 +27,8 @@ request read_request(const request_handle& incoming, const std::string& user_hea
         return std::string(header.get_field_or(name, std::string()));
     };
     request result;
-    result.method = header.method().c_str();
+    result.method =
+        header.method() == restinio::http_method_head() ? "GET" : header.method().c_str();
     result.page = page_in(header.path());
     result.folder = folder_in(header.path());
     result.query = form::parse(header.query());
@@ -71,9 +72,14 @@ void append_usual_headers(Response& response, const std::string& type)
         .append_header("Cross-Origin-Resource-Policy", "same-origin");
 }
 
+bool is_head(const request_handle& incoming)
+{
+    return incoming->header().method() == restinio::http_method_head();
+}
+
 void respond(const request_handle& incoming, reply answer)
 {
-    auto response = incoming->create_response(
+    auto response = incoming->create_response<restinio::user_controlled_output_t>(
         restinio::http_status_line_t(restinio::http_status_code_t{answer.status}, ""));
     append_usual_headers(response, answer.type);
     bool is_cacheable = false;
@@ -81,11 +87,14 @@ void respond(const request_handle& incoming, reply answer)
         response.append_header(name, value);
         is_cacheable = is_cacheable || name == "Cache-Control";
     }
+    if (answer.status == 401) {
+        response.append_header(restinio::http_field::www_authenticate, R"(Bearer realm="skein")");
+    }
     if (!is_cacheable) {
         response.append_header(restinio::http_field::cache_control, "no-store");
     }
-    const bool is_head = incoming->header().method() == restinio::http_method_head();
-    response.set_body(is_head ? std::string() : std::move(answer.body)).done();
+    response.set_content_length(answer.body.size());
+    response.set_body(is_head(incoming) ? std::string() : std::move(answer.body)).done();
 }
 
 /// A stream keeps its connection, so streams must leave some for other requests. Readers and
@@ -162,6 +171,10 @@ asio::awaitable<void> cancel_if_abandoned(const client_sockets* clients,
 asio::awaitable<void> serve(std::shared_ptr<monitor> state, const client_sockets* clients,
                             request_handle incoming, std::shared_ptr<page_work> work)
 {
+    if (incoming->body().size() > max_form_size) {
+        respond(incoming, {413, "text/plain; charset=utf-8", "a form may have up to 1 MiB\n"});
+        co_return;
+    }
     auto ctx = std::make_shared<page_context>();
     ctx->monitor = state;
     ctx->request = read_request(incoming, state->guard.options().user_header);
@@ -171,7 +184,7 @@ asio::awaitable<void> serve(std::shared_ptr<monitor> state, const client_sockets
     ctx->rights = state->guard.access_of(ctx->request);
     std::optional<reply> asset = find_asset(ctx->request.page);
     const bool wants_events = ctx->request.page == "events" && ctx->rights != access::none &&
-                              !state->guard.refusal_reason(ctx->request);
+                              !is_head(incoming) && !state->guard.refusal_reason(ctx->request);
     if (asset) {
         respond(incoming, std::move(*asset));
     } else if (wants_events && state->open_streams[ctx->rights] >= max_streams) {

@@ -218,7 +218,8 @@ private:
                                           .max_field_name_size(256)
                                           .max_field_value_size(16'000)
                                           .max_field_count(100)
-                                          .max_body_size(std::size_t{1024} * 1024))
+                                          // Beyond this, RESTinio hangs up without an answer.
+                                          .max_body_size(8 * max_form_size))
             .read_next_http_message_timelimit(15s)
             .write_http_response_timelimit(15s)
             .handle_request_timeout(60s)

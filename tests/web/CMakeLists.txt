@@ -24,6 +24,12 @@ skein_test(
     web.incidents.sqlite EXTENDED NEEDS python chromium promtool
     COMMAND ${folder}/incidents_test.py ${program} sqlite
 )
+set(forms ${folder}/forms_test.py ${program})
+set(workflow WEB_WORKFLOW=$<TARGET_FILE:web_workflow>)
+skein_test(
+    web.forms.sqlite EXTENDED NEEDS python chromium PROPERTIES ENVIRONMENT ${workflow}
+    COMMAND ${forms} sqlite
+)
 skein_test(
     web.proxy EXTENDED NEEDS python chromium nginx
     COMMAND ${folder}/proxy_test.py ${program} ${SKEIN_NGINX}
@@ -32,6 +38,10 @@ if(TARGET skein::postgres)
     skein_test(
         web.incidents.postgres EXTENDED NEEDS python chromium promtool postgres
         COMMAND ${folder}/incidents_test.py ${program} postgres
+    )
+    skein_test(
+        web.forms.postgres EXTENDED NEEDS python chromium postgres
+        PROPERTIES ENVIRONMENT ${workflow} COMMAND ${forms} postgres
     )
     skein_test(
         web.backlog EXTENDED NEEDS python postgres

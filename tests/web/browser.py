@@ -92,6 +92,15 @@ class Browser:
         self.run(f"document.querySelector({json.dumps(selector)}).click()")
         self.wait_for_page()
 
+    def double_click(self, selector, pause):
+        """Clicks twice at the place of an element, as a mouse does, whatever is there by the second time."""
+        box = self.run(f"document.querySelector({json.dumps(selector)}).getBoundingClientRect().toJSON()")
+        place = {"x": box["x"] + box["width"] / 2, "y": box["y"] + box["height"] / 2, "button": "left"}
+        for count in 1, 2:
+            for kind in "mousePressed", "mouseReleased":
+                self.call("Input.dispatchMouseEvent", type=kind, clickCount=count, **place)
+            time.sleep(pause)
+
     def wait_until(self, condition):
         """Waits until a script returns true, without asking more often than the page changes."""
         self.run(f"new Promise(done => {{ const look = () => ({condition}) ? done() :"

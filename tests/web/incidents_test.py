@@ -4,48 +4,14 @@
 import json
 import pathlib
 import re
-import shutil
-import sqlite3
 import subprocess
-import sys
-import tempfile
 import time
-import unittest
 
-from dashboard import Dashboard, InABrowser
-
-TREE = pathlib.Path(__file__).resolve().parents[2]
-SERVER = pathlib.Path(tempfile.mkdtemp()) / "server"
+import engines
+from engines import OnEitherEngine, server
 
 
-def server(verb):
-    subprocess.run([TREE / "tests/postgres_server", verb, SERVER], check=True, stdout=subprocess.DEVNULL)
-
-
-def setUpModule():
-    unittest.addModuleCleanup(shutil.rmtree, SERVER.parent)
-    if ON_SERVER:  # one of its own, since a test kills it
-        server("start")
-        unittest.addModuleCleanup(server, "stop")
-
-
-class OnCall(InABrowser):
-    def database(self):
-        if not ON_SERVER:
-            return super().database()
-        connection, name = SERVER.read_text().strip(), self._testMethodName[:50]
-        subprocess.run(["psql", connection, "-qc", f"CREATE DATABASE {name}"], check=True)
-        return f"{connection} dbname={name}"
-
-    def update(self, file_table, server_table, change):
-        """Changes rows with SQL, which stands in for minutes of waiting or for thousands of failures."""
-        database = self.environment["SKEIN_DB"]
-        if ON_SERVER:
-            subprocess.run(["psql", database, "-qc", f"UPDATE {server_table} SET {change}"], check=True)
-        else:
-            with sqlite3.connect(database) as file:
-                file.execute(f"UPDATE {file_table} SET {change}")
-
+class OnCall(OnEitherEngine):
     def objects(self, *arguments):
         end = subprocess.run([self.program, "--json", *arguments], env=self.environment, capture_output=True)
         return [json.loads(line) for line in end.stdout.splitlines()]
@@ -79,7 +45,7 @@ class OnCall(InABrowser):
         self.update("_skein_workers", "skein_workers",
                     "reported_at = reported_at - 300 WHERE description ->> 'name' = 'c'")
         self.update("_skein_workers", "skein_workers", "description = " + (
-            """description::jsonb || '{"outage":"SMTP is down"}'""" if ON_SERVER else
+            """description::jsonb || '{"outage":"SMTP is down"}'""" if engines.ON_SERVER else
             "json_set(description, '$.outage', 'SMTP is down')") + " WHERE description ->> 'name' = 'c'")
         self.assertIn("outage SMTP is down", self.get("workers").page.text)
 
@@ -185,7 +151,7 @@ class OnCall(InABrowser):
         self.skein("check", "--max-age=1h")
 
         self.skein("schedule", "add", "hourly", "mail", "@every 1h", "1")
-        column = "next_at" if ON_SERVER else "next_fire_at"
+        column = "next_at" if engines.ON_SERVER else "next_fire_at"
         self.update("_honker_scheduler_tasks", "skein_schedules", f"{column} = {column} - 7200")
         self.skein("stream", "publish", "orders", "1", "2", "3")
         self.skein("stream", "tail", "orders", "--consumer=billing", "-n1")
@@ -206,7 +172,7 @@ class OnCall(InABrowser):
     def test_nothing_is_live_while_the_database_is_gone(self):
         self.expected_lines = ("skein: warning",)
         self.browser.wait_for_text("live", "#live")
-        if ON_SERVER:
+        if engines.ON_SERVER:
             server("kill")
         else:
             pathlib.Path(self.environment["SKEIN_DB"]).unlink()
@@ -216,14 +182,12 @@ class OnCall(InABrowser):
             self.wait_for_status("metrics", 503)  # a page's own query can fail before the next inspection does
             self.skein("check", "--timeout=0.1s", code=3)
         finally:
-            if ON_SERVER:
+            if engines.ON_SERVER:
                 server("crash")
-        if ON_SERVER:
+        if engines.ON_SERVER:
             self.browser.wait_for_text("live", "#live")
             self.wait_for_status("metrics", 200)
 
 
 if __name__ == "__main__":
-    Dashboard.program = sys.argv.pop(1)
-    ON_SERVER = sys.argv.pop(1) == "postgres"
-    unittest.main()
+    engines.main()

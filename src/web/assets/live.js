@@ -111,21 +111,42 @@ async function readPage(answer) {
     return page;
 }
 
+function showTrouble(connection, text) {
+    showState(connection);
+    const trouble = document.getElementById("trouble");
+    if (trouble.textContent !== text) {
+        trouble.textContent = text;
+    }
+}
+
 async function refresh() {
     const answer = await fetch(location.href, { signal: AbortSignal.timeout(20_000) });
-    if (!answer.ok) {
-        showState(answer.status === 503 ? "database unavailable" : "not connected");
-        return;
-    }
-    if (events?.readyState === EventSource.OPEN) {
-        showState("live");
-    }
     const fresh = await readPage(answer);
+    const isOutagePage = document.getElementById("failure");
+    if (answer.status === 401) {
+        showTrouble("signed out", "The dashboard has been restarted with new tokens. Open its new link, " +
+            "and this page will go on.");
+        handleTicket(fresh); // another page stores a new one when it signs in
+    } else if (answer.status === 503 && fresh.getElementById("failure")) {
+        const reason = fresh.querySelector("#failure p").textContent;
+        showTrouble("database unavailable", isOutagePage ? "" : `The database cannot be used: ${reason}`);
+    } else if (!fresh.getElementById("trouble")) {
+        throw new Error("this is the error page of a proxy");
+    } else if (isOutagePage) {
+        location.reload();
+    } else {
+        showPage(fresh);
+    }
+}
+
+function showPage(fresh) {
+    showState(events?.readyState === EventSource.OPEN ? "live" : "not connected");
     handleTicket(fresh);
-    if (isPaused) {
+    // Between the clicks of a double click, a form must keep its place and its stamp.
+    if (isPaused || performance.now() < submittedAt + 5000) {
         return;
     }
-    for (const part of document.querySelectorAll("[data-live]")) {
+    for (const part of document.querySelectorAll("#trouble, [data-live]")) {
         const next = fresh.getElementById(part.id);
         if (next) {
             patch(part, next);
@@ -171,6 +192,7 @@ let events;
 let watchdog;
 let isRefreshing = false;
 let isOutdated = false;
+let submittedAt = -Infinity;
 
 // Updates run one at a time, and take at most half of the time.
 async function update() {
@@ -182,7 +204,7 @@ async function update() {
     while (isOutdated) {
         isOutdated = false;
         const begin = performance.now();
-        await refresh().catch(() => showState("not connected"));
+        await refresh().catch(() => showTrouble("not connected", "The dashboard does not answer. This page keeps trying."));
         await new Promise(done => setTimeout(done, Math.max(700, performance.now() - begin)));
     }
     isRefreshing = false;
@@ -191,7 +213,9 @@ async function update() {
 function reconnectIn(milliseconds) {
     clearTimeout(watchdog);
     watchdog = setTimeout(() => {
-        showState("not connected");
+        if (events?.readyState === EventSource.OPEN) {
+            showState("not connected");
+        }
         listen();
     }, milliseconds);
 }
@@ -221,7 +245,7 @@ function listen() {
     };
     // After the error page of a proxy, the browser would not try again by itself.
     events.onerror = () => {
-        showState("not connected");
+        update(); // finds out why
         reconnectIn(3000);
     };
 }
@@ -229,6 +253,7 @@ function listen() {
 document.addEventListener("pointermove", showValues);
 document.addEventListener("change", event => event.target.closest("td.pick") && countPicked());
 document.addEventListener("click", searchOn);
+document.addEventListener("submit", () => submittedAt = performance.now());
 document.addEventListener("visibilitychange", listen);
 document.getElementById("pause").addEventListener("click", togglePause);
 setInterval(() => isPaused || showTimes(document), 5000);

@@ -24,10 +24,16 @@ function isInUse(node) {
         Boolean(node.querySelector?.("td.pick input:checked"));
 }
 
+// A form that has come back has its input in its attributes, which an update must not reset.
+function isViewersOwn(element, attribute) {
+    return ["open", "checked", "selected"].includes(attribute) ||
+        (attribute === "value" && element.matches("input:not([type=hidden])"));
+}
+
 function patchAttributes(element, next) {
     for (const name of new Set([...element.getAttributeNames(), ...next.getAttributeNames()])) {
         const value = next.getAttribute(name);
-        if (name === "open" || value === element.getAttribute(name)) {
+        if (isViewersOwn(element, name) || value === element.getAttribute(name)) {
             continue;
         }
         if (value === null) {
@@ -82,7 +88,7 @@ function patch(node, next) {
         }
     } else if (!node.isEqualNode(next)) {
         patchAttributes(node, next);
-        if (!node.matches("th.pick")) { // the script has added its checkbox
+        if (!node.matches("th.pick, textarea")) { // their content is the script's, or the viewer's
             patchChildren(node, next);
         }
     }

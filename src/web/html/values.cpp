@@ -118,11 +118,15 @@ markup time_element(const std::optional<clock::wall_time>& time)
     return time ? time_element(*time) : markup();
 }
 
+markup shortened(std::string_view text, std::size_t limit)
+{
+    const std::string_view first = beginning(text, limit);
+    return html("{}{}", first, first.size() < text.size() ? "…" : "");
+}
+
 markup preview(std::string_view text)
 {
-    constexpr std::size_t longest = 160;
-    const std::string_view first = beginning(text, longest);
-    return html(R"(<span class="cut">{}{}</span>)", first, first.size() < text.size() ? "…" : "");
+    return html(R"(<span class="cut">{}</span>)", shortened(text, 160));
 }
 
 markup payload_block(std::string_view payload)

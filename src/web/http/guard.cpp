@@ -1,6 +1,7 @@
 #include "web/http/guard.hpp"
 
 #include "text/percent_codes.hpp"
+#include "text/typed_values.hpp"
 #include "web/http/secrets.hpp"
 
 #include <skein/error.hpp>
@@ -9,7 +10,6 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <cstddef>
 #include <utility>
 
@@ -27,26 +27,18 @@ std::string checked_secret(const std::string& option, const std::string& secret)
     return secret.empty() ? make_secret() : secret;
 }
 
-std::string in_lower_case(std::string_view text)
-{
-    std::string result(text);
-    std::ranges::transform(result, result.begin(),
-                           [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-    return result;
-}
-
 /// Splits "[::1]:8080" and "localhost:8080".
-std::pair<std::string, std::string> host_and_port(std::string_view text)
+std::pair<std::string, std::string> host_and_port(std::string_view authority)
 {
-    const std::size_t end_of_address = text.rfind(']');
-    const std::size_t colon = text.rfind(':');
+    const std::size_t end_of_address = authority.rfind(']');
+    const std::size_t colon = authority.rfind(':');
     const bool has_port =
-        colon != text.npos && (end_of_address == text.npos || colon > end_of_address);
-    std::string_view host = text.substr(0, has_port ? colon : text.npos);
+        colon != authority.npos && (end_of_address == authority.npos || colon > end_of_address);
+    std::string_view host = authority.substr(0, has_port ? colon : authority.npos);
     if (host.starts_with('[') && host.ends_with(']')) {
         host = host.substr(1, host.size() - 2);
     }
-    return {in_lower_case(host), has_port ? std::string(text.substr(colon + 1)) : ""};
+    return {text::in_lower_case(host), has_port ? std::string(authority.substr(colon + 1)) : ""};
 }
 
 /// The name includes the port, because all ports of a host share cookies, and each may have a
@@ -103,7 +95,7 @@ access guard::access_of(const request& incoming) const
         return limited(is_editor ? access::change : access::read);
     }
     constexpr std::string_view bearer = "bearer ";
-    access best = in_lower_case(incoming.authorization).starts_with(bearer)
+    access best = text::in_lower_case(incoming.authorization).starts_with(bearer)
                       ? access_by(incoming.authorization.substr(bearer.size()))
                       : access::none;
     const std::string name = cookie_name(incoming.host) + '=';
@@ -148,8 +140,8 @@ std::optional<std::string> guard::refusal_reason(const request& incoming) const
         return std::nullopt;
     }
     const std::size_t scheme = incoming.origin.find("://");
-    if (scheme == std::string::npos ||
-        in_lower_case(incoming.origin.substr(scheme + 3)) != in_lower_case(incoming.host)) {
+    if (scheme == std::string::npos || text::in_lower_case(incoming.origin.substr(scheme + 3)) !=
+                                           text::in_lower_case(incoming.host)) {
         return "Only the dashboard's own pages may change something. This form was sent from '" +
                incoming.origin + "' to the host '" + incoming.host +
                "'. A proxy must pass the Host header on with its port; in nginx: proxy_set_header "

@@ -1,7 +1,7 @@
 #include "web/http/request.hpp"
 
-#include "text/format.hpp"
 #include "text/percent_codes.hpp"
+#include "text/typed_values.hpp"
 
 #include <skein/error.hpp>
 
@@ -20,11 +20,10 @@ std::string decoded(std::string_view field)
     return text::percent_decoded(spaced);
 }
 
-/// Refuses leading zeros, since some programs read 010 as 8.
 std::int64_t whole_number(std::string_view name, std::string_view digits)
 {
-    const std::optional<std::int64_t> number = text::parse_number(digits);
-    if (!number || std::to_string(*number) != digits) {
+    const std::optional<std::int64_t> number = text::parse_integer(digits);
+    if (!number) {
         throw error(errc::invalid_argument, std::string(name) + ": expected a whole number, not '" +
                                                 std::string(digits) + "'");
     }
@@ -49,7 +48,8 @@ form form::parse(std::string_view text)
         if (!field.empty()) {
             const std::string_view value = field.substr(std::min(field.size(), name.size() + 1));
             std::string key = decoded(name);
-            std::string content = decoded(value);
+            // People paste a token into the address, and random ones often have a plus.
+            std::string content = key == "token" ? text::percent_decoded(value) : decoded(value);
             if (key.ends_with('*')) {
                 key.pop_back();
                 content = text::percent_decoded(content);

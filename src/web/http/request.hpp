@@ -2,6 +2,7 @@
 
 #include "text/percent_codes.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <initializer_list>
 #include <optional>
@@ -64,9 +65,12 @@ private:
 /// Returns the address of a page, relative to any other: "queue?name=emails".
 [[nodiscard]] std::string url(std::string_view page, const form& query);
 
+/// The size of the largest form that is read.
+inline constexpr std::size_t max_form_size = std::size_t{1024} * 1024;
+
 /// An HTTP request, independent of RESTinio.
 struct request {
-    std::string method;
+    std::string method; ///< GET also for HEAD
     std::string page;   ///< the last part of the path: "queue"; empty for the overview
     std::string folder; ///< the part before that
     form query;

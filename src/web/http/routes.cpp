@@ -1,20 +1,17 @@
 #include "web/http/routes.hpp"
 
 #include "text/metrics.hpp"
-#include "text/partial_work.hpp"
 #include "web/assets.hpp"
+#include "web/http/outcomes.hpp"
 
 #include <skein/error.hpp>
 
 #include <algorithm>
 #include <array>
-#include <exception>
 
 namespace skein::web {
 
 namespace {
-
-using page_maker = asio::awaitable<reply> (*)(context_ptr);
 
 struct route {
     std::string_view page;
@@ -152,36 +149,15 @@ std::optional<reply> intercept(const page_context& ctx, const route* matched)
         return std::nullopt;
     }
     if (ctx.request.method != "POST" || matched->change == nullptr) {
-        return message_page(ctx, 405, "Not possible", "This page can only be read.");
+        reply refusal = message_page(ctx, 405, "Not possible", "This page can only be read.");
+        refusal.headers.emplace_back("Allow",
+                                     matched->change == nullptr ? "GET, HEAD" : "GET, HEAD, POST");
+        return refusal;
     }
     if (!ctx.may_change()) {
         return message_page(ctx, 403, "Refused", "You have read-only access.");
     }
     return std::nullopt;
-}
-
-reply failure_page(const page_context& ctx, const std::exception_ptr& thrown)
-{
-    try {
-        std::rethrow_exception(thrown);
-    } catch (const error& refusal) {
-        if (refusal.code() == errc::queue_full) {
-            return message_page(ctx, 409, "The queue is full",
-                                refusal.what() + text::completed_work(refusal));
-        }
-        if (refusal.code() == errc::key_taken) {
-            return message_page(ctx, 409, "The unique key is taken",
-                                refusal.what() + text::completed_work(refusal));
-        }
-        const bool is_misuse = refusal.code() == errc::invalid_argument ||
-                               refusal.code() == errc::invalid_payload ||
-                               refusal.code() == errc::payload_too_large;
-        return is_misuse ? message_page(ctx, 400, "That is not possible", refusal.what())
-                         : message_page(ctx, 503, "The database cannot be used",
-                                        refusal.what() + text::completed_work(refusal));
-    } catch (const std::exception& failure) {
-        return message_page(ctx, 500, "That failed", failure.what());
-    }
 }
 
 } // namespace
@@ -216,28 +192,10 @@ asio::awaitable<reply> answer(context_ptr ctx)
     if (refusal) {
         co_return std::move(*refusal);
     }
-    std::exception_ptr thrown;
-    reply result;
-    try {
-        co_await ctx->monitor->ready();
-        ctx->request.query.refuse_repeats();
-        const bool is_change = ctx->request.method == "POST";
-        const page_maker make = is_change ? matched->change : matched->show;
-        result = co_await make(ctx);
-        if (result.status == 303 && is_change) {
-            co_await ctx->monitor->refresh();
-        }
-    } catch (...) {
-        thrown = std::current_exception();
-    }
-    if (thrown && ctx->request.method == "POST") { // a part of it may have been committed
-        describe_change(
-            *ctx, ctx->request.body.find("do").value_or("change"),
-            url(ctx->request.page,
-                ctx->request.query.with("payload", "").with("unique", "").with("token", "")))
-            .write(ctx->monitor->guard.options().audit_log, 0, "failed");
-    }
-    co_return thrown ? failure_page(*ctx, thrown) : std::move(result);
+    auto making = ctx->request.method == "POST" ? submit_form(ctx, matched->change, matched->show)
+                                                : show_page(ctx, matched->show);
+    reply result = co_await std::move(making);
+    co_return result;
 }
 
 } // namespace skein::web

@@ -1,5 +1,8 @@
 #include "web/monitor/monitor.hpp"
 
+#include "text/inventories.hpp"
+#include "text/partial_work.hpp"
+
 #include <skein/error.hpp>
 
 #include <asio/bind_cancellation_slot.hpp>
@@ -13,6 +16,7 @@
 #include <chrono>
 #include <cstddef>
 #include <exception>
+#include <iterator>
 #include <random>
 #include <system_error>
 #include <utility>
@@ -66,6 +70,11 @@ void keep_newest(std::map<std::int64_t, Value>& entries)
     while (entries.size() > kept_entries) {
         entries.erase(entries.begin());
     }
+}
+
+bool reports_lock(const std::vector<finding>& findings)
+{
+    return std::ranges::count(findings, finding_kind::locked, &finding::kind) != 0;
 }
 
 asio::awaitable<void> work_on_all(std::shared_ptr<monitor> state, std::shared_ptr<bulk_task> task,
@@ -144,7 +153,8 @@ asio::awaitable<void> monitor::refresh()
         if (must_reopen_) {
             co_await db.close(); // closing it later could release the new connection's file locks
             db = guard.options().reopen();
-            questions_.clear(); // their ids may now be those of other jobs
+            reopened_at = std::chrono::system_clock::now();
+            storage_findings.clear();
         }
         co_await db.ping(); // an inventory would wait much longer for a server that is down
         inventory snapshot = co_await db.inspect();
@@ -153,6 +163,8 @@ asio::awaitable<void> monitor::refresh()
     } catch (const error& thrown) {
         failure = thrown.what();
         must_reopen_ |= thrown.code() == errc::file_replaced && guard.options().reopen;
+        forms.end_era();
+        questions_.clear();
     }
     must_reopen_ &= !failure.empty();
     is_refreshing_ = false;
@@ -172,6 +184,8 @@ asio::awaitable<void> monitor::check_loop(pointer self)
                 return problem.subject != finding_subject::database &&
                        problem.kind != finding_kind::missing_jobs;
             });
+            // Most of such a check is a wait, and the end of the lock should show soon.
+            begin = reports_lock(found) ? steady::now() : begin;
             self->storage_findings = std::move(found);
             self->is_checked = true;
             self->updates.notify();
@@ -180,7 +194,7 @@ asio::awaitable<void> monitor::check_loop(pointer self)
             begin = steady::now(); // waiting for a server has cost it nothing
         }
         co_await sleep_for(std::max<steady::duration>(3s, 50 * (steady::now() - begin)));
-        co_await self->commits_.wait(seen, 60s);
+        co_await self->commits_.wait(seen, 7s); // taking a lock is no commit
     }
 }
 
@@ -198,7 +212,10 @@ asio::awaitable<void> monitor::ready()
 std::vector<finding> monitor::findings() const
 {
     std::vector<finding> all = storage_findings;
-    all.insert(all.end(), work_findings.begin(), work_findings.end());
+    const bool is_locked = reports_lock(all);
+    std::ranges::copy_if(work_findings, std::back_inserter(all), [&](const finding& problem) {
+        return !is_locked || !text::may_be_due_to_lock(problem);
+    });
     return all;
 }
 
@@ -226,7 +243,7 @@ asio::awaitable<void> monitor::run(pointer self, std::shared_ptr<bulk_task> task
     } catch (const error& thrown) {
         task->state = bulk_task::phase::failed;
         task->changed = thrown.completed();
-        task->last_error = thrown.what();
+        task->last_error = text::reason_for_operator(thrown);
         task->audit.write(log, task->changed, "failed");
     } catch (const std::system_error&) {
         task->state = bulk_task::phase::stopped;

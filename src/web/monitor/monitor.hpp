@@ -4,6 +4,7 @@
 #include "web/http/secrets.hpp"
 #include "web/monitor/audit.hpp"
 #include "web/monitor/bulk_task.hpp"
+#include "web/monitor/sent_forms.hpp"
 
 #include <skein/database.hpp>
 
@@ -88,8 +89,10 @@ public:
     skein::database db; ///< replaced when the file is opened again
     const web::guard guard;
     folder_tickets tickets;
-    std::optional<inventory> latest;       ///< absent until the first refresh
-    std::vector<finding> work_findings;    ///< from the latest inventory
+    sent_forms forms;
+    std::optional<clock::wall_time> reopened_at; ///< when a replaced file was last opened
+    std::optional<inventory> latest;             ///< absent until the first refresh
+    std::vector<finding> work_findings;          ///< from the latest inventory
     std::vector<finding> storage_findings; ///< from the latest check, which may be minutes old
     bool is_checked = false;               ///< whether the first check has ended
     std::string last_error;                ///< why the last refresh failed; empty if it did not

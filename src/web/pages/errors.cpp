@@ -3,6 +3,7 @@
 #include "text/estimates.hpp"
 #include "text/excerpt.hpp"
 #include "web/html/values.hpp"
+#include "web/pages/fields.hpp"
 #include "web/pages/job_actions.hpp"
 
 #include <algorithm>
@@ -22,9 +23,8 @@ markup error_buttons(const page_context& ctx, const std::string& address)
     for (const job_command& command : commands_for("dead")) {
         buttons += html("{} ", button("do", command.name, command.text, command.is_destructive));
     }
-    return html(R"(<form method="post" action="{}">)"
-                R"(<input type="hidden" name="which" value="all">{}</form>)",
-                address, buttons);
+    return post_form(ctx, address,
+                     html(R"(<input type="hidden" name="which" value="all">{})", buttons));
 }
 
 markup error_row(const page_context& ctx, const error_group& group)
@@ -59,8 +59,10 @@ markup error_table(const page_context& ctx, const std::vector<error_group>& grou
         content += html("<p>These are the largest of {}.</p>", counted(groups.size(), "group"));
     }
     if (groups.front().is_partial) {
-        content += html("<p>Only the newest 5,000 dead letters were counted. The links and the "
-                        "buttons also cover the older ones of a group.</p>");
+        content +=
+            html("<p>Only the newest 5,000 dead letters were counted, so errors that only "
+                 "older ones have are missing here. The links and the buttons also cover the "
+                 "older ones of a group.</p>");
     }
     return content;
 }

@@ -1,6 +1,8 @@
 #include "web/pages/fields.hpp"
 
+#include "core/immortal.hpp"
 #include "text/durations.hpp"
+#include "text/percent_codes.hpp"
 
 #include <skein/error.hpp>
 
@@ -32,7 +34,7 @@ void expect_fields(const form& fields, std::initializer_list<std::string_view> n
         const auto matches = [&](std::string_view known) {
             return name == known || name == digest_name(known);
         };
-        if (name != "do" && name != "sure" && name != list &&
+        if (name != "do" && name != "sure" && name != "stamp" && name != list &&
             std::ranges::none_of(names, matches)) {
             throw error(errc::invalid_argument, name + ": this form has no such field");
         }
@@ -44,30 +46,61 @@ void refuse_action()
     throw error(errc::invalid_argument, "this page has no such button");
 }
 
-markup edit_form(const page_context& ctx, const markup& fields, const markup& buttons)
+markup post_form(const page_context& ctx, const std::string& address, const markup& content,
+                 const markup& attributes)
+{
+    return html(R"(<form method="post" action="{}"{}>)"
+                R"(<input type="hidden" name="stamp" value="{}">{}</form>)",
+                address, attributes, ctx.monitor->forms.make_stamp(), content);
+}
+
+markup edit_form(const page_context& ctx, const markup& fields, const markup& buttons,
+                 const markup& attributes)
 {
     // Otherwise a browser may restore old input beside new digests when it reloads the page.
-    return html(R"(<form method="post" action="{}" class="change" autocomplete="off">)"
-                "{}<p>{}</p></form>",
-                ctx.address(), fields, buttons);
+    return post_form(ctx, ctx.address(), html("{}<p>{}</p>", fields, buttons),
+                     html(R"( class="change" autocomplete="off"{})", attributes));
 }
 
-markup digest_field(std::string_view name, std::string_view value)
+markup repeated_fields(const form& fields)
 {
-    return html(R"(<input type="hidden" name="{}" value="{}">)", digest_name(name),
-                digest_of(value));
+    markup inputs;
+    for (const auto& [name, value] : fields.fields()) {
+        inputs += html(R"(<input type="hidden" name="{}*" value="{}">)", name,
+                       text::percent_encoded(value));
+    }
+    return inputs;
 }
 
-markup edit_field(std::string_view name, std::string_view label, std::string_view value,
-                  std::string_view placeholder)
+std::string_view sent_value(const form& sent, std::string_view name, std::string_view stored)
+{
+    return sent.values(name).empty() ? stored : sent[name];
+}
+
+const form& sent_by(const page_context& ctx, std::string_view action)
+{
+    static const core::immortal<form> no_fields;
+    return ctx.request.body["do"] == action ? ctx.request.body : *no_fields;
+}
+
+markup digest_field(const form& sent, std::string_view name, std::string_view stored)
+{
+    const std::string digest = digest_of(stored);
+    return html(R"(<input type="hidden" name="{}" value="{}">)", digest_name(name),
+                sent_value(sent, digest_name(name), digest));
+}
+
+markup edit_field(const form& sent, std::string_view name, std::string_view label,
+                  std::string_view stored, std::string_view placeholder)
 {
     return html(R"(<label>{} <input name="{}" value="{}" size="10" placeholder="{}"></label>{})",
-                label, name, value, placeholder, digest_field(name, value));
+                label, name, sent_value(sent, name, stored), placeholder,
+                digest_field(sent, name, stored));
 }
 
 bool is_control_field(std::string_view name)
 {
-    return name == "do" || name == "sure" || name.starts_with(digest_name(""));
+    return name == "do" || name == "sure" || name == "stamp" || name.starts_with(digest_name(""));
 }
 
 bool is_edited(const form& fields, std::string_view name)

@@ -6,6 +6,7 @@
 
 #include <initializer_list>
 #include <optional>
+#include <stdexcept>
 #include <string>
 #include <string_view>
 
@@ -14,8 +15,14 @@
 
 namespace skein::web {
 
-/// Throws `errc::invalid_argument` for a field that is repeated or unknown. The fields `do` and
-/// `sure`, and the digests of `names`, are always known.
+/// Thrown by an action whose page has shown something that is no longer so.
+class outdated_form : public std::runtime_error {
+public:
+    using runtime_error::runtime_error;
+};
+
+/// Throws `errc::invalid_argument` for a field that is repeated or unknown. Control fields, and the
+/// digests of `names`, are always known.
 ///
 /// `list`: a further field, which may have several values.
 void expect_fields(const form& fields, std::initializer_list<std::string_view> names = {},
@@ -24,19 +31,35 @@ void expect_fields(const form& fields, std::initializer_list<std::string_view> n
 /// Throws `errc::invalid_argument` for a button that the page does not have.
 [[noreturn]] void refuse_action();
 
-/// Returns a form that is posted to this page. If it has digests, it must stand outside the live
-/// parts of the page, since an update would replace them.
-[[nodiscard]] markup edit_form(const page_context& ctx, const markup& fields,
-                               const markup& buttons);
+/// Returns a form that changes something. All such forms are made here, so that each has a stamp;
+/// see `sent_forms`.
+[[nodiscard]] markup post_form(const page_context& ctx, const std::string& address,
+                               const markup& content, const markup& attributes = {});
 
-/// Returns the hidden digest for a field that shows `value`.
-[[nodiscard]] markup digest_field(std::string_view name, std::string_view value);
+/// Returns a form with inputs that is posted to this page. If it has digests, it must stand outside
+/// the live parts of the page, since an update would replace them.
+[[nodiscard]] markup edit_form(const page_context& ctx, const markup& fields, const markup& buttons,
+                               const markup& attributes = {});
+
+/// Returns hidden fields that send these again.
+[[nodiscard]] markup repeated_fields(const form& fields);
+
+/// A form that has failed comes back with its input. This returns what a field has sent in that
+/// case, and otherwise `stored`.
+[[nodiscard]] std::string_view sent_value(const form& sent, std::string_view name,
+                                          std::string_view stored = {});
+
+/// Returns the fields of this request if the button `action` has sent it; otherwise none.
+[[nodiscard]] const form& sent_by(const page_context& ctx, std::string_view action);
+
+/// Returns the hidden digest for a field that shows `stored`.
+[[nodiscard]] markup digest_field(const form& sent, std::string_view name, std::string_view stored);
 
 /// Returns a labelled input with its digest.
-[[nodiscard]] markup edit_field(std::string_view name, std::string_view label,
-                                std::string_view value, std::string_view placeholder = {});
+[[nodiscard]] markup edit_field(const form& sent, std::string_view name, std::string_view label,
+                                std::string_view stored, std::string_view placeholder = {});
 
-/// Returns whether a field is a button, an answer or a digest, rather than input.
+/// Returns whether a field is a button, an answer, a stamp or a digest, rather than input.
 [[nodiscard]] bool is_control_field(std::string_view name);
 
 /// Returns whether a field was sent, and differs from what its form has shown.

@@ -81,19 +81,19 @@ markup group_table(const page_context& ctx, const list_page<transport_group>& gr
     const markup bar = has_parked && ctx.may_change()
                            ? selection_bar("Selected groups:", button("do", "unpark", "Unpark"))
                            : markup();
-    return html(R"(<form method="post" action="{}">{}{}</form>)", ctx.address(), bar,
-                table("Groups",
-                      {{"Select", "pick"},
-                       {"Group"},
-                       {"Messages", "n"},
-                       {"State"},
-                       {"Until"},
-                       {"Worker", "wide"},
-                       {"Last claimed", "wide"},
-                       {"Priority", "n wide"},
-                       {"Key", "wide"},
-                       {"Action", "do"}},
-                      rows));
+    const markup list = table("Groups",
+                              {{"Select", "pick"},
+                               {"Group"},
+                               {"Messages", "n"},
+                               {"State"},
+                               {"Until"},
+                               {"Worker", "wide"},
+                               {"Last claimed", "wide"},
+                               {"Priority", "n wide"},
+                               {"Key", "wide"},
+                               {"Action", "do"}},
+                              rows);
+    return post_form(ctx, ctx.address(), html("{}{}", bar, list));
 }
 
 markup transport_links(const page_context& ctx, const std::string& current)
@@ -138,12 +138,13 @@ markup group_details(const page_context& ctx, const transport_group& group,
 {
     const std::string_view state = state_names.at(static_cast<std::size_t>(group.state));
     const bool is_parked = group.state == group_state::parked;
+    // A message stays in the way after its park has run out, until a worker claims it.
+    const bool is_blocked = is_parked || (group.state == group_state::free && first.last_error);
+    const markup controls =
+        html("{}{}", is_parked ? row_button("unpark", group.name, "Unpark") : markup(),
+             button("skip", std::to_string(first.seq), "Skip the message", true));
     const markup buttons =
-        is_parked && ctx.may_change()
-            ? html(R"(<form method="post" action="{}">{}{}</form>)", ctx.address(),
-                   row_button("unpark", group.name, "Unpark"),
-                   button("skip", std::to_string(first.seq), "Skip the message", true))
-            : markup();
+        is_blocked && ctx.may_change() ? post_form(ctx, ctx.address(), controls) : markup();
     const markup age = first.published_at
                            ? html(" The oldest was published {}.", time_element(first.published_at))
                            : markup();
@@ -155,7 +156,7 @@ markup group_details(const page_context& ctx, const transport_group& group,
         first.last_error ? html(R"(<p class="last error">{}</p>)", *first.last_error) : markup();
     return html(R"(<div class="head"><h1>{} <span class="badge {}">{}</span></h1>{}</div>)"
                 "<p>This group has {}.{}{}{}</p>{}{}",
-                beginning(group.name, 200), state, state, buttons,
+                shortened(group.name, 200), state, state, buttons,
                 text::at_least(group.has_more_messages) + counted(group.messages, "message"), age,
                 retry, routing, error,
                 payload_section(ctx, "Message " + std::to_string(first.seq), first.payload));
@@ -179,9 +180,10 @@ markup message_table(const page_context& ctx, const list_page<message_info>& mes
             : markup();
     const std::vector<column> columns{
         {"Message", "n"}, {"Published"}, {"Payload"}, {"Action", "do"}};
-    return rows.empty() ? rows
-                        : html(R"(<h2>Messages</h2><form method="post" action="{}">{}</form>{})",
-                               ctx.address(), table("Messages", columns, rows), next);
+    return rows.empty()
+               ? rows
+               : html("<h2>Messages</h2>{}{}",
+                      post_form(ctx, ctx.address(), table("Messages", columns, rows)), next);
 }
 
 /// Asks about the messages from `from_seq` on. The answer is the last of those that were counted.
@@ -202,14 +204,13 @@ asio::awaitable<reply> ask_to_purge(context_ptr ctx, std::int64_t from_seq)
         }
         next = page.next;
     } while (next);
-    const std::string command = "Remove " + counted(count, "message");
     co_return count == 0
         ? back(*ctx, "Nothing was done: those messages are gone.")
-        : confirmation(*ctx, command + '?',
+        : confirmation(*ctx, "Remove " + counted(count, "message"),
                        html("<p>Messages {} to {} of the group <q>{}</q> are removed for good. One "
                             "that is in flight stays.</p>",
-                            from_seq, last_seq, beginning(name, 200)),
-                       command, true, std::to_string(last_seq));
+                            from_seq, last_seq, shortened(name, 200)),
+                       true, std::to_string(last_seq));
 }
 
 asio::awaitable<reply> purge_group(context_ptr ctx, std::int64_t from_seq)
@@ -284,7 +285,7 @@ asio::awaitable<reply> show_group(context_ptr ctx)
     const markup content =
         first && !groups.empty() && groups.front().name == name
             ? group_details(*ctx, groups.front(), *first)
-            : html("<h1>{}</h1>{}", beginning(name, 200), nothing("This group has no messages."));
+            : html("<h1>{}</h1>{}", shortened(name, 200), nothing("This group has no messages."));
     co_return in_frame(
         *ctx, beginning(name, 100),
         html(R"(<div id="group" data-live>{}{}</div>)", content, message_table(*ctx, messages)));
@@ -304,16 +305,18 @@ asio::awaitable<reply> change_group(context_ptr ctx)
     expect_selection(ctx->request.body, {"skip"});
     const std::string prefix = transport_of(*ctx);
     const std::string subject = "message " + std::to_string(*seq);
-    if (ctx->request.body["sure"] != plain_yes) {
-        co_return confirmation(*ctx, "Skip " + subject + '?',
-                               html("<p>It becomes a dead letter of the queue {}, and its group "
-                                    "continues without it. A redrive returns it to the end of "
-                                    "its group.</p>",
-                                    queue_link(prefix)),
-                               "Skip", true);
-    }
     const skein::transport transport = ctx->monitor->db.transport({.prefix = prefix});
     const std::string_view name = ctx->request.query["name"];
+    const std::optional<message_info> first = co_await transport.peek(name);
+    if (first && first->seq == *seq && ctx->request.body["sure"] != plain_yes) {
+        co_return confirmation(
+            *ctx, "Skip " + subject,
+            html("<p>It becomes a dead letter of the queue {}, and the group <q>{}</q> continues "
+                 "without it. A redrive returns it to the end of its group.</p>{}",
+                 queue_link(prefix), shortened(name, 200),
+                 payload_section(*ctx, "Payload", first->payload)),
+            true);
+    }
     const message_destination destination = to_dead_letters{prefix};
     const bool was_parked = co_await transport.skip(name, *seq, destination);
     log_change(*ctx, "skip", audit_name(prefix, name) + ", " + subject, was_parked ? 1 : 0);

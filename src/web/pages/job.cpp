@@ -145,10 +145,10 @@ asio::awaitable<reply> show_job(context_ptr ctx)
     const markup result = stored ? payload_section(*ctx, "Result", *stored) : markup();
     const std::string title = "Job " + std::to_string(requested_job_id(*ctx));
     if (!explanation.job) {
-        co_return in_frame(
-            *ctx, title,
-            html(R"(<div id="job"><h1>{}</h1>{}{}</div>)", title, reason_list(explanation), result),
-            explanation.reasons.front().kind == reason_kind::unknown ? 404 : 200);
+        co_return in_frame(*ctx, title,
+                           html(R"(<div id="job" data-live><h1>{}</h1>{}{}</div>)", title,
+                                reason_list(explanation), result),
+                           explanation.reasons.front().kind == reason_kind::unknown ? 404 : 200);
     }
     const job_info& job = *explanation.job;
     const workflow_info workflow = co_await ctx->monitor->db.find_workflow(job.id);

@@ -6,6 +6,7 @@
 #include "text/states.hpp"
 #include "text/workflows.hpp"
 #include "web/html/values.hpp"
+#include "web/pages/fields.hpp"
 
 #include <skein/error.hpp>
 
@@ -19,13 +20,15 @@ namespace skein::web {
 namespace {
 
 constexpr std::array<job_command, 7> job_commands{{
-    {"redrive", "Redrive", "redriven", "dead"},
-    {"purge", "Remove", "removed", "dead", true},
-    {"priority", "Set priority", "changed", " pending scheduled held suspended"},
-    {"move", "Move to queue", "moved", " pending scheduled held suspended"},
-    {"due", "Make due now", "made due", "scheduled"},
-    {"stop", "Ask to stop", "asked to stop", "processing"},
-    {"cancel", "Cancel", "cancelled", " pending scheduled held suspended processing", true},
+    {"redrive", "Redrive", "Redrive %", "redriven", "dead"},
+    {"purge", "Remove", "Remove %", "removed", "dead", true},
+    {"priority", "Set priority", "Set the priority of % to ", "changed",
+     " pending scheduled held suspended"},
+    {"move", "Move to queue", "Move % to the queue ", "moved", " pending scheduled held suspended"},
+    {"due", "Make due now", "Make % due now", "made due", "scheduled"},
+    {"stop", "Ask to stop", "Ask % to stop", "asked to stop", "processing"},
+    {"cancel", "Cancel jobs", "Cancel %", "cancelled",
+     " pending scheduled held suspended processing", true},
 }};
 
 /// A field of the query that selects jobs.
@@ -204,6 +207,14 @@ bool job_command::applies_to(std::string_view state) const
     return state.empty() ? states.starts_with(' ') : states.find(state) != states.npos;
 }
 
+std::string job_command::describe(const std::string& jobs, const form& fields) const
+{
+    const job_change change = change_of(*this, fields);
+    return std::string(phrase).replace(phrase.find('%'), 1, jobs) +
+           (change.priority ? std::to_string(*change.priority) : "") +
+           std::string(change.queue ? fields["queue"] : "");
+}
+
 std::vector<job_command> commands_for(std::string_view state)
 {
     std::vector<job_command> result;
@@ -298,6 +309,26 @@ markup obstacle_line(const job_info& job)
     return html(R"(<span class="obstacle">{}</span>)", text::error_excerpt(obstacle, longest));
 }
 
+std::string identity_of(const job_info& job)
+{
+    const auto second = std::chrono::floor<std::chrono::seconds>(job.created_at);
+    return std::to_string(job.id) + '@' + std::to_string(second.time_since_epoch().count());
+}
+
+std::int64_t id_in(std::string_view identity)
+{
+    return form{{"id", identity.substr(0, identity.find('@'))}}.numbers("id").front();
+}
+
+void require_same_job(std::string_view identity, const job_info& job)
+{
+    if (identity.find('@') != std::string_view::npos && identity != identity_of(job)) {
+        throw outdated_form("job " + std::to_string(job.id) +
+                            " is not the job that the page has shown under this id. The database "
+                            "may have been restored");
+    }
+}
+
 bool has_lapsed(const job_info& job)
 {
     return job.state == job_state::processing && !job.claimed_at && job.leased_until &&
@@ -355,21 +386,33 @@ void require_known_conditions(const page_context& ctx)
     }
 }
 
-markup conditions(const page_context& ctx)
+asio::awaitable<markup> list_conditions(context_ptr ctx)
 {
+    const form& query = ctx->request.query;
     markup items;
     for (const job_condition& condition : job_conditions) {
-        if (const auto value = ctx.request.query.find(condition.name)) {
+        if (const auto value = query.find(condition.name)) {
             items += html("<li>{}: {}</li>", condition.text, *value);
         }
     }
-    return items.empty() ? html("<p>No filter is set: these are all jobs of the queue.</p>")
-                         : html("<ul>{}</ul>", items);
+    if (query.find("group")) {
+        const skein::dead_letters letters = ctx->monitor->db.queue(query["name"]).dead_letters();
+        const std::vector<error_group> groups = co_await letters.errors(dead_jobs(query, nullptr));
+        for (const error_group& group : groups) {
+            items += html("<li>its error: {}</li>", text::error_excerpt(group.pattern, 400));
+        }
+    }
+    co_return items.empty() ? html("<p>No filter is set: these are all jobs of the queue.</p>")
+                            : html("<ul>{}</ul>", items);
 }
 
 markup filter_form(const page_context& ctx)
 {
     const std::string_view state = ctx.request.query["state"];
+    if (state == "finished") {
+        return html(R"(<p class="remark">Finished jobs have no filter, but you can {}.</p>)",
+                    link(url("search", {{"state", state}}), "search them"));
+    }
     markup fields = text_field(ctx, "kind", "Kind");
     fields += ctx.sees_payloads() ? text_field(ctx, "payload", "Payload contains") : markup();
     fields += ctx.sees_payloads() ? text_field(ctx, "unique", "Unique key") : markup();

@@ -15,12 +15,16 @@ namespace skein::web {
 struct job_command {
     std::string_view name;
     std::string_view text;       ///< of its button
+    std::string_view phrase;     ///< of its question, with % for the jobs
     std::string_view done;       ///< "3 cancelled"
     std::string_view states;     ///< where it applies; a leading space adds "All live"
     bool is_destructive = false; ///< it is then red, and always asks
 
     /// `state`: the name of a state, or empty for the list of all live jobs.
     [[nodiscard]] bool applies_to(std::string_view state) const;
+
+    /// Says what it does with the values of a form: "Set the priority of 3 jobs to 5".
+    [[nodiscard]] std::string describe(const std::string& jobs, const form& fields) const;
 };
 
 /// Returns the state that the field `state` names; null if that field is missing or empty.
@@ -47,6 +51,16 @@ struct job_command {
 [[nodiscard]] asio::awaitable<removal_effects>
 effects_of(const job_command* command, skein::database db, std::span<const std::int64_t> ids);
 
+/// Names a job in a form. Its id is not enough, because a restored database may issue that again.
+[[nodiscard]] std::string identity_of(const job_info& job);
+
+/// Returns the id in the result of `identity_of`, or in a plain number. Throws
+/// `errc::invalid_argument` for other texts.
+[[nodiscard]] std::int64_t id_in(std::string_view identity);
+
+/// Throws `outdated_form` if a form names another job of the same id.
+void require_same_job(std::string_view identity, const job_info& job);
+
 [[nodiscard]] bool has_lapsed(const job_info& job);
 [[nodiscard]] markup state_badge(const job_info& job);
 
@@ -71,7 +85,7 @@ effects_of(const job_command* command, skein::database db, std::span<const std::
 void require_known_conditions(const page_context& ctx);
 
 /// Lists the conditions that are set, for the confirmation of "all that match".
-[[nodiscard]] markup conditions(const page_context& ctx);
+[[nodiscard]] asio::awaitable<markup> list_conditions(context_ptr ctx);
 
 /// Returns the form with the filters of a queue's page.
 [[nodiscard]] markup filter_form(const page_context& ctx);

@@ -37,8 +37,16 @@ markup limits(const inventory& snapshot)
                      preview(rate_limit.name), rate_limit.pace ? "paced" : "window",
                      allowance(rate_limit.pace), rate_limit.taken, time_element(rate_limit.window));
     }
+    for (const auto& [queue, settings] : snapshot.configured_queues) {
+        if (settings.rate) {
+            rows +=
+                html(R"(<tr><th scope="row">{}</th><td>queue</td><td>{}</td><td class="n"></td>)"
+                     "<td></td></tr>",
+                     queue_link(queue), allowance(settings.rate));
+        }
+    }
     return rows.empty()
-               ? nothing("No permit has been taken.")
+               ? nothing("No queue has a rate, and no permit of a rate limit has been taken.")
                : table("Rate limits",
                        {{"Limit"}, {"Kind"}, {"Allows"}, {"Taken", "n"}, {"Window began"}}, rows);
 }

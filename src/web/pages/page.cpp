@@ -6,6 +6,7 @@
 #include "web/html/values.hpp"
 
 #include <array>
+#include <chrono>
 #include <filesystem>
 #include <utility>
 
@@ -68,8 +69,25 @@ markup storage_text(const page_context& ctx)
     return text;
 }
 
+/// Says what has happened to the database. The script puts its own news there.
+markup trouble_text(const page_context& ctx)
+{
+    const std::optional<clock::wall_time>& reopened = ctx.monitor->reopened_at;
+    const bool is_news = ctx.rights != access::none && reopened &&
+                         -text::from_now(*reopened) < std::chrono::minutes(10);
+    return html(R"(<p id="trouble" role="status">{}</p>)",
+                is_news
+                    ? html("The file has been replaced, for example by a restore. The dashboard "
+                           "has opened the new one {}.",
+                           time_element(*reopened))
+                    : markup());
+}
+
 markup notice_text(const page_context& ctx)
 {
+    if (!ctx.complaint.empty()) {
+        return html(R"(<p class="notice complaint" role="alert">{}</p>)", ctx.complaint);
+    }
     const std::optional<std::int64_t> number = text::parse_number(ctx.request.query["notice"]);
     const std::string text = number && ctx.may_change() ? ctx.monitor->notice(*number) : "";
     return text.empty() ? markup() : html(R"(<p class="notice" role="status">{}</p>)", text);
@@ -93,7 +111,7 @@ reply in_frame(const page_context& ctx, std::string_view title, const markup& co
         assets::version, assets::version, is_known ? navigation(ctx.request.page) : markup(),
         is_known && ctx.request.page != "search" ? search_box() : markup(), name,
         ctx.rights == access::read ? html(R"(<span class="badge">read only</span>)") : markup(),
-        notice_text(ctx), content, storage_text(ctx));
+        html("{}{}", trouble_text(ctx), notice_text(ctx)), content, storage_text(ctx));
     return {status, "text/html; charset=utf-8", page.text()};
 }
 
@@ -140,8 +158,7 @@ markup link(const std::string& address, std::string_view text)
 {
     constexpr std::size_t longest_address = 16'000;
     constexpr std::size_t longest_text = 120;
-    const std::string_view first = beginning(text, longest_text);
-    const markup label = html("{}{}", first, first.size() < text.size() ? "…" : "");
+    const markup label = shortened(text, longest_text);
     return address.size() > longest_address ? label
                                             : html(R"(<a href="{}">{}</a>)", address, label);
 }

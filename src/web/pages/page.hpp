@@ -19,6 +19,7 @@ struct page_context {
     std::shared_ptr<web::monitor> monitor;
     web::request request;
     access rights = access::none;
+    std::string complaint; ///< why the form that this page gives back has failed
 
     [[nodiscard]] bool may_change() const noexcept { return rights == access::change; }
     [[nodiscard]] bool sees_payloads() const noexcept

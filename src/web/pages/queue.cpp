@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -64,9 +65,9 @@ markup pause_form(const page_context& ctx, bool is_paused)
     const bool has_own_parameters = ctx.request.page == "settings" || ctx.request.page == "history";
     const form query = has_own_parameters ? form{{"name", ctx.request.query["name"]}}
                                           : ctx.request.query.with("notice", "");
-    return html(R"(<form method="post" action="{}">{}</form>)", url("queue", query),
-                is_paused ? button("do", "resume", "Resume queue")
-                          : button("do", "pause", "Pause queue"));
+    return post_form(ctx, url("queue", query),
+                     is_paused ? button("do", "resume", "Resume queue")
+                               : button("do", "pause", "Pause queue"));
 }
 
 /// Returns the time that matters most in a job's state.
@@ -100,12 +101,12 @@ markup kind_badge(const page_context& ctx, const job_info& job)
         return {};
     }
     if (job.state == job_state::finished || job.kind.size() > longest_in_link) {
-        return html(R"(<span class="badge">{}</span> )", beginning(job.kind, 40));
+        return html(R"(<span class="badge">{}</span> )", shortened(job.kind, 40));
     }
     const form query =
         ctx.request.query.with("after", "").with("notice", "").with("kind", job.kind);
     return html(R"(<a class="badge" href="{}">{}</a> )", url("queue", query),
-                beginning(job.kind, 40));
+                shortened(job.kind, 40));
 }
 
 markup job_row(const page_context& ctx, const job_info& job)
@@ -114,31 +115,33 @@ markup job_row(const page_context& ctx, const job_info& job)
     return html("<tr>{}<th scope=\"row\" class=\"n\">{}</th><td class=\"{}\">{}</td><td "
                 "class=\"when\">{}</td>"
                 "<td class=\"n wide\">{}/{}</td><td class=\"rest\">{}{}{}{}</td></tr>\n",
-                pick_cell(ctx, "id", id, "Job " + id), job_link(job.id), state_column(ctx),
-                state_badge(job), time_of(job), job.attempts, job.max_attempts, obstacle_line(job),
-                error_line(job), kind_badge(ctx, job), payload_line(ctx, job.payload));
+                pick_cell(ctx, "id", identity_of(job), "Job " + id), job_link(job.id),
+                state_column(ctx), state_badge(job), time_of(job), job.attempts, job.max_attempts,
+                obstacle_line(job), error_line(job), kind_badge(ctx, job),
+                payload_line(ctx, job.payload));
 }
 
 markup command_bar(const page_context& ctx)
 {
+    const form& sent = ctx.request.body;
     markup buttons;
     for (const job_command& command : commands_for(ctx.request.query["state"])) {
         if (command.name == "priority") {
-            buttons += html(R"(<span class="with">{}<input name="to" size="3" value="0")"
+            buttons += html(R"(<span class="with">{}<input name="to" size="3" value="{}")"
                             R"( inputmode="numeric" aria-label="New priority"></span>)",
-                            button("do", command.name, command.text));
+                            button("do", command.name, command.text), sent_value(sent, "to", "0"));
         } else if (command.name == "move") {
-            buttons += html(R"(<span class="with">{}<input name="queue" size="10")"
+            buttons += html(R"(<span class="with">{}<input name="queue" size="10" value="{}")"
                             R"( aria-label="New queue"></span>)",
-                            button("do", command.name, command.text));
+                            button("do", command.name, command.text), sent["queue"]);
         } else {
             buttons += button("do", command.name, command.text, command.is_destructive);
         }
     }
     return html(R"(<p class="bar"><select name="which" aria-label="Which jobs">)"
                 R"(<option value="picked">Selected jobs</option>)"
-                R"(<option value="all">All that match</option></select>{}</p>)",
-                buttons);
+                R"(<option value="all"{}>All that match</option></select>{}</p>)",
+                sent["which"] == "all" ? " selected" : "", buttons);
 }
 
 markup job_table(const page_context& ctx, const list_page<job_info>& jobs)
@@ -166,8 +169,8 @@ markup job_table(const page_context& ctx, const list_page<job_info>& jobs)
     if (!ctx.may_change() || commands_for(ctx.request.query["state"]).empty()) {
         return content;
     }
-    return html(R"(<form method="post" action="{}" class="jobs">{}{}</form>)", ctx.address(),
-                command_bar(ctx), content);
+    return post_form(ctx, ctx.address(), html("{}{}", command_bar(ctx), content),
+                     html(R"( class="jobs")"));
 }
 
 /// Returns whether the filter has to scan jobs, which is too slow for live updates.
@@ -212,6 +215,13 @@ asio::awaitable<list_page<job_info>> fill_page(context_ptr ctx)
     co_return jobs;
 }
 
+std::vector<std::int64_t> picked_ids(const form& fields)
+{
+    std::vector<std::int64_t> ids;
+    std::ranges::transform(fields.values("id"), std::back_inserter(ids), id_in);
+    return ids;
+}
+
 /// Names the selected jobs for the audit log, which must not hold parts of payloads.
 std::string selection_of(const page_context& ctx)
 {
@@ -222,7 +232,7 @@ std::string selection_of(const page_context& ctx)
     }
     target += ':';
     if (ctx.request.body["which"] != "all") {
-        for (const std::int64_t id : ctx.request.body.numbers("id")) {
+        for (const std::int64_t id : picked_ids(ctx.request.body)) {
             target += ' ' + std::to_string(id);
         }
         return target;
@@ -236,17 +246,16 @@ std::string selection_of(const page_context& ctx)
     return target;
 }
 
+/// `which`: says which jobs these are.
 /// `key`: of the jobs that were counted, if the question is about all that match.
 reply question(const page_context& ctx, const job_command& command, std::size_t count,
-               const removal_effects& effects, const std::string& key = {})
+               const markup& which, const removal_effects& effects, const std::string& key = {})
 {
-    const bool is_for_all = ctx.request.body["which"] == "all";
-    const bool is_one_word = command.text.find(' ') == std::string_view::npos;
-    return confirmation(
-        ctx, std::string(command.text) + (is_one_word ? " " : ": ") + counted(count, "job") + '?',
-        html("<p>They are in the queue {}. {}</p>{}", queue_link(ctx.request.query["name"]),
-             text::describe_losses(effects), is_for_all ? conditions(ctx) : markup()),
-        command.text, command.is_destructive, answer_for_removal(effects) + ',' + key);
+    return confirmation(ctx, command.describe(counted(count, "job"), ctx.request.body),
+                        html("<p>They are in the queue {}. {}</p>{}",
+                             queue_link(ctx.request.query["name"]), text::describe_losses(effects),
+                             which),
+                        command.is_destructive, answer_for_removal(effects) + ',' + key);
 }
 
 reply begin_task(const context_ptr& ctx, const job_command& command, const counted_ids& among)
@@ -284,20 +293,41 @@ asio::awaitable<reply> change_all_jobs(context_ptr ctx, const job_command* comma
     }
     std::vector<std::int64_t> ids = co_await find_job_ids(ctx);
     const std::size_t count = ids.size();
+    if (count == 0) {
+        co_return back(*ctx, "Nothing was done: no job matches.");
+    }
     const removal_effects effects = co_await effects_of(command, ctx->monitor->db, ids);
-    co_return question(*ctx, *command, count, effects, ctx->monitor->keep_question(std::move(ids)));
+    const markup conditions = co_await list_conditions(ctx);
+    co_return question(*ctx, *command, count, conditions, effects,
+                       ctx->monitor->keep_question(std::move(ids)));
+}
+
+/// Also checks that they are the jobs that the page has shown.
+asio::awaitable<markup> list_picked_jobs(context_ptr ctx)
+{
+    const std::vector<std::string> identities = ctx->request.body.values("id");
+    markup items;
+    for (const std::string& identity : identities) {
+        const std::optional<job_info> job = co_await ctx->monitor->db.find_job(id_in(identity));
+        if (job) {
+            require_same_job(identity, *job);
+            items += html("<li>{}{}</li>", job_link(job->id), payload_line(*ctx, job->payload));
+        }
+    }
+    co_return html("<ul>{}</ul>", items);
 }
 
 asio::awaitable<reply> change_picked_jobs(context_ptr ctx, const job_command* command)
 {
     const form& fields = ctx->request.body;
-    const std::vector<std::int64_t> ids = fields.numbers("id");
+    const std::vector<std::int64_t> ids = picked_ids(fields);
     if (ids.empty()) {
         co_return back(*ctx, "Nothing was selected.");
     }
+    const markup picked = co_await list_picked_jobs(ctx);
     const removal_effects effects = co_await effects_of(command, ctx->monitor->db, ids);
     if (command->is_destructive && !accepts_removal(*ctx, effects)) {
-        co_return question(*ctx, *command, ids.size(), effects);
+        co_return question(*ctx, *command, ids.size(), picked, effects);
     }
     const skein::queue queue = ctx->monitor->db.queue(ctx->request.query["name"]);
     job_action act = action_of(*command, queue, fields);

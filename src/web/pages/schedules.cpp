@@ -1,8 +1,10 @@
 #include "text/cron_words.hpp"
 #include "text/format.hpp"
+#include "text/occurrences.hpp"
 #include "text/partial_work.hpp"
 #include "text/percent_codes.hpp"
 #include "web/html/values.hpp"
+#include "web/pages/fields.hpp"
 #include "web/pages/selection.hpp"
 
 #include <skein/error.hpp>
@@ -21,20 +23,21 @@ namespace {
 /// expression.
 markup later_occurrences(const schedule& entry)
 {
-    constexpr std::size_t count = 3;
-    markup result;
-    if (!entry.next_at || entry.is_paused) {
-        return result;
+    // An overdue schedule shows what lies ahead, unless it ends sooner.
+    schedule ahead = entry;
+    if (ahead.next_at && !ahead.runs_left) {
+        ahead.next_at = std::max(*ahead.next_at, std::chrono::system_clock::now());
     }
-    const clock::wall_time after = std::max(*entry.next_at, std::chrono::system_clock::now());
+    markup result;
     try {
-        for (const clock::wall_time time : scheduler::occurrences(entry.expression, count, after)) {
-            result += html("{}{}", result.empty() ? "" : ", ", time_element(time));
+        const std::vector<clock::wall_time> times = text::remaining_occurrences(ahead, 4);
+        for (std::size_t i = 1; i < times.size(); ++i) {
+            result += html("{}{}", result.empty() ? "" : ", ", time_element(times[i]));
         }
     } catch (const error&) {
         return {};
     }
-    return html(R"(<span class="later">then {}</span>)", result);
+    return result.empty() ? result : html(R"(<span class="later">then {}</span>)", result);
 }
 
 /// Returns nothing if only another program understands the expression.
@@ -145,17 +148,17 @@ markup schedule_table(const page_context& ctx, const list_page<schedule>& schedu
     for (const schedule_command& command : schedule_commands) {
         buttons += button("do", command.name, command.text);
     }
-    return html(R"(<form method="post" action="{}">{}{}</form>)", ctx.address(),
-                ctx.may_change() ? selection_bar("Selected schedules:", buttons) : markup(),
-                table("Schedules",
-                      {{"Select", "pick"},
-                       {"Schedule"},
-                       {"Queue", "wide"},
-                       {"When"},
-                       {"Next"},
-                       {"Last job"},
-                       {"Action", "do"}},
-                      rows));
+    const markup bar = ctx.may_change() ? selection_bar("Selected schedules:", buttons) : markup();
+    const markup list = table("Schedules",
+                              {{"Select", "pick"},
+                               {"Schedule"},
+                               {"Queue", "wide"},
+                               {"When"},
+                               {"Next"},
+                               {"Last job"},
+                               {"Action", "do"}},
+                              rows);
+    return post_form(ctx, ctx.address(), html("{}{}", bar, list));
 }
 
 /// Returns links to the queues that would drop older jobs to make room for those of "Run now".
@@ -231,11 +234,14 @@ asio::awaitable<reply> change_schedules(context_ptr ctx)
     expect_selection(ctx->request.body, {"run", "pause", "resume"});
     const markup queues = co_await find_overflowing_queues(ctx);
     if (!queues.empty() && ctx->request.body["sure"] != plain_yes) {
+        const std::vector<std::string> names = names_for("run", ctx->request.body);
+        const std::string what =
+            names.size() == 1 ? "the schedule " + names.front() : counted(names.size(), "schedule");
         co_return confirmation(
-            *ctx, "Drop older jobs?",
+            *ctx, "Run " + what + " and drop older jobs",
             html("<p>There is not enough room in {}, so new jobs displace the oldest ones.</p>",
                  queues),
-            "Run and drop", true);
+            true);
     }
     std::string notice = co_await do_with_schedules(ctx);
     co_return back(*ctx, std::move(notice));

@@ -1,5 +1,6 @@
 // The search through all queues and states.
 
+#include "text/typed_values.hpp"
 #include "web/html/values.hpp"
 #include "web/pages/job_actions.hpp"
 
@@ -45,7 +46,9 @@ job_search requested_search(const page_context& ctx)
         throw error(errc::invalid_argument, "in: payloads and headers are hidden from readers");
     }
     job_search wanted{.ignores_contents = !ctx.sees_payloads()};
-    wanted.*(field->condition) = ctx.request.query.find("q");
+    if (const std::string_view part = text::trimmed(ctx.request.query["q"]); !part.empty()) {
+        wanted.*(field->condition) = part;
+    }
     if (const text::counted_state* const entry = requested_state(ctx.request.query)) {
         wanted.state = entry->state;
     }
@@ -92,7 +95,9 @@ markup search_form(const page_context& ctx)
                 R"(<button>Search</button></form><p class="later">All queues, the newest jobs )"
                 "first. Case matters.{}</p>",
                 ctx.request.query["q"], choices, states,
-                ctx.sees_payloads() ? "" : " Payloads and headers are hidden, and not searched.");
+                ctx.sees_payloads()
+                    ? ""
+                    : " Payloads, headers and unique keys are hidden, and not searched.");
 }
 
 markup match_table(const page_context& ctx, const search_page& found)
@@ -108,7 +113,7 @@ markup match_table(const page_context& ctx, const search_page& found)
     for (const job_info& job : found) {
         const markup kind =
             job.kind.empty() ? markup()
-                             : html(R"(<span class="badge">{}</span> )", beginning(job.kind, 40));
+                             : html(R"(<span class="badge">{}</span> )", shortened(job.kind, 40));
         rows += html(R"(<tr><th scope="row" class="n">{}</th><td>{}</td><td>{}</td>)"
                      R"(<td class="wide">{}</td><td class="rest">{}{}{}{}</td></tr>)",
                      job_link(job.id), queue_link(job.queue), state_badge(job),
@@ -138,7 +143,7 @@ markup search_extent(const page_context& ctx, const search_page& found)
 markup missing_job_note(const page_context& ctx, const search_page& found)
 {
     const form& query = ctx.request.query;
-    const std::optional<std::int64_t> id = text::parse_number(query["q"]);
+    const std::optional<std::int64_t> id = text::parse_integer(query["q"]);
     if (!id || query.find("in") || query.find("state") || query.find("after") ||
         (!found.empty() && found.front().id == *id)) {
         return {};
@@ -151,7 +156,7 @@ markup missing_job_note(const page_context& ctx, const search_page& found)
 asio::awaitable<reply> show_search(context_ptr ctx)
 {
     markup content = search_form(*ctx);
-    if (ctx->request.query.find("q") || ctx->request.query.find("state")) {
+    if (!text::trimmed(ctx->request.query["q"]).empty() || ctx->request.query.find("state")) {
         const search_page found = co_await search_for_a_page(ctx);
         content += html(R"({}<div id="matches">{}{}</div>)", missing_job_note(*ctx, found),
                         match_table(*ctx, found), search_extent(*ctx, found));

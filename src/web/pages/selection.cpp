@@ -11,9 +11,12 @@ namespace skein::web {
 markup pick_cell(const page_context& ctx, std::string_view field, std::string_view value,
                  std::string_view label)
 {
+    const std::string_view name = field.substr(0, field.find('*'));
+    const std::string sent = name == field ? std::string(value) : text::percent_decoded(value);
+    const bool was_picked = std::ranges::count(ctx.request.body.values(name), sent) != 0;
     return ctx.may_change() ? html(R"(<td class="pick"><input type="checkbox" name="{}" value="{}")"
-                                   R"( aria-label="{}"></td>)",
-                                   field, value, label)
+                                   R"( aria-label="{}"{}></td>)",
+                                   field, value, label, was_picked ? " checked" : "")
                             : html(R"(<td class="pick"></td>)");
 }
 
@@ -47,21 +50,16 @@ std::vector<std::string> names_for(std::string_view command, const form& fields)
     return names.empty() && fields["do"] == command ? fields.values("picked") : names;
 }
 
-reply confirmation(const page_context& ctx, std::string_view question, const markup& details,
-                   std::string_view command, bool is_destructive, std::string_view answer)
+reply confirmation(const page_context& ctx, const std::string& action, const markup& details,
+                   bool is_destructive, std::string_view answer)
 {
-    markup fields;
-    const form sent = ctx.request.body.with("sure", "");
-    for (const auto& [name, value] : sent.fields()) {
-        fields += html(R"(<input type="hidden" name="{}*" value="{}">)", name,
-                       text::percent_encoded(value));
-    }
-    return in_frame(ctx, question,
-                    html(R"(<h1>{}</h1>{}<form method="post" action="{}" class="ask">{})"
-                         R"(<input type="hidden" name="sure" value="{}">)"
-                         R"(<button class="{}">{}</button> <a href="{}">Back</a></form>)",
-                         question, details, ctx.address(), fields, answer,
-                         is_destructive ? "danger" : "", command, ctx.address()));
+    const markup fields =
+        html(R"({}<input type="hidden" name="sure" value="{}"><button class="{}">{}</button> {})",
+             repeated_fields(ctx.request.body.with("sure", "").with("stamp", "")), answer,
+             is_destructive ? "danger" : "", action, button("declined", "1", "Go back"));
+    return in_frame(ctx, action + '?',
+                    html("<h1>{}?</h1>{}{}", action, details,
+                         post_form(ctx, ctx.address(), fields, html(R"( class="ask")"))));
 }
 
 std::string answer_for(std::initializer_list<std::size_t> counts)

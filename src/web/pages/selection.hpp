@@ -37,10 +37,11 @@ inline constexpr std::string_view plain_yes = "1";
 
 /// Returns a confirmation page, which posts the same form again with the field `sure`.
 ///
-/// `answer`: the value of that field.
-[[nodiscard]] reply confirmation(const page_context& ctx, std::string_view question,
-                                 const markup& details, std::string_view command,
-                                 bool is_destructive, std::string_view answer = plain_yes);
+/// `action`: what will be done, such as "Cancel 3 jobs". It is both the question and its button.
+/// `answer`: the value of `sure`.
+[[nodiscard]] reply confirmation(const page_context& ctx, const std::string& action,
+                                 const markup& details, bool is_destructive,
+                                 std::string_view answer = plain_yes);
 
 /// Returns the answer to a question that names these counts of what would be lost.
 [[nodiscard]] std::string answer_for(std::initializer_list<std::size_t> counts);

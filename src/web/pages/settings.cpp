@@ -43,10 +43,10 @@ std::string key_limit_text(const key_settings& settings)
     return setting_text(settings.concurrency) + (settings.concurrency == 0 ? " (paused)" : "");
 }
 
-markup limit_field(std::string_view name, std::string_view label,
+markup limit_field(const form& sent, std::string_view name, std::string_view label,
                    const std::optional<std::int64_t>& limit)
 {
-    return edit_field(name, label, limit ? std::to_string(*limit) : "");
+    return edit_field(sent, name, label, limit ? std::to_string(*limit) : "");
 }
 
 void edit_limit(const form& fields, std::string_view name, std::optional<std::int64_t>& limit)
@@ -56,12 +56,23 @@ void edit_limit(const form& fields, std::string_view name, std::optional<std::in
     }
 }
 
-markup rate_fields(const std::optional<paced>& rate)
+void edit_size(const form& fields, std::string_view name, std::optional<std::int64_t>& size)
+{
+    if (is_edited(fields, name)) {
+        size = text::parse_size(fields[name]);
+        if (!size && fields.find(name)) {
+            throw error(errc::invalid_argument,
+                        std::string(name) + ": give a size, such as 4096, 500kB or 64MiB");
+        }
+    }
+}
+
+markup rate_fields(const form& sent, const std::optional<paced>& rate)
 {
     const std::string shown =
         rate ? std::to_string(rate->permits) + '/' + text::in_seconds(rate->per) + 's' : "";
-    return html("{}{}", edit_field("rate", "Rate", shown, "e.g. 5/min"),
-                edit_field("burst", "Burst", rate ? std::to_string(rate->burst) : ""));
+    return html("{}{}", edit_field(sent, "rate", "Rate", shown, "e.g. 5/min"),
+                edit_field(sent, "burst", "Burst", rate ? std::to_string(rate->burst) : ""));
 }
 
 /// Applies the edits of `rate_fields`.
@@ -104,19 +115,21 @@ markup capacity_facts(const queue_settings& settings, const queue_usage& usage)
                 text::load_in_words(usage.jobs, usage.bytes), text::drops_in_words(usage));
 }
 
-markup capacity_fields(const queue_settings& settings)
+markup capacity_fields(const form& sent, const queue_settings& settings)
 {
+    const std::string_view chosen =
+        sent_value(sent, "when_full", text::name_of(settings.when_full));
     markup policies;
     for (const overflow_policy policy : text::overflow_policies) {
         policies += html("<option{}>{}</option>",
-                         policy == settings.when_full ? html(" selected") : markup(),
+                         text::name_of(policy) == chosen ? html(" selected") : markup(),
                          text::name_of(policy));
     }
     return html(R"({}{}<label>When full <select name="when_full">{}</select></label>{}{})",
-                limit_field("max_jobs", "Capacity: jobs", settings.max_jobs),
-                limit_field("max_bytes", "Bytes", settings.max_bytes), policies,
-                digest_field("when_full", text::name_of(settings.when_full)),
-                limit_field("max_dead_letters", "Dead letters", settings.max_dead_letters));
+                limit_field(sent, "max_jobs", "Capacity: jobs", settings.max_jobs),
+                limit_field(sent, "max_bytes", "Bytes", settings.max_bytes), policies,
+                digest_field(sent, "when_full", text::name_of(settings.when_full)),
+                limit_field(sent, "max_dead_letters", "Dead letters", settings.max_dead_letters));
 }
 
 /// Applies the edits of a queue's form. The policy is lifted with the last limit that it applies
@@ -129,7 +142,7 @@ queue_settings with_edits(queue_settings settings, const form& fields)
     edit_limit(fields, "key_concurrency", settings.key_concurrency);
     edit_rate(fields, settings.rate);
     edit_limit(fields, "max_jobs", settings.max_jobs);
-    edit_limit(fields, "max_bytes", settings.max_bytes);
+    edit_size(fields, "max_bytes", settings.max_bytes);
     edit_limit(fields, "max_dead_letters", settings.max_dead_letters);
     if (is_edited(fields, "keep_finished")) {
         settings.keep_finished = duration_in(fields, "keep_finished");
@@ -169,12 +182,14 @@ markup queue_section(const page_context& ctx, const queue_settings& settings,
                           setting_text(settings.key_concurrency), setting_text(settings.rate),
                           capacity_facts(settings, usage), setting_text(settings.keep_finished));
     if (ctx.may_change()) {
-        markup fields = limit_field("concurrency", "Concurrency", settings.concurrency);
-        fields += limit_field("key_concurrency", "Concurrency per key", settings.key_concurrency);
-        fields += rate_fields(settings.rate);
-        fields += capacity_fields(settings);
+        const form& sent = sent_by(ctx, "configure");
+        markup fields = limit_field(sent, "concurrency", "Concurrency", settings.concurrency);
+        fields +=
+            limit_field(sent, "key_concurrency", "Concurrency per key", settings.key_concurrency);
+        fields += rate_fields(sent, settings.rate);
+        fields += capacity_fields(sent, settings);
         fields += edit_field(
-            "keep_finished", "Keep finished",
+            sent, "keep_finished", "Keep finished",
             settings.keep_finished ? text::in_seconds(*settings.keep_finished) + 's' : "",
             "e.g. 7d");
         section += settings_form(ctx, fields, button("do", "configure", "Save"));
@@ -230,12 +245,17 @@ markup key_form(const page_context& ctx, const std::optional<configured_key>& ch
     if (!ctx.may_change()) {
         return {};
     }
-    const key_settings settings = chosen ? chosen->settings : key_settings();
-    markup fields =
-        chosen ? html(R"(<p class="long">{}</p><input type="hidden" name="key*" value="{}">)",
-                      preview(chosen->key), text::percent_encoded(chosen->key))
-               : html(R"(<label>Key <input name="key" required></label>)");
-    fields += limit_field("concurrency", "Concurrency (0 pauses)", settings.concurrency);
+    const form& sent = sent_by(ctx, "configure key");
+    constexpr std::string_view label = "Concurrency (0 pauses)";
+    // Without a chosen key, the field has no digest, so that leaving it empty lifts the key's
+    // limit.
+    const markup fields =
+        chosen ? html(R"(<p class="long">{}</p><input type="hidden" name="key*" value="{}">{})",
+                      preview(chosen->key), text::percent_encoded(chosen->key),
+                      limit_field(sent, "concurrency", label, chosen->settings.concurrency))
+               : html(R"(<label>Key <input name="key" value="{}" required></label>)"
+                      R"(<label>{} <input name="concurrency" value="{}" size="10"></label>)",
+                      sent["key"], label, sent["concurrency"]);
     return settings_form(ctx, fields, button("do", "configure key", "Save the key"));
 }
 
@@ -273,12 +293,12 @@ std::optional<reply> excess_question(const page_context& ctx, const queue_excess
     if (excess.dead_letters != 0) {
         loss += (loss.empty() ? "" : " and ") + counted(excess.dead_letters, "dead letter");
     }
-    return confirmation(ctx, "Drop " + loss + '?',
+    return confirmation(ctx, "Save and drop " + loss,
                         html("<p>The queue {} holds more than these settings allow. The oldest "
                              "are dropped as new ones arrive, and cannot be restored. Jobs that "
                              "must run after them are lost, too.</p>",
                              queue_link(ctx.request.query["name"])),
-                        "Save and drop", true, answer_for({excess.jobs, excess.dead_letters}));
+                        true, answer_for({excess.jobs, excess.dead_letters}));
 }
 
 } // namespace

@@ -20,11 +20,15 @@ markup topic_link(std::string_view topic)
     return link(url("stream", {{"topic", topic}}), topic.empty() ? "(no name)" : topic);
 }
 
-/// Without an offset, the page shows the end: as many numbers back as it has rows.
 constexpr std::int64_t max_events = 50;
 
+/// Without an offset, a search begins with the first event. Otherwise the page shows the end: as
+/// many numbers back as it has rows.
 std::int64_t first_shown(const page_context& ctx)
 {
+    if (ctx.request.query.find("key")) {
+        return ctx.request.query.number("after").value_or(0);
+    }
     const auto& streams = ctx.latest().streams;
     const auto entry = streams.find(std::string(ctx.request.query["topic"]));
     const std::int64_t last = entry == streams.end() ? 0 : entry->second.last_offset;
@@ -67,7 +71,7 @@ markup consumers_table(const markup& rows)
                        {{"Consumer"}, {"Offset", "n"}, {"Behind", "n"}, {"Oldest unread"}}, rows);
 }
 
-markup events_table(const page_context& ctx, const std::vector<stream_event>& events)
+markup events_table(const page_context& ctx, const list_page<stream_event, std::int64_t>& events)
 {
     markup rows;
     for (const stream_event& event : events) {
@@ -77,7 +81,8 @@ markup events_table(const page_context& ctx, const std::vector<stream_event>& ev
                      payload_line(ctx, event.payload));
     }
     return rows.empty()
-               ? nothing("There are no such events.")
+               ? nothing(events.next ? "No match so far, but the search is not complete."
+                                     : "There are no such events.")
                : table("Events", {{"Offset", "n"}, {"Published"}, {"Key"}, {"Payload"}}, rows);
 }
 
@@ -87,7 +92,7 @@ markup event_filter_form(const page_context& ctx)
         R"(<form class="filter" role="search"><input type="hidden" name="topic*" value="{}">)"
         R"(<label>After offset <input name="after" value="{}" inputmode="numeric"></label>)"
         R"(<label>Key <input name="key" value="{}"></label><button>Find</button></form>)",
-        text::percent_encoded(ctx.request.query["topic"]), first_shown(ctx),
+        text::percent_encoded(ctx.request.query["topic"]), ctx.request.query["after"],
         ctx.request.query["key"]);
 }
 

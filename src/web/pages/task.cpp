@@ -31,9 +31,9 @@ bool is_open(const bulk_task& task)
 
 markup stop_form(const page_context& ctx, const bulk_task& task)
 {
-    return ctx.may_change() && is_open(task) ? html(R"(<form method="post" action="{}">{}</form>)",
-                                                    ctx.address(), button("do", "stop", "Stop"))
-                                             : markup();
+    return ctx.may_change() && is_open(task)
+               ? post_form(ctx, ctx.address(), button("do", "stop", "Stop"))
+               : markup();
 }
 
 } // namespace
