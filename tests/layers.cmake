@@ -33,7 +33,7 @@ set(may_include_postgres/operations ${wire} ${neutral} postgres/engine)
 
 set(may_include_transfer ${store} ${wire} sqlite/engine postgres/engine postgres/operations)
 set(may_include_extension ${store} text/percent_codes.hpp)
-set(may_include_command text)
+set(may_include_command text core/utf8.hpp)
 set(may_include_web text core/immortal.hpp core/utf8.hpp)
 
 # The external headers that a layer must not include.

@@ -38,7 +38,7 @@ asio::awaitable<void> rename_queue(skein::database db)
     const skein::queue old_queue = db.queue("exports");
     const skein::queue_settings settings = co_await old_queue.settings();
     co_await db.queue("reports").replace_settings(settings);
-    const std::size_t moved = co_await old_queue.change_many({}, {.queue = "reports"});
+    const std::size_t moved = co_await old_queue.change_many({.all = true}, {.queue = "reports"});
     std::cout << moved << " moved\n";
 }
 

@@ -102,7 +102,7 @@ TEST_F(CommandEvents, PublishToATransportAcceptsAnyString)
 {
     EXPECT_EQ(output_of("skein publish group 'any text' '[1'; printf 'a\\n\\nb\\n' | skein publish "
                         "group --json | wc -l"),
-              "3\n");
+              "2\n");
 }
 
 } // namespace

@@ -19,7 +19,14 @@ protected:
     std::string stored_by(const std::string& command) const
     {
         output_of(command);
-        return output_of("skein work q --until-empty -- sh -c 'cat; printf \"|\"'");
+        return printed_by("skein work q");
+    }
+
+    std::string printed_by(const std::string& worker) const
+    {
+        const std::string line =
+            output_of(worker + " --until-empty -- sh -c 'cat; printf \"|\"'; echo");
+        return line.substr(0, line.size() - 1);
     }
 
     /// Tries a text both as a file and as a pipe. `bytes` is a format for printf.
@@ -45,9 +52,8 @@ TEST_F(CommandInput, TextFromWindowsIsTheSameText)
 {
     const std::string windows = R"(\357\273\277a.jpg\r\n\r\nb \303\251.jpg\r\n \r\n)";
     EXPECT_EQ(stored_from(windows, "--text"), "\"a.jpg\"|\"b \303\251.jpg\"|");
-    EXPECT_EQ(output_of("skein publish g < input;"
-                        "skein group work --until-empty -- sh -c 'cat; printf \"|\"'"),
-              "a.jpg|b \303\251.jpg|");
+    output_of("skein publish g < input");
+    EXPECT_EQ(printed_by("skein group work"), "a.jpg|b \303\251.jpg|");
     EXPECT_EQ(stored_from(R"(a\rb)", "--text"), R"("a"|"b"|)");
 }
 

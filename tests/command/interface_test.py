@@ -57,20 +57,20 @@ VALID = {
 CREATORS = {"init", "enqueue", "publish", "stream publish", "schedule add"}
 WITHOUT_DATABASE = {"schema", "cron", "completion", "man"}
 
-INTEGERS = ["010", "0x10", "1e3", "+5", " 5", "5 ", "1.0", "true", "9223372036854775808"]
+INTEGERS = ["010", "0x10", "1e3", "+5", "1 0", "1,000", "1.0", "true", "9223372036854775808"]
 # For each type, a valid value and then malformed ones.
 VALUES = {
     **dict.fromkeys(["TEXT", "QUEUE", "NAME", "DATABASE", "ZONE", "STEP"], ["UTC"]),
     **dict.fromkeys(["COUNT", "ID"], ["1", "0", "-1", *INTEGERS]),
     "NUMBER": ["0", "-1", *INTEGERS],
     "PRIORITY": ["1", "-0", *INTEGERS],
-    "DURATION": ["1s", "30", "1h30", "-1s", "1e3s", "infs", "1 s", ".5s", "1s1h", "9" * 20 + "d"],
-    "DATETIME": ["2100-01-01", "2027-02-31", "2027-00-10", "2027-1-1", "27-01-01", "9999-01-01",
+    "DURATION": ["1s", "30", "1h30", "-1s", "1e3s", "infs", "1M", ".5s", "1s1h", "9" * 20 + "d"],
+    "DATETIME": ["2100-01-01", "2027-02-31", "2027-00-10", "1/2/2027", "27-01-01", "9999-01-01",
                  "2027-01-01 24:00", "2027-01-01 10:00:60", "2027-01-01T10:00+25:00",
                  "2027-01-01T10:00+01:00Z", "2027-03-28 02:30", "2027-10-31 02:30"],
-    "RATE": ["1/s", "5", "2.5/s", "05/s", "-1/s", "5/day", "5/2", "5/0s"],
-    "SIZE": ["1kB", "010", "0x10", "-1", "5parsec", "1 kB", "99999999999GiB"],
-    "POLICY": ["wait", "drop_oldest"],
+    "RATE": ["1/s", "5", "2.5/s", "05/s", "-1/s", "5/month", "5/2", "5/0s"],
+    "SIZE": ["1kB", "010", "0x10", "-1", "5parsec", "1M", "99999999999GiB"],
+    "POLICY": ["wait", "drop"],
     "NAME=VALUE": ["a=b", "a", "=b", '{"url":"/?id=7"}'],
     "ADDRESS:PORT": ["0", "localhost", "080", "65536"],
 }

@@ -31,8 +31,8 @@ TEST_F(CommandJobs, AreEnqueuedFromLinesThousandsAtOnce)
 
 TEST_F(CommandJobs, BinaryPayloadsAreRefusedWithoutAdviceForProgrammers)
 {
-    EXPECT_EQ(output_of("printf '\\211PNG\\n' | skein enqueue q 2>&1 | tail -n 1"),
-              "skein: line 1 is not valid JSON. To store any text, give --text\n");
+    EXPECT_EQ(output_of("skein enqueue q \"$(printf '\\211PNG')\" 2>&1 | tail -n 1"),
+              "skein: PAYLOAD 1 is not valid JSON. To store any text, give --text\n");
 }
 
 TEST_F(CommandJobs, ReachTheQueueWhileTheInputIsStillOpen)

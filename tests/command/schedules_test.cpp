@@ -46,7 +46,7 @@ TEST_F(CommandSchedules, AreAddedListedAndRemoved)
               "NAME   QUEUE    NEXT    WHEN\n"
               "night  reports  paused  at 03:00, in the time zone Europe/Berlin\n");
     EXPECT_EQ(output_of("skein schedule resume night; skein schedule next -n 3 --json | grep -c "
-                        "night; skein schedule fire night; skein schedule rm night"),
+                        "night; skein schedule fire night; skein schedule rm night 2> /dev/null"),
               "3\n1\n");
     EXPECT_EQ(run("skein schedule ls"), (script_end{1, ""}));
     EXPECT_EQ(run("skein schedule rm night").code, 1);

@@ -77,8 +77,8 @@ TEST_F(CommandStates, ExplainARefusalOrALossAndWriteNothing)
     for (const auto& [command, code, pattern] : std::to_array<refusal>({
              {"cancel 5 1 2 99", 1, "1 has finished.*skein dead purge 2.*no job 99.*nothing was"},
              {"cancel 5 99 --with-descendants", 1, "no job 99"},
-             {"change 5 2 3 --set-payload '[1,2]'", 1,
-              "dead redrive 2 --set-payload.*skein stop 3"},
+             {"change 5 2 3 --set-priority 1", 1, "dead redrive 2.*skein stop 3"},
+             {"change 2 --set-payload '[1,2]'", 1, "dead redrive 2 --set-payload"},
              {"stop 3 4", 1, "job 4 is held.*skein cancel 4"},
              {"dead redrive 2 5", 1, "job 5 is pending, not dead"},
              {"dead purge 2 99 --yes", 1, "no job 99"},

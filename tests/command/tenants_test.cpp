@@ -40,7 +40,7 @@ TEST_F(CommandTenants, FindsAndPausesTheLargestTenant)
         "skein configure q --concurrency-key big --concurrency 0; skein claim q");
     EXPECT_EQ(output_of("skein keys q"), "KEY    JOBS  PROCESSING  STORED LIMIT\n"
                                          "big       2           0  0 (paused)\n"
-                                         "small     1           1\n");
+                                         "small     1           1  none\n");
     EXPECT_EQ(run("skein claim q").code, 1);
     EXPECT_THAT(output_of("skein why 2"),
                 AllOf(HasSubstr("is paused by a limit of 0"),

@@ -262,7 +262,7 @@ TEST_P(AnyName, ScheduleWithKeysEnqueuesItsJobs)
     db_.run(
         schedules.add(name_, name_, "* * * * *", "1",
                       {.overlap = unique_options{.key = name_}, .concurrency = {.key = name_}}));
-    db_.run(schedules.add(twin_, twin_, "0 0 1 1 *", "2"));
+    db_.run(schedules.add(twin_, twin_, "CRON_TZ=UTC 0 0 1 1 *", "2"));
     EXPECT_TRUE(db_.run(schedules.change(name_, {.priority = 3})));
     EXPECT_TRUE(db_.run(schedules.pause(name_)));
     EXPECT_TRUE(db_.run(schedules.resume(name_)));

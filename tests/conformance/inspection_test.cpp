@@ -99,7 +99,7 @@ TEST_F(Inventory, HasStreamsChannelsAndSchedules)
     db_.run(db_.database().channel("news").notify("3"));
     db_.run(db_.database().channel("news").notify("4"));
     const skein::scheduler scheduler = db_.database().scheduler();
-    db_.run(scheduler.add("daily", "mails", "0 0 * * *", "5"));
+    db_.run(scheduler.add("daily", "mails", "CRON_TZ=UTC 0 0 * * *", "5"));
     db_.run(scheduler.add("resting", "mails", "* * * * *", "6"));
     db_.run(scheduler.pause("resting"));
     const skein::inventory found = take();

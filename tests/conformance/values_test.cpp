@@ -101,7 +101,7 @@ TEST_F(Values, AreAcceptedByAwaitedVerbs)
     db_.run(results_.save(job, first_, 1h));
     EXPECT_EQ(db_.run(results_.get(job)), R"({"id":1})");
 
-    db_.run(schedules_.add("s", "q", "@daily", first_));
+    db_.run(schedules_.add("s", "q", "@every 1d", first_));
     EXPECT_EQ(db_.run(schedules_.find("s")).value().payload, R"({"id":1})");
     EXPECT_TRUE(db_.run(schedules_.change("s", {.payload = second_, .priority = 2})));
     EXPECT_EQ(db_.run(schedules_.find("s")).value().payload, R"({"id":2})");
@@ -109,7 +109,7 @@ TEST_F(Values, AreAcceptedByAwaitedVerbs)
 
 TEST_F(Values, AreEncodedOnceAndDuringTheCall)
 {
-    db_.run(schedules_.add("s", "q", "@daily", "0"));
+    db_.run(schedules_.add("s", "q", "@every 1d", "0"));
     int encodings = 0;
     shop::counted value{"1", &encodings};
     auto enqueue = jobs_.enqueue(value);
@@ -175,7 +175,7 @@ TEST_F(Values, AreTakenInATransaction)
         events_.publish(tx, first_, {.key = "key"});
         db_.database().channel("c").notify(tx, first_);
         results_.save(tx, job, second_);
-        schedules_.add(tx, "s", "q", "@daily", first_);
+        schedules_.add(tx, "s", "q", "@every 1d", first_);
         return job;
     };
     const std::int64_t job = db_.run(db_.database().transaction(write));

@@ -73,7 +73,7 @@ protected:
         sync_wait(reader.save());
         sync_wait(db.channel("c").notify("1"));
         static_cast<void>(sync_wait(db.rate_limit("r", skein::fixed_window(2, 60s)).try_take()));
-        sync_wait(db.scheduler().add("n", "nightly", "@daily", "1"));
+        sync_wait(db.scheduler().add("n", "nightly", "CRON_TZ=UTC @daily", "1"));
         EXPECT_TRUE(sync_wait(db.scheduler().next_due()));
         sync_wait(db.maintain_once());
         static_cast<void>(sync_wait(db.check()));

@@ -323,7 +323,7 @@ TEST_P(MemoryShortage, IsSafeInATransactionThatCreatesTables)
     };
     run_short_of_memory(prepare, [](short_of_memory& program) {
         const skein::rate_limit once =
-            program.db().rate_limit("r", skein::fixed_window(1, 1'000'000h));
+            program.db().rate_limit("r", skein::fixed_window(1, 24h * 32));
         const std::function<void(skein::transaction&)> work = [&](skein::transaction& tx) {
             EXPECT_TRUE(once.try_take(tx));
         };

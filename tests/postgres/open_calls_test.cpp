@@ -113,7 +113,7 @@ const std::vector<std::string> other_sql_calls{
     "skein_open_consumer('other', 'own'), skein_save_offset('other', 'own', 1)",
     "skein_notify('own', '1')",
     "skein_last_notification('other'), skein_read_notifications('other', 0)",
-    "skein_scheduler_add('own', 'q', '@daily', '1'), skein_scheduler_next_due('own')",
+    "skein_scheduler_add('own', 'q', '@every 1d', '1'), skein_scheduler_next_due('own')",
     "skein_scheduler_pause('own'), skein_scheduler_resume('own'), skein_scheduler_remove('own')",
     "skein_lock_acquire('own', 'w', 9), skein_lock_renew('own', 'w', 9)",
     "skein_lock_release('held', 'w')",
@@ -127,7 +127,7 @@ constexpr const char* scene_jobs = R"(
         WITH ORDINALITY AS keys (key, n);
     SELECT skein_enqueue_many('far', '[12,13]'), skein_lock_acquire('held', 'w', 3600);
     SELECT skein_replace_settings('full', '{"max_jobs":2,"when_full":"drop_oldest"}');
-    SELECT skein_enqueue_many('full', '[14,15]'), skein_scheduler_add('own', 'q', '@daily', '1');
+    SELECT skein_enqueue_many('full', '[14,15]'), skein_scheduler_add('own', 'q', '@every 1d', '1');
     SELECT skein_publish_message(unnest('{own,leased}'::text[]), '1');
     CREATE TABLE tokens AS SELECT * FROM skein_claim_messages('w', 2, '{"visibility_s":3600}');
     SELECT skein_publish_message(unnest('{a,b,free}'::text[]), '1');
@@ -286,7 +286,7 @@ protected:
         leave_open("lock_guard::renew", [&](auto& tx) { guard.renew(tx); });
         leave_open("lock_guard::release", [&](auto& tx) { guard.release(tx); });
         leave_open("scheduler::add",
-                   [&](auto& tx) { schedules.add(tx, "new", "q", "@daily", "1"); });
+                   [&](auto& tx) { schedules.add(tx, "new", "q", "@every 1d", "1"); });
         leave_open("scheduler::change",
                    [&](auto& tx) { schedules.change(tx, "own", {.priority = 1}); });
         leave_open("scheduler::run_now", [&](auto& tx) { schedules.run_now(tx, "own"); });

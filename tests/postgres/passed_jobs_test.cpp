@@ -72,7 +72,8 @@ TEST_F(PostgresPassedJob, IsClaimedInABusyQueue)
 TEST_F(PostgresPassedJob, JobOfAScheduleIsClaimedDuringTheNextRunNow)
 {
     const scheduler schedules = timed_.scheduler();
-    sync_wait(schedules.add("s", "q", "0 0 1 1 *", "1", {.overlap = overlap_policy::skip}));
+    sync_wait(
+        schedules.add("s", "q", "CRON_TZ=UTC 0 0 1 1 *", "1", {.overlap = overlap_policy::skip}));
     sync_wait(schedules.run_now("s"));
     const auto run_now = [&](transaction& tx) { schedules.run_now(tx, "s"); };
     EXPECT_EQ(claim_beside(run_now), "none");

@@ -120,7 +120,7 @@ bool explains(reason_kind kind, job_state state)
     using enum reason_kind;
     switch (state) {
     case job_state::scheduled:
-        return kind == not_due || kind == expired;
+        return kind == not_due || kind == given_back || kind == expired;
     case job_state::held:
         return kind == paused || kind == key_full || kind == rate_limited || kind == expired;
     case job_state::suspended:

@@ -25,7 +25,7 @@ JSON_COMMANDS = [
     "configure q --concurrency 9 --key-concurrency 9 --rate 9/s --max-jobs 9 --max-bytes 99 --max-dead-letters 9",
     "publish g 1", "group ls", "group show g", "notify c 1", "stream publish t 1 --event-key k", "stream read t",
     "stream tail t --consumer c -n 1", "stream consumers t", "stream prune t --passed --dry-run",
-    "schedule add s q @yearly --missed skip --expires 1d --runs 9", "schedule fire s", "schedule ls", "schedule next",
+    "schedule add s q @yearly --zone UTC --missed skip --expires 1d --runs 9", "schedule fire s", "schedule ls", "schedule next",
     "cron @daily", "workers", "ls", "info", "stats", "check --max-dead 0", "prune",
     "schema", "backup <copy>", "group repair",
     "publish h 1 2", "group work --until-empty --backoff 10000d -- false", "group show h", "group skip h 2",
@@ -220,7 +220,7 @@ class ReleasedInterface(Fixture):
         for release, text in stored_by_releases(FILE_NAME).items():
             stored = json.loads(text)
             lost = [fact for fact in stored["facts"] if fact not in facts and not fact.startswith(not_built)]
-            if release in REFUSED_RELEASES:
+            if release in REFUSED_RELEASES[ENGINE]:
                 lost = [fact for fact in lost if not re.match("|".join(LOST_FACTS), fact)]
                 stored |= {"parts": {}, "queries": {}}
             with self.subTest("these no longer hold", release=release):

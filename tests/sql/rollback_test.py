@@ -23,7 +23,7 @@ IS_PREVIOUS_REFUSED = PREVIOUS_BUILD and not REFUSED_RELEASES.isdisjoint(
 USES_OF_EVERY_FEATURE = [
     "init", "enqueue q 1", "claim q", "work q --until-empty -- true", "pause q", "configure q --concurrency 1",
     "signal s", "dead redrive --queue q --all", "publish g 1", "publish g 1 --transport another", "stream publish t 1",
-    "notify c 1", "schedule add s q @daily", "lock run l -- true", "prune",
+    "notify c 1", "schedule add s q @daily --zone UTC", "lock run l -- true", "prune",
     "ls", "jobs q", "group ls", "stream read t", "schedule ls", "workers"]
 
 
@@ -39,7 +39,7 @@ class Releases(Fixture):
     def leave_work(self, program):
         for line in ["enqueue q 1 --attempts 1 --header a=b", "work q --until-empty -- false",
                      "enqueue q 2 --unique-payload --priority 1", "enqueue q 3 --delay 1h --priority=-1", "pause q",
-                     "publish g a b --header a=b", "stream publish t 4", "notify c 5", "schedule add s ticks @yearly 6"]:
+                     "publish g a b --header a=b", "stream publish t 4", "notify c 5", "schedule add s ticks @yearly 6 --zone UTC"]:
             self.call(program, line)
 
     def finish_work(self, program):

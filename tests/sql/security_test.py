@@ -47,6 +47,7 @@ DYNAMIC_SQL = {
     "migrations/001_from_0_2.sql": (6, "quoted names from the catalog"),
     "migrations/003_from_0_4.sql": (3, "quoted names from the catalog"),
     "migrations/004_from_rc_1.sql": (4, "quoted names from the catalog, and the prefixes that the owner has recorded"),
+    "migrations/005_from_rc_2.sql": (1, "the signatures of functions, from the catalog"),
     "queues/dead_letters.sql": (1, "a stored prefix, inside the quoted name of a function of skein"),
     "queues/inspect.sql": (1, "the options that the owner has given to the view"),
     "transport/low_watermarks.sql": (1, "the quoted schema of the checked table"),
@@ -362,7 +363,7 @@ class Attacks(Roles):
         for quote in "", "'", '"':
             attacker.execute("""SELECT skein_enqueue(t, to_json(t), unique_key => t), skein_publish_message(t, t),
                     skein_enqueue(t, '1', concurrency_key => t), skein_publish_event(t, '1', t), skein_signal(t),
-                    skein_scheduler_add(t, t, '@daily', '1'), skein_lock_acquire(t, t, 9),
+                    skein_scheduler_add(t, t, '@every 1d', '1'), skein_lock_acquire(t, t, 9),
                     skein_replace_settings(t, '{"max_jobs": 9}'), skein_enqueue('q', to_json(t))
                 FROM CAST(%s AS text) AS t""", [f"now{quote}(); CREATE TABLE loot (); -- \x1b[2J"])
         attacker.execute("""SELECT skein_fail(id, 'w', 1, 'no') FROM skein_claim('q', 'w', 9);

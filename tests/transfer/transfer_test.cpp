@@ -393,7 +393,7 @@ TEST_F(PostgresTransfer, LetsConsumersGoOnWhereTheyStopped)
 
 TEST_F(PostgresTransfer, LetsSchedulesFireAtTheirNextMomentAndKeepsRateLimits)
 {
-    const rate_limit_options window = fixed_window(1, 240h * 365);
+    const rate_limit_options window = fixed_window(1, 24h * 32);
     const rate_limit_options paced = skein::paced(1, 10h, 1);
     const auto fill = [&](const database& db) {
         const scheduler all = db.scheduler();
@@ -533,7 +533,7 @@ TEST_F(PostgresTransfer, KeepsLongNamesAndAnyBytes)
     const std::string reason("a\0b\\u0000", 9);
     const enqueue_options keyed{.unique = {.key = name}, .concurrency = {.key = name}};
     const rate_limit_options paced = skein::paced(1, 24h);
-    const rate_limit_options fixed = fixed_window(1, 24h * 365 * 100);
+    const rate_limit_options fixed = fixed_window(1, 24h * 32);
     const auto fill = [&](const database& db) {
         sync_wait(db.queue(name).enqueue("0", keyed));
         sync_wait(sync_wait(db.queue(name).claim()).fail(reason));
@@ -546,7 +546,7 @@ TEST_F(PostgresTransfer, KeepsLongNamesAndAnyBytes)
         sync_wait(db.stream(name).consumer(name));
         sync_wait(db.channel(name).notify("4"));
         sync_wait(db.scheduler().add(
-            name, name, "0 0 1 1 *", "5",
+            name, name, "CRON_TZ=UTC 0 0 1 1 *", "5",
             {.overlap = unique_options{.key = name}, .concurrency = {.key = name}}));
         sync_wait(db.rate_limit(name, paced).take());
         sync_wait(db.rate_limit(name, fixed).take());
@@ -766,9 +766,10 @@ TEST_F(PostgresTransfer, KeepsAScheduleWithoutAZoneWhichItsProgramMayAddAgain)
         EXPECT_TRUE(sync_wait(db.scheduler().change("nightly", {.priority = 1})));
     });
     other_.sql("SELECT \"" + schema_ + "\".skein_scheduler_add('nightly', 'q', '@daily', '1')");
-    EXPECT_THROW(
-        other_.sql("SELECT \"" + schema_ + "\".skein_scheduler_add('new', 'q', '@daily', '1')"),
-        std::exception);
+    const std::string add_new =
+        "SELECT \"" + schema_ + "\".skein_scheduler_add('new', 'q', '@daily', '1')";
+    PQclear(PQexec(other_.handle(), add_new.c_str()));
+    EXPECT_THAT(PQerrorMessage(other_.handle()), ::testing::HasSubstr("without a time zone"));
 }
 
 } // namespace

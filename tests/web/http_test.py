@@ -254,8 +254,8 @@ class Forms(Dashboard):
 
     def test_refuse_a_condition_that_they_would_ignore(self):
         self.enqueue("emails", "1")
-        for query in ("state=lapsed", "error=x", "group=x", "retrying=0", "kind=&kind=x", "state=dead&unique=x",
-                      "state=dead&limited=x", "state=dead&priority=1", "state=dead&retrying=1",
+        for query in ("state=lapsed", "error=x", "group=x", "retrying=0", "kind=&kind=x", "state=dead&within=60",
+                      "state=dead&priority=1", "state=dead&retrying=1",
                       "state=finished&error=x"):
             page = "queue?name=emails&" + query
             self.assertEqual(self.get(page).status, 400, query)
@@ -273,7 +273,8 @@ class Forms(Dashboard):
         self.enqueue("emails", *"45", attempts=1)
         self.fail_all("emails")
         self.wait_for(self.post(dead, question.hidden).headers["Location"], "Finished: 3 jobs.")
-        again = self.post(dead, question.hidden).page  # an answer counts once
+        self.assertEqual(self.post(dead, question.hidden).headers["Location"], "task?id=1")  # a double click
+        again = self.post(dead, question.hidden | {"stamp": ""}).page  # an answer counts once
         self.assertIn("Remove 2 jobs?", again.text)
         self.wait_for(self.post(dead, again.hidden).headers["Location"], "Finished: 2 jobs.")
 
@@ -438,7 +439,7 @@ class Strangers(Dashboard):
         self.assertEqual(self.raw(start + b"X: " + b"a" * 100_000 + b"\r\n\r\n"), b"")
         self.assertEqual(self.raw(start, *[b"X-%d: 1\r\n" % n for n in range(200)], b"\r\n"), b"")
         long = b"POST / HTTP/1.1\r\nHost: localhost\r\nContent-Length: 2000000\r\n\r\n"
-        self.assertEqual(self.raw(long, b"a" * 2_000_000), b"")
+        self.assertIn(b" 413 ", self.raw(long, b"a" * 2_000_000))
         self.wait_until_served()
 
     def test_cannot_lock_others_out_with_idle_connections(self):

@@ -82,7 +82,7 @@ class Operator(Dashboard):
                 self.assertEqual(self.get(f"?sort={state}").status, 200)
         for job in (3, 5, 7):
             self.assertIn("Nothing was done", self.do(f"job?id={job}", do="due"))
-        self.assertIn("Nothing was changed", self.do("job?id=3", do="change", delay="0"))
+        self.assertIn("does not end its wait", self.post("job?id=3", {"do": "change", "delay": "0"}).page.text)
         self.assertEqual(self.post("queue?name=orders", {"do": "due", "which": "all"}).status, 400)
         self.assertIn("1 job made due; 2 had", self.do("queue?name=orders&state=scheduled", do="due", id=[3, 5, 6]))
 
@@ -104,6 +104,7 @@ class Operator(Dashboard):
         self.do(page, do="redrive")
         self.run_orders()
         for stale in (stale_end, answer):
+            stale.pop("stamp")  # or the second would only repeat its first answer
             self.assertIn("Nothing was done", self.do(page, **stale))
         self.do(page, **self.question(page, self.form(page, "end wait"), "rest after 7"))
         self.run_orders()
@@ -169,27 +170,27 @@ class Operator(Dashboard):
         self.enqueue("q", *"1" * 10)
         self.do(page, do="configure", max_jobs=5, max_bytes=5)
         self.assertIn("The queue is full", self.post("job?id=1", {"do": "redrive"}).page.text)
-        self.question(page, {"do": "configure", "when_full": "drop_oldest"}, "Drop 5 jobs?")
+        self.question(page, {"do": "configure", "when_full": "drop_oldest"}, "Save and drop 5 jobs?")
         self.do(page, do="configure", max_jobs="", max_bytes="")
         limits = {"do": "configure", "max_jobs": 5, "max_bytes": 5, "when_full": "drop_oldest", "max_dead_letters": 1}
-        answer = self.question(page, limits, "Drop 5 jobs and 2 dead letters?")
+        answer = self.question(page, limits, "Save and drop 5 jobs and 2 dead letters?")
         self.enqueue("q", *"1" * 30)
-        answer = self.question(page, answer, "Drop 35 jobs and")
+        answer = self.question(page, answer, "Save and drop 35 jobs and")
         self.enqueue("q", "1")
         self.assertIn("are saved", self.do(page, **answer))
         self.enqueue("q", "1")
         self.wait_for("", "5 of 5 jobs5 bytes of 5 bytes37 jobs dropped")
-        self.question("job?id=45", {"do": "change", "payload": 123}, "Drop about 2 jobs?")
+        self.question("job?id=45", {"do": "change", "payload": 123}, "Change job 45 and drop about 2 jobs?")
 
     def test_running_schedules_asks_before_it_drops_jobs(self):
         for name in ("a", "b"):
             self.skein("schedule", "add", name, "q", "@every 24h", "10")
         self.enqueue("q", "1")
         self.settings("--max-jobs=2", "--when-full=drop-oldest")
-        self.question("schedules", {"do": "run", "picked": ["a", "b"]}, "Drop older jobs?")
+        self.question("schedules", {"do": "run", "picked": ["a", "b"]}, "Run 2 schedules and drop older jobs?")
         self.assertIn("1 job enqueued", self.do("schedules", run="a"))
         self.settings("--max-jobs=none", "--max-bytes=4")
-        answer = self.question("schedules", {"run": "b"}, "Drop older jobs?")
+        answer = self.question("schedules", {"run": "b"}, "Run the schedule b and drop older jobs?")
         self.assertEqual(self.settings()["dropped_jobs"], 0)
         self.assertIn("1 job enqueued", self.do("schedules", **answer))
         self.assertEqual(self.settings()["dropped_jobs"], 1)

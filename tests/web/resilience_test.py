@@ -27,7 +27,8 @@ class Resilience(Dashboard):
         os.rename(self.database() + ".copy", self.database())
         self.wait_for("", "restored")
         self.wait_for_status("healthz", 200)
-        self.assertEqual(self.post("queue?name=restored", question).status, 200, "it asks again")
+        self.assertEqual(self.post("queue?name=restored", question).status, 409)
+        self.assertEqual(len(self.jobs("restored")), 1)
 
     @unittest.skipUnless(os.getuid() == 0, "only root can start it as another user")
     def test_a_reader_without_write_access_follows_a_writer_that_appears(self):

@@ -93,7 +93,7 @@ class Watching(InABrowser):
             const $ = selector => document.querySelector(selector);
             $('thead button').click();
             $('[name=to]').value = 7;
-            $('.pick [value="1"]').click();
+            $('.pick [value^="1@"]').click();
             $('#jobs a[href$="=2"]').focus();
             getSelection().selectAllChildren($('.cut'));
             $('.scroll').scrollLeft = $('.tabs').scrollLeft = 40;

@@ -49,6 +49,12 @@ window_size output_window() noexcept
             size.ws_row == 0 ? usual.rows : size.ws_row};
 }
 
+bool has_input() noexcept
+{
+    ::pollfd input{.fd = standard_input, .events = POLLIN, .revents = 0};
+    return ::poll(&input, 1, 0) == 1;
+}
+
 std::size_t read_input(std::span<char> buffer)
 {
     const ::ssize_t count = ::read(STDIN_FILENO, buffer.data(), buffer.size());

@@ -26,6 +26,9 @@ struct window_size {
 /// Returns the size of the terminal at standard output; the usual one if that is unknown.
 [[nodiscard]] window_size output_window() noexcept;
 
+/// Returns whether `read_input` would return at once.
+[[nodiscard]] bool has_input() noexcept;
+
 /// Reads from standard input, and returns the number of bytes: 0 at its end. Throws
 /// `std::system_error`.
 [[nodiscard]] std::size_t read_input(std::span<char> buffer);

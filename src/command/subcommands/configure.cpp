@@ -365,7 +365,7 @@ void add_configure(const command_group& program)
     command.add_option("QUEUE", args->queue, "The queue")->required();
     CLI::Option* const key = command.add_option(
         "--concurrency-key", args->key, "Configure this concurrency key instead of the queue");
-    add_setting(command, "--concurrency", "NUMBER", args->concurrency, parse_concurrency,
+    add_setting(command, "--concurrency", "COUNT", args->concurrency, parse_concurrency,
                 "How many jobs run at once, across all workers; 0 pauses a key");
     add_setting(command, "--key-concurrency", "COUNT", args->key_concurrency, parse_limit,
                 "How many jobs run at once for each key that has no limit of its own")

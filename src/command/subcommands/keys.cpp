@@ -21,7 +21,7 @@ struct keys_arguments {
 std::string limit_text(const key_settings& settings)
 {
     if (!settings.concurrency) {
-        return {};
+        return "none";
     }
     return *settings.concurrency == 0 ? "0 (paused)" : std::to_string(*settings.concurrency);
 }

@@ -5,7 +5,6 @@
 #include "command/process/own_process.hpp"
 #include "core/utf8.hpp"
 
-#include <asio/experimental/awaitable_operators.hpp>
 #include <asio/steady_timer.hpp>
 #include <asio/this_coro.hpp>
 #include <asio/use_awaitable.hpp>
@@ -53,15 +52,13 @@ asio::awaitable<std::string> input::read_some()
 
 asio::awaitable<bool> input::has_more_within(std::chrono::nanoseconds limit)
 {
-    using namespace asio::experimental::awaitable_operators;
+    const auto end = std::chrono::steady_clock::now() + limit;
     const asio::any_io_executor executor = co_await asio::this_coro::executor;
-    readable_descriptors source(executor);
-    if (!source.add(standard_input)) {
-        co_return true;
+    while (!has_input() && std::chrono::steady_clock::now() < end) {
+        asio::steady_timer pause(executor, std::chrono::microseconds{200});
+        co_await pause.async_wait(asio::use_awaitable);
     }
-    asio::steady_timer timer(executor, limit);
-    const auto first = co_await (source.wait() || timer.async_wait(asio::use_awaitable));
-    co_return first.index() == 0;
+    co_return has_input();
 }
 
 asio::awaitable<std::vector<std::string>> input::next_lines()

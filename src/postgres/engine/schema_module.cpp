@@ -39,7 +39,7 @@ namespace {
 constexpr std::int64_t schema_version = 102;
 
 // Programs whose `schema_version` is lower than this are refused.
-constexpr std::int64_t min_program_version = 101;
+constexpr std::int64_t min_program_version = 102;
 
 void append_scripts(std::vector<std::string>& statements, const std::vector<sql_script>& scripts,
                     const std::string& prefix = {})

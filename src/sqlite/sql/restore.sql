@@ -19,7 +19,8 @@ SELECT CAST((julianday('now') - 2440587.5) * 86400000 AS INTEGER) * 1000;
 VALUES ('_honker_live'), ('_honker_stream'), ('_honker_notifications'), ('_skein_lock_fences')
 UNION ALL
 SELECT name FROM sqlite_schema WHERE type = 'table' AND lower(name) IN (
-    SELECT substr(name, 11) || '_transport_messages' FROM _skein_meta WHERE name GLOB 'transport *');
+    SELECT substr(name, 11) || '_transport_messages' FROM main._skein_meta
+    WHERE name GLOB 'transport *');
 
 -- name: move_sequence(table: text, last: int)
 UPDATE sqlite_sequence SET seq = :last WHERE name = :table COLLATE NOCASE;

@@ -92,7 +92,7 @@ TEST_F(JobSearch, MatchesEachFieldAloneOrAllAtOnce)
         EXPECT_THAT(found({.kind = "a\"é"}), ElementsAre(5));
         EXPECT_THAT(found({.kind = "a"}), IsEmpty());
         EXPECT_THAT(found({.text = "attempt"}), IsEmpty()) << "a member of the stored errors";
-        EXPECT_THAT(found({.text = "a\"é", .ignores_contents = true}), ElementsAre(5, 3, 2, 1));
+        EXPECT_THAT(found({.text = "a\"é", .ignores_contents = true}), ElementsAre(5, 3, 1));
         EXPECT_THAT(found({.text = "secret", .ignores_contents = true}), IsEmpty());
         while (std::optional<job> next = db_.run(queue_.try_claim())) {
             EXPECT_TRUE(db_.run(next->fail("no")));

@@ -105,7 +105,8 @@ protected:
         case reason_kind::key_paused:
             start_busy_worker();
             db_.run(queue_.replace_settings("ann", {.concurrency = 0}));
-            return incident{enqueue("0", {.concurrency = {.key = "ann"}}), 24h, ""};
+            return incident{enqueue("0", {.concurrency = {.key = "ann"}}), 100min,
+                            "limited_backlog.*paused by a limit of 0"};
         case reason_kind::sleeping:
             return incident{suspend([](job& held) { return held.sleep("trial", 1000h); }), 999h,
                             ""};

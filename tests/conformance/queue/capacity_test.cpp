@@ -224,7 +224,7 @@ TEST_F(Capacity, ReportsTheJobsThatACallHasDroppedItself)
     EXPECT_TRUE(added[2].is_created());
 
     const scheduler schedules = db_.database().scheduler();
-    db_.run(schedules.add("a", "q", "@daily", "5", {.priority = -1}));
+    db_.run(schedules.add("a", "q", "@every 1d", "5", {.priority = -1}));
     EXPECT_EQ(db_.run(schedules.run_now("a"))->outcome, enqueue_outcome::dropped);
     EXPECT_EQ(db_.run(schedules.find("a"))->last_job_end.value().outcome, job_outcome::dropped);
 }

@@ -73,7 +73,8 @@ TEST_P(SkippedUniqueJob, ExistingJobThatFallsDueIsNotClaimedBeforeTheEnqueueComm
 TEST_F(SkippedJob, JobOfAScheduleThatSkipsOverlapBeginsOnlyAfterTheCommit)
 {
     const scheduler schedules = db_.database().scheduler();
-    db_.run(schedules.add("s", "q", "0 0 1 1 *", "1", {.overlap = overlap_policy::skip}));
+    db_.run(
+        schedules.add("s", "q", "CRON_TZ=UTC 0 0 1 1 *", "1", {.overlap = overlap_policy::skip}));
     db_.run(schedules.run_now("s"));
     EXPECT_FALSE(is_claimed_before_commit(
         [&](transaction& tx) { return schedules.run_now(tx, "s").value(); }));

@@ -171,8 +171,11 @@ constexpr std::int64_t most_permits = std::numeric_limits<std::int64_t>::max();
 
 TEST_P(EachRateLimit, MayBeArbitrarilyLarge)
 {
-    for (const auto per :
-         {1s, std::chrono::seconds{most_permits / 1'000'000}, std::chrono::seconds::max()}) {
+    const std::vector<std::chrono::seconds> periods =
+        GetParam() ? std::vector{1s, std::chrono::seconds{most_permits / 1'000'000},
+                                 std::chrono::seconds::max()}
+                   : std::vector<std::chrono::seconds>{1s, 24h * 32}; // the longest fixed window
+    for (const auto per : periods) {
         for (const std::int64_t permits : {std::int64_t{1}, most_permits}) {
             const rate_limit limit = db_.database().rate_limit(
                 std::to_string(permits) + ' ' + std::to_string(per.count()),

@@ -34,12 +34,12 @@ TEST_F(AddingAtEachStart, MissesNoOccurrenceHoweverOftenTheProgramRestarts)
 
 TEST_F(AddingAtEachStart, CatchesUpOnceOnAnOccurrenceMissedDuringDowntime)
 {
-    live(2h, "0 3 * * *");
+    live(2h, "CRON_TZ=UTC 0 3 * * *");
     db_.advance(2h); // 03:00 passes
     EXPECT_EQ(jobs(), 0U);
-    live(0s, "0 3 * * *");
+    live(0s, "CRON_TZ=UTC 0 3 * * *");
     EXPECT_EQ(jobs(), 1U);
-    live(0s, "0 3 * * *");
+    live(0s, "CRON_TZ=UTC 0 3 * * *");
     EXPECT_EQ(jobs(), 1U);
 }
 

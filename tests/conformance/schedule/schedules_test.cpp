@@ -150,9 +150,9 @@ TEST_F(Schedules, ScheduleWithoutAnOccurrenceIsRefused)
 TEST_F(Schedules, AcceptExtremeTimes)
 {
     constexpr auto longest = std::chrono::seconds::max();
-    add("s", "@daily", {.expires_in = longest, .ends_at = clock::wall_time::max()});
+    add("s", "CRON_TZ=UTC @daily", {.expires_in = longest, .ends_at = clock::wall_time::max()});
     EXPECT_EQ(find("s").expires_in, longest);
-    add("t", "@daily", {.runs = std::numeric_limits<std::int64_t>::max()});
+    add("t", "CRON_TZ=UTC @daily", {.runs = std::numeric_limits<std::int64_t>::max()});
     EXPECT_EQ(find("t").runs_left, std::numeric_limits<std::int64_t>::max());
 }
 
@@ -197,7 +197,7 @@ TEST_F(Schedules, RefuseChangesThatAddingRefuses)
 
 TEST_F(Schedules, GraceChangesWithThePolicyForMissedOccurrences)
 {
-    add("s", "@daily", {.missed = skip_after{90s}});
+    add("s", "CRON_TZ=UTC @daily", {.missed = skip_after{90s}});
     EXPECT_TRUE(update("s", {.priority = 1}));
     EXPECT_EQ(find("s").grace, 90s);
     EXPECT_TRUE(update("s", {.missed = missed_occurrences::skip}));
@@ -245,8 +245,8 @@ TEST_F(Schedules, GoOnAfterTheirEndWithMoreRuns)
 
 TEST_F(Schedules, AreListedByAFilter)
 {
-    add("daily mail", "@daily");
-    add("daily report", "@daily", {.runs = 2});
+    add("daily mail", "CRON_TZ=UTC @daily");
+    add("daily report", "CRON_TZ=UTC @daily", {.runs = 2});
     add("over", "@every 10s", {.runs = 1});
     db_.run(scheduler_.add("hourly report", "reports", "@hourly", "null"));
     EXPECT_TRUE(db_.run(scheduler_.pause("daily report")));
@@ -291,15 +291,15 @@ TEST_F(Schedules, ReplaceOneOfTheSameName)
 TEST_F(Schedules, TakeValues)
 {
     const nlohmann::json value{{"full", true}};
-    db_.run(scheduler_.add("s", "q", "@daily", value));
+    db_.run(scheduler_.add("s", "q", "CRON_TZ=UTC @daily", value));
     EXPECT_EQ(find("s").payload, R"({"full":true})");
 }
 
 TEST_F(Schedules, TakeAnyNames)
 {
     using namespace std::string_view_literals;
-    db_.run(scheduler_.add("", "", "@daily", "null"));
-    db_.run(scheduler_.add("a\0b"sv, "q\0r"sv, "@daily", "null"));
+    db_.run(scheduler_.add("", "", "CRON_TZ=UTC @daily", "null"));
+    db_.run(scheduler_.add("a\0b"sv, "q\0r"sv, "CRON_TZ=UTC @daily", "null"));
     EXPECT_THAT(all_names(), ElementsAre("", "a\0b"sv));
     EXPECT_EQ(find("a\0b"sv).queue, "q\0r"sv);
 }
@@ -326,15 +326,15 @@ TEST_F(Schedules, RefuseAnAmbiguousDayOfMonthAndWeekday)
     EXPECT_EQ(find("either").next_at, at(86400)); // a Friday
     EXPECT_THAT(refusal("CRON_TZ=UTC 0 0 13 * FRI", {.match_both_days = true}),
                 HasSubstr("match_both_days"));
-    add("one", "0 0 13 * *", {.match_both_days = true});
+    add("neither", "0 * * * *", {.match_both_days = true});
 }
 
 TEST_F(Schedules, RefuseInvalidOptions)
 {
-    EXPECT_THAT(refusal("@daily", {.max_attempts = 0}), HasSubstr("max_attempts"));
-    EXPECT_THAT(refusal("@daily", {.runs = 0}), HasSubstr("runs"));
-    EXPECT_THAT(refusal("@daily", {.missed = skip_after{-1s}}), HasSubstr("grace"));
-    EXPECT_THAT(refusal("@daily", {.missed = static_cast<missed_occurrences>(7)}),
+    EXPECT_THAT(refusal("CRON_TZ=UTC @daily", {.max_attempts = 0}), HasSubstr("max_attempts"));
+    EXPECT_THAT(refusal("CRON_TZ=UTC @daily", {.runs = 0}), HasSubstr("runs"));
+    EXPECT_THAT(refusal("CRON_TZ=UTC @daily", {.missed = skip_after{-1s}}), HasSubstr("grace"));
+    EXPECT_THAT(refusal("CRON_TZ=UTC @daily", {.missed = static_cast<missed_occurrences>(7)}),
                 HasSubstr("missed"));
     EXPECT_TRUE(all_names().empty());
 }
@@ -342,7 +342,7 @@ TEST_F(Schedules, RefuseInvalidOptions)
 TEST_F(Schedules, RefuseAPayloadThatIsNotJson)
 {
     expect_refused(errc::invalid_payload, "",
-                   [&] { db_.run(scheduler_.add("s", "q", "@daily", "{")); });
+                   [&] { db_.run(scheduler_.add("s", "q", "CRON_TZ=UTC @daily", "{")); });
     EXPECT_TRUE(all_names().empty());
 }
 

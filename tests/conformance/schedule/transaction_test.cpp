@@ -27,7 +27,7 @@ TEST_F(SchedulesInATransaction, AreChangedByTheCommit)
         EXPECT_TRUE(scheduler_.change(tx, "s", {.payload = "1"}));
         EXPECT_TRUE(scheduler_.pause(tx, "s"));
         EXPECT_TRUE(scheduler_.resume(tx, "s"));
-        scheduler_.add(tx, "t", "q", "@daily", "null");
+        scheduler_.add(tx, "t", "q", "@every 1d", "null");
         EXPECT_TRUE(scheduler_.remove(tx, "t"));
     });
     EXPECT_EQ(find("s").payload, "1");
@@ -38,7 +38,7 @@ TEST_F(SchedulesInATransaction, AreAsBeforeWhenItIsRolledBack)
 {
     add("s", "@every 10s");
     const auto undone = [&](transaction& tx) {
-        scheduler_.add(tx, "t", "q", "@daily", "null");
+        scheduler_.add(tx, "t", "q", "@every 1d", "null");
         scheduler_.remove(tx, "s");
         throw std::runtime_error("undo");
     };
@@ -72,7 +72,7 @@ TEST_F(SchedulesInATransaction, TransactionOfAnotherDatabaseIsRefused)
     const scheduler other_scheduler = another.database().scheduler();
     transact([&](transaction& tx) {
         EXPECT_THAT(refusal_of([&] { other_scheduler.remove(tx, "s"); }), HasSubstr("tx:"));
-        EXPECT_THAT(refusal_of([&] { other_scheduler.add(tx, "s", "q", "@daily", "null"); }),
+        EXPECT_THAT(refusal_of([&] { other_scheduler.add(tx, "s", "q", "@every 1d", "null"); }),
                     HasSubstr("tx:"));
     });
 }

@@ -479,7 +479,7 @@ TEST_F(Throttle, SurvivesTheLongestPeriods)
     EXPECT_EQ(db_.run(drain(queue_, limited(paced(1, duration::max())))),
               (drain_counts{.finished = 2, .held = 14}));
     add("c", 8);
-    EXPECT_EQ(db_.run(drain(queue_, limited(fixed_window(1, 1e12s)))),
+    EXPECT_EQ(db_.run(drain(queue_, limited(fixed_window(1, 24h * 32)))),
               (drain_counts{.finished = 1, .held = 7}));
 }
 

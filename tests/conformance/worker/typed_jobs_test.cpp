@@ -177,9 +177,9 @@ TEST_F(TypedJobs, HaveTheirDefaultsInBatchesAndTransactions)
 TEST_F(TypedJobs, HaveTheirDefaultsInSchedules)
 {
     const scheduler schedules = db_.database().scheduler();
-    db_.run(schedules.add("plain", "q", "@daily", resize_));
+    db_.run(schedules.add("plain", "q", "@every 1d", resize_));
     const auto write = [&](transaction& tx) {
-        schedules.add(tx, "own", "q", "@daily", resize_, {.max_attempts = 3});
+        schedules.add(tx, "own", "q", "@every 1d", resize_, {.max_attempts = 3});
     };
     db_.run(db_.database().transaction(write));
     EXPECT_EQ(options_of(db_.run(schedules.run_now("plain")).value().id), "4 7");

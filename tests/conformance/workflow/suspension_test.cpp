@@ -196,7 +196,7 @@ TEST_F(Sleeps, LaterRetryDelayIsNotExplainedAsASleep)
     job held = claim();
     EXPECT_EQ(db_.run(held.retry(1min)), retry_outcome::waiting);
     EXPECT_EQ(reason_of(id, reason_kind::sleeping), "");
-    EXPECT_THAT(reason_of(id, reason_kind::not_due), HasSubstr("60 s"));
+    EXPECT_THAT(reason_of(id, reason_kind::given_back), HasSubstr("60 s"));
 }
 
 class Suspensions : public conformance::workflow_fixture {};

@@ -12,6 +12,9 @@ namespace skein::memory {
 
 namespace {
 
+/// The last turn comes after that of a new group, which is 0.
+constexpr double before_any_claim = 1e-9;
+
 bool accepts(const core::claim_filter& filter, int priority,
              const std::optional<std::string>& routing_key)
 {
@@ -255,7 +258,7 @@ transport_group message_groups::shown(const std::string& name, const group& whic
     shown.messages = which.messages.size();
     shown.priority = which.priority;
     shown.routing_key = which.routing_key;
-    if (which.last_claimed_at != 0) {
+    if (which.last_claimed_at > before_any_claim) {
         shown.last_claimed_at = runtime::from_epoch(which.last_claimed_at);
     }
     if (!which.is_free(now)) {
@@ -282,7 +285,7 @@ message_groups::group* message_groups::find_held(const core::message_fence& fenc
 
 double message_groups::last_stamp() const
 {
-    double last = 0;
+    double last = before_any_claim;
     for (const auto& [name, candidate] : groups_) {
         last = std::max(last, candidate.last_claimed_at);
     }

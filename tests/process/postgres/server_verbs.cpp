@@ -141,7 +141,7 @@ asio::awaitable<void> take_permits(arguments args)
 {
     const database db = postgres::open(args.at(0), {.postgres = {.schema = args.at(1)}});
     const bool is_paced = args.at(2) == "paced";
-    const duration per = 24h * 365 * 90;
+    const duration per = 24h * 32;
     const rate_limit_options options =
         is_paced ? rate_limit_options(paced(1, per, 100)) : fixed_window(100, per);
     const rate_limit limit = db.rate_limit("r", options);

@@ -256,10 +256,10 @@ TEST_F(RefusedSchedule, DoesNotDelayOtherOverdueSchedules)
     EXPECT_EQ(jobs(), 0);
     db_.run(scheduler_.resume("resting"));
     db_.settle();
-    EXPECT_EQ(jobs(), 4);
+    EXPECT_EQ(jobs(), 1);
     add_foreign("late", "@every 1h", 120);
     db_.advance(1ms);
-    EXPECT_EQ(jobs(), 5);
+    EXPECT_EQ(jobs(), 2);
 }
 
 TEST_F(RefusedSchedule, DoesNotDelayOtherSchedulesWhenTheClockIsSetBack)

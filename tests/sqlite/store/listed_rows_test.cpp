@@ -18,7 +18,7 @@ protected:
     ListedRows()
     {
         file_.sql(
-            "CREATE TABLE harel_transport_groups (group_id TEXT, priority INT);"
+            "CREATE TABLE harel_transport_groups (group_id TEXT, priority INT, routing_key TEXT);"
             "CREATE TABLE harel_transport_messages (seq INTEGER PRIMARY KEY, group_id TEXT,"
             " event TEXT, locked_by TEXT, lock_expiry REAL);"
             "CREATE TABLE _skein_harel_message_notes (seq INTEGER PRIMARY KEY, headers, attempts);"

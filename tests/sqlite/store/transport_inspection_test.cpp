@@ -88,6 +88,7 @@ protected:
             "), 'm' FROM n;"
             "INSERT INTO harel_transport_groups (group_id)"
             " SELECT DISTINCT group_id FROM harel_transport_messages");
+        static_cast<void>(client_.db()); // its first use looks for a restore
     }
 
     long steps_of_page()

@@ -214,7 +214,7 @@ transport_group public_group(store::group_row stored)
     group.messages = to_size(stored.messages);
     group.priority = static_cast<int>(stored.priority);
     group.routing_key = std::move(stored.routing_key);
-    if (stored.last_claimed_at != 0) {
+    if (stored.last_claimed_at > store::least_stamp) {
         group.last_claimed_at = runtime::from_epoch(stored.last_claimed_at);
     }
     if (stored.until) {

@@ -11,4 +11,5 @@ SELECT key, count(*) AS jobs FROM _skein_limited_jobs INDEXED BY _skein_limited_
 WHERE queue = :queue GROUP BY key ORDER BY jobs DESC, key LIMIT :limit;
 
 -- name: sample(queue: text, first: int, last: int) -> many text
-SELECT key FROM _skein_limited_jobs NOT INDEXED WHERE id BETWEEN :first AND :last AND queue = :queue;
+SELECT key FROM _skein_limited_jobs NOT INDEXED
+WHERE id BETWEEN :first AND :last AND queue = :queue;

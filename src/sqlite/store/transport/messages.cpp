@@ -39,8 +39,10 @@ bool relock_message(session& db, const core::message_fence& fence, std::string_v
 
 void publish_messages(session& db, std::span<const new_message> messages, double now)
 {
-    const double last_turn =
-        std::ranges::any_of(messages, &new_message::takes_last_turn) ? largest_stamp(db) : 0;
+    // Even before any claim, the last turn comes after the first, whose stamp is 0.
+    const double last_turn = std::ranges::any_of(messages, &new_message::takes_last_turn)
+                                 ? std::max(largest_stamp(db), least_stamp)
+                                 : 0;
     // The groups come first: a message without its group's row would be invisible.
     insert_rows(db, message_sql::insert_groups, messages, [last_turn](const new_message& message) {
         return message_sql::insert_groups_parameters{.group_id = message.group_id,

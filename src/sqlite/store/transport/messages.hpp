@@ -27,6 +27,9 @@ struct new_message {
     std::optional<std::string_view> headers = std::nullopt;
 };
 
+/// The `last_claimed_at` of a group that takes the last turn while no group has been claimed.
+inline constexpr double least_stamp = 1e-9;
+
 /// Appends the messages in their order.
 void publish_messages(session& db, std::span<const new_message> messages, double now);
 

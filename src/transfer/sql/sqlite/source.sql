@@ -274,7 +274,8 @@ WHERE skein_is_short_name(name) ORDER BY width, starts_at, scope, name, kind;
 -- In a file, the lease is on the group's oldest message, and groups take turns by the time of their
 -- last claim. On a server they have numbered turns; those never claimed come first, from -2^62 on.
 SELECT g.group_id, iif(head.lock_expiry IS NULL, NULL, head.locked_by), min(head.lock_expiry, 1e15),
-    max(-1, min(g.priority, 4)), g.routing_key, nullif(g.last_claimed_at, 0),
+    max(-1, min(g.priority, 4)), g.routing_key,
+    iif(g.last_claimed_at > 1e-9, g.last_claimed_at, NULL), -- see `store::least_stamp`
     row_number() OVER (ORDER BY g.last_claimed_at, g.rowid) - iif(g.last_claimed_at = 0, 1 << 62, 0)
 FROM <prefix>_transport_groups g
 JOIN <prefix>_transport_messages head

@@ -1,8 +1,9 @@
 -- Finds and repairs what is left of jobs that were deleted by hand. A trigger could prevent that
 -- damage, but every ack would pay for it.
 
--- Whether nothing will ever release the held jobs of a key: no job has a slot to pass on, and no
--- claim has a reason to assign one. A whole slice of requests may hide one for this key.
+-- Whether nothing will ever release the held jobs of a key: it is not paused, no job has a slot to
+-- pass on, and no claim has a reason to assign one. A whole slice of requests may hide one for this
+-- key.
 CREATE OR REPLACE FUNCTION _skein_is_key_stalled(queue_name TEXT, key_name TEXT) RETURNS BOOLEAN
 LANGUAGE plpgsql STABLE AS $$
 BEGIN
@@ -10,6 +11,8 @@ BEGIN
             WHERE l.queue = queue_name AND l.key = key_name AND EXISTS (
                 SELECT FROM (VALUES (_skein_pending()), (_skein_processing())) AS s (state),
                     _skein_jobs_of_key(l.queue, l.key, l.first, s.state, 1)))
+        AND NOT EXISTS (SELECT FROM skein_key_settings s
+            WHERE s.queue = queue_name AND s.key = key_name AND s.concurrency = 0)
         AND (SELECT count(*) < _skein_slice_size() AND bool_or(request.key = key_name) IS NOT TRUE
             FROM (SELECT r.key FROM skein_slot_requests r
                 WHERE r.queue = queue_name AND r.is_for_claims
