@@ -7,6 +7,7 @@
 #include <skein/testing/manual_clock.hpp>
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -78,6 +79,47 @@ TEST_F(PostgresSharedCalls, ClaimFromSeveralQueuesInOneCommit)
 {
     const auto claims = claim_from_all();
     EXPECT_EQ(commits_of_claims(), "1");
+}
+
+TEST_F(PostgresSharedCalls, TakeThePermitsOfSeveralLimitsInOneCommit)
+{
+    using namespace std::chrono_literals;
+    const auto take_from = [&](const rate_limit_options& options, std::vector<std::string> names) {
+        std::vector<support::operation<permit_outcome>> takes;
+        for (const std::string& name : names) {
+            takes.emplace_back(io_, hosted_.rate_limit(name, options).try_take());
+        }
+        std::string answers;
+        for (auto& take : takes) {
+            finish(take);
+            const permit_outcome outcome = take.result();
+            answers += outcome.is_taken ? '+' : outcome.retry_after > 0s ? '-' : '?';
+        }
+        return answers;
+    };
+    for (const auto& [options, table] :
+         {std::pair(rate_limit_options(paced(1, 1h)), "skein_paced_limits"),
+          std::pair(rate_limit_options(fixed_window(1, 1h)), "skein_rate_windows")}) {
+        EXPECT_EQ(take_from(options, {"b"}), "+");
+        EXPECT_EQ(take_from(options, {"d", "c", "b", "a"}), "++-+");
+        EXPECT_EQ(other_.sql(std::string("SELECT count(DISTINCT xmin::text) FROM ") + table), "2");
+    }
+}
+
+TEST_F(PostgresSharedCalls, TakeSeveralLocksInOneCommit)
+{
+    support::operation held(io_, hosted_.lock("b").acquire());
+    finish(held);
+    std::vector<support::operation<std::optional<lock_guard>>> tries;
+    for (const char* const name : {"d", "c", "b", "a"}) {
+        tries.emplace_back(io_, hosted_.lock(name).try_acquire());
+    }
+    std::ranges::for_each(tries, [this](const auto& attempt) { finish(attempt); });
+    EXPECT_EQ(other_.sql("SELECT count(DISTINCT xmin::text) || ' ' || count(DISTINCT fence)"
+                         " FROM skein_locks"),
+              "2 4");
+    EXPECT_FALSE(tries[2].result());
+    EXPECT_TRUE(tries[3].result());
 }
 
 TEST_F(PostgresSharedCalls, IncludeAQueueWithAConcurrencyLimit)

@@ -14,7 +14,8 @@ namespace skein::postgres {
 ///
 /// Most groups have a call of their own. But a service with a worker for each of many queues polls
 /// many wait queues of one waiter each, and a commit for each would cost more than their jobs. So
-/// such groups share calls. If a shared call fails, each of its groups gets a call of its own next.
+/// such groups share calls, and so do those that wait for locks, permits or results. If a shared
+/// call fails, each of its groups gets a call of its own next.
 class call_plan {
 public:
     explicit call_plan(const batch& groups);

@@ -76,9 +76,19 @@ public:
     const std::string& wait_key() const noexcept override { return source_; }
     std::size_t size() const noexcept override { return 1; }
 
-    /// Asks for this waiter alone, since only the first in the wait queue can get the lock.
-    call encode(std::span<const std::shared_ptr<waiter>> /*waiters*/) const override
+    bool can_share_call() const noexcept override { return true; }
+
+    bool can_join(std::span<const std::shared_ptr<waiter>> others) const noexcept override
     {
+        return dynamic_cast<const lock_acquisition*>(others.front().get()) != nullptr;
+    }
+
+    /// Of one wait queue, it asks only for the first, since no other can get the lock.
+    call encode(std::span<const std::shared_ptr<waiter>> waiters) const override
+    {
+        if (waiters.back()->wait_key() != wait_key()) {
+            return encode_for_several_locks(waiters);
+        }
         const server_lock& lock = held_->lock();
         sent_at_ = lock.server().read_clocks();
         return sql::lock::acquire({.clock = lock.server().clock_argument(),
@@ -110,6 +120,23 @@ public:
     std::optional<lock_guard> result;
 
 private:
+    [[nodiscard]] call
+    encode_for_several_locks(std::span<const std::shared_ptr<waiter>> waiters) const
+    {
+        const server_engine& server = held_->lock().server();
+        const runtime::clock_reading now = server.read_clocks();
+        sql::lock::acquire_several_parameters arguments{};
+        arguments.clock = server.clock_argument();
+        for (const std::shared_ptr<waiter>& member : waiters) {
+            const auto& acquisition = static_cast<const lock_acquisition&>(*member);
+            acquisition.sent_at_ = now;
+            arguments.names.add(acquisition.held_->name());
+            arguments.owners.add(acquisition.held_->owner());
+            arguments.ttls.add(acquisition.held_->lock().settings().ttl);
+        }
+        return sql::lock::acquire_several(arguments);
+    }
+
     const std::shared_ptr<held_server_lock> held_;
     const std::string source_;
     mutable runtime::clock_reading sent_at_;

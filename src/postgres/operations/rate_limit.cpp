@@ -6,6 +6,7 @@
 #include "postgres/sql/constants.hpp"
 #include "postgres/sql/rate_limit.hpp"
 
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -30,9 +31,20 @@ public:
     const std::string& wait_key() const noexcept override { return limit_->key(); }
     std::size_t size() const noexcept override { return 1; }
 
+    bool can_share_call() const noexcept override { return true; }
+
+    bool can_join(std::span<const std::shared_ptr<waiter>> others) const noexcept override
+    {
+        const auto* const first = dynamic_cast<const permit_wait*>(others.front().get());
+        return first != nullptr && !first->limit_->settings().pace == !limit_->settings().pace;
+    }
+
     call encode(std::span<const std::shared_ptr<waiter>> waiters) const override
     {
         const auto now = static_cast<const server_engine&>(*limit_->engine()).clock_argument();
+        if (waiters.back()->wait_key() != wait_key()) {
+            return encode_for_several_limits(waiters, now);
+        }
         const auto requested = static_cast<std::int64_t>(waiters.size());
         const backend::rate_limit_settings& settings = limit_->settings();
         if (settings.pace) {
@@ -52,7 +64,9 @@ public:
 
     bool decode(rows row) override
     {
-        result.is_taken = read_result(core::exists(), std::move(row)); // of either query
+        const auto answer =
+            sql::rate_limit::take_paced.read(std::move(row)); // of any of the queries
+        result.is_taken = answer && !answer->pause;
         return result.is_taken;
     }
 
@@ -61,6 +75,32 @@ public:
     permit_outcome result;
 
 private:
+    [[nodiscard]] call encode_for_several_limits(std::span<const std::shared_ptr<waiter>> waiters,
+                                                 std::optional<double> now) const
+    {
+        sql::rate_limit::take_several_paced_parameters paces{};
+        sql::rate_limit::take_in_windows_parameters windows{};
+        paces.clock = windows.clock = now;
+        for (const std::shared_ptr<waiter>& member : waiters) {
+            const backend::rate_limit& limit = *static_cast<const permit_wait&>(*member).limit_;
+            const backend::rate_limit_settings& settings = limit.settings();
+            if (settings.pace) {
+                const core::permit_spacing spacing(*settings.pace);
+                paces.keys.add(limit.key());
+                paces.spacings.add(spacing.interval);
+                paces.tolerances.add(spacing.tolerance);
+            } else {
+                windows.names.add(settings.name);
+                windows.permits.add(settings.permits);
+                windows.window_lengths.add(settings.per);
+            }
+        }
+        if (limit_->settings().pace) {
+            return sql::rate_limit::take_several_paced(paces);
+        }
+        return sql::rate_limit::take_in_windows(windows);
+    }
+
     const std::shared_ptr<const backend::rate_limit> limit_;
 };
 

@@ -5,6 +5,15 @@
 --     -> one (number: int, seconds_left: real, expires_at: int, fence: int)
 SELECT * FROM _skein_acquire_lock(:clock, :name, :owner, :ttl);
 
+-- name: acquire_several(clock: real?, names: text[], owners: text[], ttls: int[])
+--     -> one (number: int, seconds_left: real, expires_at: int, fence: int)
+-- Goes through the locks in the order in which rows are locked, and returns those that it gets.
+SELECT r.number, t.seconds_left, t.expires_at, t.fence
+FROM (SELECT * FROM unnest(:names::text[], :owners::text[], :ttls::bigint[])
+        WITH ORDINALITY AS r (name, owner, ttl, number) ORDER BY name OFFSET 0) AS r,
+    _skein_acquire_lock(:clock, r.name, r.owner, r.ttl) AS t
+WHERE t.number = 1;
+
 -- name: renew(clock: real?, names: text[], owners: text[], ttls: int[])
 --     -> one (number: int, seconds_left: real, expires_at: int)
 SELECT * FROM _skein_renew_locks(:clock, :names, :owners, :ttls);

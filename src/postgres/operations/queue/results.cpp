@@ -43,14 +43,26 @@ public:
     const std::string& wait_key() const noexcept override { return wait_key_; }
     std::size_t size() const noexcept override { return 1; }
 
-    call encode(std::span<const std::shared_ptr<waiter>> /*waiters*/) const override
+    bool can_share_call() const noexcept override { return true; }
+
+    bool can_join(std::span<const std::shared_ptr<waiter>> others) const noexcept override
     {
-        return sql::queue::results::find_end({.clock = engine_->clock_argument(), .id = job_id_});
+        return dynamic_cast<const job_wait*>(others.front().get()) != nullptr;
+    }
+
+    call encode(std::span<const std::shared_ptr<waiter>> waiters) const override
+    {
+        sql::queue::results::find_ends_parameters arguments{};
+        arguments.clock = engine_->clock_argument();
+        for (const std::shared_ptr<waiter>& member : waiters) {
+            arguments.ids.add(static_cast<const job_wait&>(*member).job_id_);
+        }
+        return sql::queue::results::find_ends(arguments);
     }
 
     bool decode(rows answer) override
     {
-        auto row = sql::queue::results::find_end.read(std::move(answer)).value();
+        auto row = sql::queue::results::find_ends.read(std::move(answer)).value();
         if (row.outcome) {
             result = to_job_end(std::move(row));
             return true;
@@ -72,7 +84,7 @@ private:
     const std::int64_t job_id_;
     const bool wants_progress_ = false;
     const std::optional<job_progress> known_progress_;
-    /// Waits share no call: what ends one of them need not end another for the same job.
+    /// Each wait has its own queue: what ends one of them need not end another for the same job.
     const std::string wait_key_ = unique_wait_key();
     std::string queue_; ///< empty until the first result
 };
@@ -120,9 +132,10 @@ runtime::request<std::optional<job_end>> server_results::wait(std::int64_t job_i
 
 runtime::request<std::optional<job_end>> server_results::find_end(std::int64_t job_id) const
 {
-    auto lookup = sql::queue::results::find_end.unprepared(
-        {.clock = server()->clock_argument(), .id = job_id});
-    return make_read(queue_schema(), std::move(lookup),
+    sql::queue::results::find_ends_parameters arguments{};
+    arguments.clock = server()->clock_argument();
+    arguments.ids.add(job_id);
+    return make_read(queue_schema(), sql::queue::results::find_ends.unprepared(arguments),
                      [](auto row) { return to_job_end(std::move(row).value()); });
 }
 

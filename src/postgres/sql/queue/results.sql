@@ -9,18 +9,16 @@ SELECT _skein_save_results(_skein_now(:clock), ARRAY[:id::bigint], ARRAY[:result
 SELECT result FROM skein_job_results
 WHERE id = :id AND NOT _skein_has_expired(expires_at, _skein_now(:clock));
 
--- name: find_end(clock: real?, id: int)
+-- name: find_ends(clock: real?, ids: int[])
 --     -> one (number: int, pause: real?, outcome: int?, result: text?, last_error: text?,
 --     died_at: int?, progress: real?, progress_text: text?, queue: text?)
--- Returns a row about the job, and then one with the seconds until asking again may help.
-WITH job_end (outcome, result, last_error, died_at, progress, progress_text, pause, queue)
-    AS MATERIALIZED (SELECT * FROM _skein_find_end(:clock, :id))
-SELECT 1::bigint AS number, NULL::float8 AS pause, outcome, result, last_error, died_at, progress,
-    progress_text, queue
-FROM job_end
-UNION ALL
-SELECT 0, pause, NULL, NULL, NULL, NULL, NULL, NULL, NULL FROM job_end
-ORDER BY number DESC;
+-- Returns a row about each job. `pause` has the seconds until asking again may help.
+SELECT r.number, e.pause, e.outcome, e.result, e.last_error, e.died_at, e.progress,
+    e.progress_text, e.queue
+FROM (SELECT * FROM unnest(:ids::bigint[]) WITH ORDINALITY AS r (id, number)
+        ORDER BY id OFFSET 0) AS r,
+    _skein_find_end(:clock, r.id)
+        AS e (outcome, result, last_error, died_at, progress, progress_text, pause, queue);
 
 -- fragment: first_true_time
 (SELECT _skein_first_true_time(_skein_now(:clock)))
