@@ -22,6 +22,10 @@ constexpr int logs_with_lock = 16;
 // One short read can block a checkpoint by chance, but not this many in a row.
 constexpr int blocked_before_warning = 4;
 
+// A checkpoint costs about three syncs.
+constexpr int commits_worth_a_checkpoint = 128;
+constexpr int pages_of_small_commit = 8;
+
 constexpr std::int64_t megabyte = std::int64_t{1024} * 1024;
 
 // The size of the log at the first warning. A burst of writes stays below it.
@@ -80,9 +84,20 @@ void checkpointer::run_if_due()
         copy_log();
     } else if (space_.is_log_file_wasteful()) {
         make_room();
+    } else if (should_restart_early()) {
+        commits_ = 0;
+        static_cast<void>(run(checkpoint_guard::mode::beside_writers));
     } else {
         copy_growth();
     }
+}
+
+/// A sync takes far longer if the file has grown, and a small commit consists of little else. So
+/// such commits use the beginning of the log again, rather than lengthen it.
+bool checkpointer::should_restart_early() const noexcept
+{
+    return commits_ >= commits_worth_a_checkpoint && pages_ >= most_pages_ &&
+           pages_ < commits_ * pages_of_small_commit && !owner_.options().sqlite.log_size;
 }
 
 /// SQLite tells the length of the log only to a connection that commits. So this goes by the log's
@@ -266,12 +281,15 @@ int checkpointer::on_commit(void* self, sqlite3* /*handle*/, const char* /*schem
         owner.on_log_restart();
     }
     owner.pages_ = pages;
+    owner.most_pages_ = std::max(owner.most_pages_, pages);
+    ++owner.commits_;
     owner.has_committed_ = true;
     return SQLITE_OK;
 }
 
 void checkpointer::on_log_restart() noexcept
 {
+    commits_ = 0;
     retry_at_ = 0;
     copied_ = 0;
     held_back_ = 0;

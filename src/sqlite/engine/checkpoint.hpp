@@ -57,6 +57,7 @@ public:
 private:
     static int on_commit(void* self, sqlite3* handle, const char* schema, int pages);
     void on_log_restart() noexcept;
+    [[nodiscard]] bool should_restart_early() const noexcept;
     void copy_log();
     void shorten_files();
     void truncate_log();
@@ -77,6 +78,8 @@ private:
     bool has_guard_failed_ = false;    ///< in the last checkpoint
     int logs_with_lock_ = 0;           ///< how many more logs are checkpointed under the write lock
     std::uint64_t uncut_file_size_ = 0; ///< of the log, after the last checkpoint for other writers
+    int most_pages_ = 0;                ///< that any log has had
+    std::int64_t commits_ = 0;          ///< since the log last restarted, or was meant to
 
     // The log since it last restarted, in pages.
     int pages_ = 0;             ///< after our last commit

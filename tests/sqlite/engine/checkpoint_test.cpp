@@ -52,6 +52,15 @@ protected:
     }
 };
 
+TEST_F(Checkpoint, LetsSmallCommitsUseTheBeginningOfTheLogAgain)
+{
+    for (int iteration = 0; iteration < 1000; ++iteration) {
+        publish("1");
+    }
+    EXPECT_LT(log_size(), 4 * megabyte);
+    EXPECT_EQ(db_.run(queue_.counts()).messages, 1000U);
+}
+
 TEST_F(Checkpoint, KeepsTheLogFromGrowingWithoutBound)
 {
     for (int iteration = 0; iteration < 3; ++iteration) {
