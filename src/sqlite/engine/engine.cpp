@@ -38,7 +38,7 @@ file_engine::open_file::open_file(file_engine& owner, std::unique_ptr<SQLite::Da
           [this, &owner] { return owner.make_hint(connection); },
           [this, &owner] {
               has_other_commits = true;
-              waiters.set_all_dirty();
+              waiters.notice_other_commit(tables);
               owner.work();
           }),
       lock(owner.time().make_alarm(owner.strand()), owner.read_clocks(),
@@ -311,7 +311,7 @@ bool file_engine::write_batch()
     }
     file_->waiters.set_dirty_by_prefix(commit_waiter::key_prefix);
     if (file_->other_commits.on_own_commit()) {
-        file_->waiters.set_all_dirty();
+        file_->waiters.notice_other_commit(file_->tables);
     }
     if (!is_disowned()) { // a checkpoint may call the user's `on_open`
         file_->checkpoints.run_if_due();

@@ -194,6 +194,12 @@ public:
     /// wait again if its batch does not fit on the disk.
     [[nodiscard]] virtual bool is_claim() const noexcept { return false; }
 
+    /// False if it waits only for jobs, and for none of these queues. `names` is sorted.
+    [[nodiscard]] virtual bool may_need_queue_of(std::span<const std::string> /*names*/) const
+    {
+        return true;
+    }
+
     /// Called if it does not wait and gets nothing, with the time until its queue's next poll.
     virtual void on_refused(duration /*pause*/) noexcept {}
 

@@ -3,6 +3,7 @@
 #include "runtime/errors.hpp"
 #include "sqlite/engine/errors.hpp"
 #include "sqlite/sql/catalog.hpp"
+#include "sqlite/store/queue/forecast.hpp"
 #include "sqlite/store/schema/file_tables.hpp"
 
 #include <algorithm>
@@ -208,6 +209,24 @@ void wait_list::set_all_dirty()
     }
     for (auto& [source, state] : sources_) {
         reset_due(state);
+    }
+}
+
+void wait_list::notice_other_commit(store::file_tables& tables)
+{
+    constexpr std::size_t few_queues = 8; // their polls cost about as much as the search
+    std::optional<std::vector<std::string>> names;
+    try {
+        if (queues_.size() > few_queues && tables.is_current()) {
+            names = store::find_queues_with_jobs(tables.to_read(), queues_.size());
+        }
+    } catch (const std::exception&) { // NOLINT(bugprone-empty-catch): the polls report it
+    }
+    for (auto& [wait_key, queue] : queues_) {
+        if (!names || queue.waiters.front()->may_need_queue_of(*names)) {
+            make_dirty(queue);
+            reset_due(sources_.at(queue.origin));
+        }
     }
 }
 

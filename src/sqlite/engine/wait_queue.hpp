@@ -86,6 +86,10 @@ public:
     void set_dirty_by_prefix(const std::string& prefix);
     void set_all_dirty();
 
+    /// For a commit of another connection, which may have changed anything. Of many queues, it
+    /// leaves those asleep that wait for jobs where there are none.
+    void notice_other_commit(store::file_tables& tables);
+
     /// Calls `visit` for each dirty queue, in the order in which their first waiters arrived, until
     /// it returns false. `visit` may empty its queue.
     void visit_dirty(const std::function<bool(wait_queue&)>& visit);

@@ -52,6 +52,12 @@ public:
     engine::poll_result poll(store::file_tables& file, clock::wall_time now) override;
     engine::serve_result serve(std::span<waiter* const> waiters, engine::batch* tx) override;
     bool is_claim() const noexcept override { return true; }
+    bool may_need_queue_of(std::span<const std::string> names) const override
+    {
+        return std::ranges::any_of(target_.queues, [&](const file_queue* queue) {
+            return std::ranges::binary_search(names, queue->name(), std::less<>());
+        });
+    }
     void committed() noexcept override;
 
     std::vector<job> result;

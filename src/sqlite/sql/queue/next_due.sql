@@ -66,3 +66,14 @@ SELECT run_at + (run_at > CAST(run_at AS INTEGER)) AS time, {{is_runnable}} AS i
 FROM _honker_live INDEXED BY _honker_live_scheduled
 WHERE state = 'scheduled' AND queue = :queue AND run_at > :HELD_UNTIL AND run_at <= :MAX_INTEGER
 ORDER BY run_at;
+
+-- name: next_queue_with_jobs(after: text) -> one (name: text?)
+SELECT min(queue) AS name FROM (
+    SELECT min(queue) AS queue FROM _honker_live INDEXED BY _honker_live_ready
+    WHERE state = 'pending' AND queue > :after
+    UNION ALL
+    SELECT min(queue) FROM _honker_live INDEXED BY _honker_live_scheduled
+    WHERE state = 'scheduled' AND queue > :after
+    UNION ALL
+    SELECT min(queue) FROM _honker_live INDEXED BY _honker_live_processing_deadline
+    WHERE state = 'processing' AND queue > :after);

@@ -123,7 +123,9 @@ core::claimed_job claimed_job_of(session& db, claim_sql::select_pending_row& row
 selection select_jobs(session& db, claim_query& select, const job_claim& claim, std::int64_t limit,
                       std::int64_t now)
 {
+    constexpr std::int64_t usual_limit = 256;
     selection selected;
+    selected.result.jobs.reserve(static_cast<std::size_t>(std::min(limit, usual_limit)));
     std::int64_t bytes = 0;
     auto rows = select.open(db, {.queue = claim.queue,
                                  .now = now,

@@ -175,4 +175,17 @@ queue_forecast forecast_queue(session& db, std::string_view queue, core::exact_t
     return {not_before(now, earlier(next, allowance.next_review)), allowance.is_full};
 }
 
+std::optional<std::vector<std::string>> find_queues_with_jobs(session& db, std::size_t limit)
+{
+    std::vector<std::string> names(1); // the empty name, which the search starts after
+    while (names.size() <= limit) {
+        auto next = next_due_sql::next_queue_with_jobs(db, {.after = names.back()}).value();
+        if (!next.name) {
+            return names;
+        }
+        names.push_back(std::move(*next.name));
+    }
+    return std::nullopt;
+}
+
 } // namespace skein::sqlite::store

@@ -3,8 +3,11 @@
 #include "core/exact_time.hpp"
 #include "sqlite/c_api/session.hpp"
 
+#include <cstddef>
 #include <optional>
+#include <string>
 #include <string_view>
+#include <vector>
 
 // Whether a claim has work, and when the passing of time next changes that, so that waiters need
 // not poll. Times may be too early, but are never too late. These functions only read.
@@ -36,5 +39,10 @@ struct queue_forecast {
 /// just skipped them.
 [[nodiscard]] queue_forecast forecast_queue(session& db, std::string_view queue,
                                             core::exact_time now, bool has_skipped_jobs = false);
+
+/// Returns the queues that may have live jobs, sorted; nothing if there are more than `limit`. No
+/// other queue has work for a claim, now or later.
+[[nodiscard]] std::optional<std::vector<std::string>> find_queues_with_jobs(session& db,
+                                                                            std::size_t limit);
 
 } // namespace skein::sqlite::store
