@@ -133,10 +133,9 @@ void tie_group_to(const std::array<int, 2>& lifeline) noexcept
     }
 }
 
-/// Executes the command in the supervisor's child. If that fails, `errno` goes to the pipe
-/// `failure`.
+/// Executes the command in the supervisor's child. If that fails, it sets `failure` to `errno`.
 [[noreturn]] void become_command(const supervisor_options& options, ::pid_t group,
-                                 int failure) noexcept
+                                 volatile int& failure) noexcept
 {
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     ::setpgid(0, group);
@@ -150,8 +149,7 @@ void tie_group_to(const std::array<int, 2>& lifeline) noexcept
         }
     }
     ::execvpe(options.arguments[0], options.arguments, options.environment);
-    const int reason = errno;
-    [[maybe_unused]] const ::ssize_t written = ::write(failure, &reason, sizeof reason);
+    failure = errno;
     ::_exit(EXIT_FAILURE);
 }
 
@@ -192,19 +190,21 @@ private:
     {
         const ::pid_t parents_group = ::getpgrp();
         ::setpgid(0, 0); // a signal for that group must not end the supervisor, too
-        std::array<int, 2> failure{-1, -1};
-        command_ = ::pipe2(failure.data(), O_CLOEXEC) == 0 ? ::fork() : -1;
-        if (command_ == 0) {
-            become_command(options_, options_.has_own_group ? 0 : parents_group, failure[1]);
+        // Copying the memory once more would take longer than many commands. This process has one
+        // thread, and nothing to do until the command is executed.
+        // NOLINTBEGIN(clang-analyzer-security.insecureAPI.vfork,clang-analyzer-unix.Vfork)
+        const ::pid_t started = ::vfork();
+        if (started == 0) {
+            become_command(options_, options_.has_own_group ? 0 : parents_group,
+                           report_.start_error);
         }
+        // NOLINTEND(clang-analyzer-security.insecureAPI.vfork,clang-analyzer-unix.Vfork)
+        command_ = started;
         if (command_ < 0) {
             report_.start_error = errno;
             return;
         }
         group_ = options_.has_own_group ? command_ : 0;
-        ::close(failure[1]);
-        [[maybe_unused]] const ::ssize_t size =
-            ::read(failure[0], &report_.start_error, sizeof(int));
         // Close the inherited connections and files, so that they close when the parent closes
         // them.
         ::dup2(options_.lifeline[1], 0);
