@@ -1,5 +1,7 @@
-// service_client <full|normal> <prefetch> <file or server> <at once> <enqueues> <backlog>: skein's
-// part of `compare`. Prints the jobs enqueued per second, and those worked off per second.
+// service_client <full|normal> <worker> <file or server> <at once> <enqueues> <backlog>: skein's
+// part of `compare`. Prints the jobs enqueued per second, and those processed per second.
+//
+// The worker is "loop" or "awaiting-loop" for claim loops, or the prefetch of `skein::run`.
 
 #include "../support/rethrow.hpp"
 
@@ -13,6 +15,7 @@
 #include <iostream>
 #include <stop_token>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace {
@@ -26,10 +29,54 @@ asio::awaitable<void> enqueue(skein::queue jobs, std::size_t count)
     }
 }
 
+asio::awaitable<void> claim_loop(skein::queue jobs, std::size_t count, bool awaits_each_ack)
+{
+    for (; count != 0; --count) {
+        skein::job job = co_await jobs.claim();
+        asio::awaitable<bool> ack = job.ack();
+        if (awaits_each_ack || count == 1) {
+            co_await std::move(ack);
+        }
+    }
+}
+
 double rate_since(std::chrono::steady_clock::time_point start, std::size_t count)
 {
     return static_cast<double>(count) /
            skein::duration(std::chrono::steady_clock::now() - start).count();
+}
+
+double rate_of_loops(const skein::queue& jobs, std::size_t at_once, std::size_t backlog,
+                     bool awaits_each_ack)
+{
+    asio::io_context io;
+    for (std::size_t loop = 0; loop != at_once; ++loop) {
+        asio::co_spawn(io, claim_loop(jobs, backlog / at_once, awaits_each_ack),
+                       benchmarks::rethrow);
+    }
+    const auto start = std::chrono::steady_clock::now();
+    io.run();
+    return rate_since(start, backlog);
+}
+
+double rate_of_run(const skein::queue& jobs, std::size_t at_once, std::size_t backlog,
+                   std::size_t prefetch)
+{
+    auto start = std::chrono::steady_clock::now();
+    std::stop_source stopper;
+    std::size_t left = backlog;
+    const auto handle = [&](skein::job& /*held*/) -> asio::awaitable<void> {
+        if (left == backlog) { // as for the peers, the start of the worker is left out
+            start = std::chrono::steady_clock::now();
+        }
+        if (--left == 0) {
+            stopper.request_stop();
+        }
+        co_return;
+    };
+    const skein::worker_options options{.concurrency = at_once, .prefetch = prefetch};
+    skein::sync_wait(skein::run(jobs, handle, options, stopper.get_token()));
+    return rate_since(start, backlog);
 }
 
 } // namespace
@@ -50,7 +97,7 @@ int main(int count, char** argv)
     for (std::size_t caller = 0; caller != at_once; ++caller) {
         asio::co_spawn(io, enqueue(jobs, enqueues / at_once), benchmarks::rethrow);
     }
-    auto start = std::chrono::steady_clock::now();
+    const auto start = std::chrono::steady_clock::now();
     io.run();
     std::cout << rate_since(start, enqueues) << ' ';
     const std::vector<skein::new_job> batch(128, skein::new_job(payload));
@@ -58,19 +105,9 @@ int main(int count, char** argv)
         skein::sync_wait(jobs.enqueue_many(batch));
     }
 
-    std::stop_source stopper;
-    std::size_t left = backlog;
-    const auto handle = [&](skein::job& /*held*/) -> asio::awaitable<void> {
-        if (left == backlog) { // as for the peers, the start of the worker is left out
-            start = std::chrono::steady_clock::now();
-        }
-        if (--left == 0) {
-            stopper.request_stop();
-        }
-        co_return;
-    };
-    const skein::worker_options options{.concurrency = at_once,
-                                        .prefetch = std::stoul(arguments.at(2))};
-    skein::sync_wait(skein::run(jobs, handle, options, stopper.get_token()));
-    std::cout << rate_since(start, backlog) << '\n';
+    const std::string& worker = arguments.at(2);
+    const double rate = worker.ends_with("loop")
+                            ? rate_of_loops(jobs, at_once, backlog, worker == "awaiting-loop")
+                            : rate_of_run(jobs, at_once, backlog, std::stoul(worker));
+    std::cout << rate << '\n';
 }
