@@ -20,7 +20,7 @@ asio::awaitable<void> order_export(skein::database db)
 
 asio::awaitable<void> record_end(skein::database db, skein::job& job)
 {
-    const auto ids = skein::decode_payload<std::vector<std::int64_t>>(job.payload());
+    const auto ids = job.payload<std::vector<std::int64_t>>();
     const std::vector<skein::job_end> ends = co_await job.wait_all(ids); // it has ended already
     const bool is_done = ends[0].outcome == skein::job_outcome::finished;
     const auto record = [&](skein::transaction& tx) {

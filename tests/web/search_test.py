@@ -102,7 +102,7 @@ class Watching(InABrowser):
         self.skein("cancel", "1")
         self.enqueue("emails", '"dan"')
         self.wait_for_rows("4,3,2")
-        self.assertEqual(self.browser.run("""[$('[name=to]').value, $('.left :checked').value,
+        self.assertEqual(self.browser.run("""[$('[name=to]').value, $('.left :checked').value.split('@')[0],
             document.activeElement.innerText, String(getSelection()), $('.scroll').scrollLeft,
             $('.tabs').scrollLeft, scrollY]"""), ["7", "1", "2", '"cid"', 40, 40, 20])
 

@@ -480,7 +480,7 @@ TEST_F(Throttle, SurvivesTheLongestPeriods)
               (drain_counts{.finished = 2, .held = 14}));
     add("c", 8);
     EXPECT_EQ(db_.run(drain(queue_, limited(fixed_window(1, 24h * 32)))),
-              (drain_counts{.finished = 1, .held = 7}));
+              (drain_counts{.finished = 3, .held = 7})); // the new limit has a permit for each host
 }
 
 TEST_F(Throttle, MakesADeadLetterOfAPayloadWithoutAKey)

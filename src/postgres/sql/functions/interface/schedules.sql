@@ -75,7 +75,7 @@ BEGIN
     IF is_new AND _skein_cron_lacks_zone(added.expression) THEN
         PERFORM _skein_refuse('expression',
             format('"%s", which names hours or days without a time zone,', added.expression),
-            format('"CRON_TZ=<zone> %s"', added.expression));
+            format('one with a zone, such as "CRON_TZ=UTC %s",', added.expression));
     END IF;
     -- This adds the schedule, or locks the one of its name.
     INSERT INTO skein_schedules AS s OVERRIDING USER VALUE SELECT added.*
