@@ -125,7 +125,8 @@ selection select_jobs(session& db, claim_query& select, const job_claim& claim, 
 {
     constexpr std::int64_t usual_limit = 256;
     selection selected;
-    selected.result.jobs.reserve(static_cast<std::size_t>(std::min(limit, usual_limit)));
+    selected.result.jobs.reserve(
+        static_cast<std::size_t>(std::clamp<std::int64_t>(limit, 0, usual_limit)));
     std::int64_t bytes = 0;
     auto rows = select.open(db, {.queue = claim.queue,
                                  .now = now,
