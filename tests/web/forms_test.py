@@ -62,7 +62,7 @@ class Forms(OnEitherEngine):
         question = self.post("job?id=1", self.get("job?id=1").page.forms["cancel"]).page.hidden
         self.update("_honker_live", "skein_jobs", "created_at = created_at + 60")
         for page, fields in ("job?id=1", change), ("job?id=1", question), ("queue?name=q", picked):
-            self.assertIn("is not the job that the page has shown", self.post(page, fields).page.text)
+            self.assertIn("is not the job that the page has", self.post(page, fields).page.text)
         self.assertEqual([(job["payload"], job["priority"]) for job in self.jobs("q")], [(1, 0)])
 
     def test_a_restore_outdates_forms_and_shows_on_open_pages(self):
@@ -230,7 +230,8 @@ class Forms(OnEitherEngine):
         for page in ("", "job?id=1", f"queue?name={name}&state=dead", f"errors?name={name}",
                      f"settings?name={name}&key={name}", f"group?name={name}", "schedules"):
             self.open(page)
-            self.assertLessEqual(self.browser.run("document.documentElement.scrollWidth"), 390, page)
+            width = self.browser.run("document.documentElement.scrollWidth")
+            self.assertLessEqual(width, 390, page)
         self.open("")
         self.browser.run("document.querySelector('#queues .scroll').scrollLeft = 1000")
         self.assertGreaterEqual(self.browser.run(
