@@ -17,8 +17,10 @@
 
 #include <array>
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace {
@@ -28,8 +30,8 @@ using step = asio::awaitable<void>;
 
 /// What one coroutine works with. The names that have its number are its own.
 struct caller {
-    caller(const skein::database& database, const std::string& prefix, int number)
-        : db(database), name(prefix + std::to_string(number)), jobs(db.queue(prefix)),
+    caller(skein::database database, const std::string& prefix, int number)
+        : db(std::move(database)), name(prefix + std::to_string(number)), jobs(db.queue(prefix)),
           messages(db.transport()), events(db.stream(prefix)), lock(db.lock(name)),
           limit(db.rate_limit(name, skein::paced(1'000'000, 1s, 1000)))
     {
@@ -210,8 +212,14 @@ double rate_of(const skein::database& db, const timed_verb& timed, int callers)
     return callers * rounds / time.count();
 }
 
-void time_verb(benchmark::State& state, timed_verb timed, bool is_on_server, int callers)
+/// The arguments are the index of the verb, whether it runs on a server, and the callers.
+void time_verb(benchmark::State& state)
 {
+    const timed_verb& timed = verbs.at(static_cast<std::size_t>(state.range(0)));
+    const bool is_on_server = state.range(1) != 0;
+    const auto callers = static_cast<int>(state.range(2));
+    state.SetLabel(timed.name + std::string(is_on_server ? "/postgres/" : "/file/") +
+                   std::to_string(callers));
     static const benchmarks::own_server server(benchmarks::own_server::syncs::on);
     const benchmarks::scratch_file file;
     const skein::database db = skein::open(is_on_server ? server.connection() : file.path());
@@ -231,24 +239,9 @@ void time_verb(benchmark::State& state, timed_verb timed, bool is_on_server, int
         skein::sync_wait(message->ack());
     }
 }
-
-bool register_verbs()
-{
-    for (const timed_verb& timed : verbs) {
-        for (const bool is_on_server : {false, true}) {
-            for (const int callers : {1, 64}) {
-                const std::string name = timed.name +
-                                         std::string(is_on_server ? "/postgres/" : "/file/") +
-                                         std::to_string(callers);
-                benchmark::RegisterBenchmark(name.c_str(), time_verb, timed, is_on_server, callers)
-                    ->Iterations(1)
-                    ->Unit(benchmark::kSecond);
-            }
-        }
-    }
-    return true;
-}
-
-[[maybe_unused]] const bool is_registered = register_verbs();
+BENCHMARK(time_verb)
+    ->ArgsProduct({benchmark::CreateDenseRange(0, verbs.size() - 1, 1), {0, 1}, {1, 64}})
+    ->Iterations(1)
+    ->Unit(benchmark::kSecond);
 
 } // namespace

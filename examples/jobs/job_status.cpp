@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <iostream>
 #include <string>
+#include <utility>
 #include <vector>
 
 asio::awaitable<void> order_export(skein::database db)
@@ -18,7 +19,7 @@ asio::awaitable<void> order_export(skein::database db)
     co_await db.transaction(order);
 }
 
-asio::awaitable<void> record_end(skein::database db, skein::job& job)
+asio::awaitable<void> record_end(skein::database db, skein::job job)
 {
     const auto ids = job.payload<std::vector<std::int64_t>>();
     const std::vector<skein::job_end> ends = co_await job.wait_all(ids); // it has ended already
@@ -42,7 +43,7 @@ asio::awaitable<void> show(skein::database db)
     skein::job failing = co_await db.queue("exports").claim();
     co_await failing.fail("the customer no longer exists");
     skein::job ended = co_await db.queue("export-ends").claim();
-    co_await record_end(db, ended);
+    co_await record_end(db, std::move(ended));
 
     const auto read_status = [&](skein::read_transaction& tx) {
         const auto rows = tx.execute("SELECT status FROM exports WHERE job_id = $1", failing.id());

@@ -18,8 +18,9 @@ std::optional<int> decode_cents(const skein::stream_event& event)
     }
 }
 
-asio::awaitable<void> book_next(skein::database db, skein::consumer& booking)
+asio::awaitable<void> book_next(skein::database db)
 {
+    skein::consumer booking = co_await db.stream("payments").consumer("booking");
     const skein::stream_event event = co_await booking.next();
     const std::optional<int> cents = decode_cents(event);
     const auto book = [&](skein::transaction& tx) {
@@ -40,10 +41,9 @@ asio::awaitable<void> show(skein::database db)
     };
     co_await db.transaction(make_account);
     const skein::stream payments = db.stream("payments");
-    skein::consumer booking = co_await payments.consumer("booking");
     for (const char* const payload : {"250", R"("ten")", "720"}) {
         co_await payments.publish(payload);
-        co_await book_next(db, booking);
+        co_await book_next(db);
     }
     const auto read_account = [](skein::read_transaction& tx) {
         return tx.execute("SELECT cents FROM account").one().get<int>("cents");

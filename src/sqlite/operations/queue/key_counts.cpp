@@ -9,8 +9,8 @@
 
 #include <algorithm>
 #include <cmath>
-#include <functional>
 #include <map>
+#include <tuple>
 #include <utility>
 
 namespace skein::sqlite::operations {
@@ -36,7 +36,9 @@ std::vector<key_counts_sql::key_row> estimate_keys(session& db, std::string_view
     for (const auto& [key, jobs] : estimates) {
         keys.push_back({key, std::llround(jobs)});
     }
-    std::ranges::stable_sort(keys, std::greater(), &key_counts_sql::key_row::jobs);
+    std::ranges::sort(keys, [](const auto& a, const auto& b) {
+        return std::tie(b.jobs, a.key) < std::tie(a.jobs, b.key);
+    });
     keys.resize(std::min(keys.size(), to_size(limit)));
     return keys;
 }
