@@ -93,11 +93,13 @@ void checkpointer::run_if_due()
 }
 
 /// A sync takes far longer if the file has grown, and a small commit consists of little else. So
-/// such commits use the beginning of the log again, rather than lengthen it.
+/// such commits use the beginning of the log again, rather than lengthen it. A small disk has rules
+/// of its own for the log.
 bool checkpointer::should_restart_early() const noexcept
 {
     return commits_ >= commits_worth_a_checkpoint && pages_ >= most_pages_ &&
-           pages_ < commits_ * pages_of_small_commit && !owner_.options().sqlite.log_size;
+           pages_ < commits_ * pages_of_small_commit && !owner_.options().sqlite.log_size &&
+           space_.is_ample();
 }
 
 /// SQLite tells the length of the log only to a connection that commits. So this goes by the log's
