@@ -359,10 +359,11 @@ TEST_F(TransportStore, ClaimCombinesKeysKeylessGroupsAndMinimumPriority)
     EXPECT_FALSE(client_.has_work(100, filter));
 }
 
-TEST_F(TransportStore, FairTurnsGroupIsFirstInEmptyTransport)
+TEST_F(TransportStore, FairTurnsGroupFollowsANewOneEvenBeforeAnyClaim)
 {
     publish_message(client_.db(), {.group_id = "g", .payload = "m", .takes_last_turn = true}, 100);
-    EXPECT_EQ(client_.file().value("SELECT last_claimed_at FROM harel_transport_groups"), "0.0");
+    client_.publish("new", "first");
+    EXPECT_EQ(client_.claim_payload(100), "first");
     EXPECT_EQ(client_.claim_payload(100), "m");
 }
 
