@@ -104,7 +104,8 @@ struct sqlite_options {
     /// The size in bytes at which the write-ahead log is copied into the file and starts again;
     /// 64 KiB to 64 GiB. Absent: 16 MB, or a sixteenth of the disk if that is less. A smaller log
     /// needs more checkpoints. The log exceeds this size by its last commit, and for as long as
-    /// another connection keeps a read open. It stays smaller while the disk is nearly full.
+    /// another connection keeps a read open. It stays smaller while the disk is nearly full and, if
+    /// this is absent, while commits are small.
     std::optional<std::uint64_t> log_size = {};
 
     /// Lets skein write to a file that is mounted without its folder, or that is on a file system
