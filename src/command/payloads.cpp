@@ -138,7 +138,7 @@ private:
 void add_payloads(CLI::App& command, payload_options& options)
 {
     command.add_option("PAYLOAD", options.values,
-                       "The payloads to send (default: each line of standard input)");
+                       "The payloads to send (default: those on standard input)");
     if (options.format == payload_format::json) {
         command.add_flag_callback(
             "-t,--text", [&options] { options.format = payload_format::text; },
