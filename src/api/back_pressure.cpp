@@ -123,7 +123,7 @@ public:
     {
         calls_.push_back(call);
         if (!watch_ && attempts_ == 0) {
-            engine_.enqueue_lines().add(queue_->name(), shared_from_this());
+            backend::local_state::of(engine_).enqueue_lines.add(queue_->name(), shared_from_this());
             watch(std::nullopt, {});
         } else if (!call->may_wait_under(status_.limits)) {
             has_misfits_ = true;
@@ -164,7 +164,7 @@ private:
             has_tried_first_ = false;
         }
         if (calls_.empty()) {
-            engine_.enqueue_lines().remove(queue_->name());
+            backend::local_state::of(engine_).enqueue_lines.remove(queue_->name());
             return;
         }
         const status_request next = queue_->next_capacity_status(known, timeout);
@@ -354,9 +354,19 @@ private:
     bool has_tried_first_ = false; ///< as a duplicate, since `status_` last changed
 };
 
+namespace {
+
+std::shared_ptr<enqueue_line> find_line(const backend::queue& target)
+{
+    const backend::line_directory& lines = backend::local_state::of(*target.engine()).enqueue_lines;
+    return std::static_pointer_cast<enqueue_line>(lines.find(target.name()));
+}
+
+} // namespace
+
 void waiting_enqueue::begin()
 {
-    std::shared_ptr<enqueue_line> line = target->engine()->enqueue_lines().find(target->name());
+    std::shared_ptr<enqueue_line> line = find_line(*target);
     try {
         line = line ? line : std::make_shared<enqueue_line>(target);
         line->join(shared_from_this());
@@ -373,7 +383,7 @@ void waiting_enqueue::withdraw()
         return;
     }
     complete(runtime::cancelled_failure());
-    if (const std::shared_ptr<enqueue_line> line = engine.enqueue_lines().find(target->name())) {
+    if (const std::shared_ptr<enqueue_line> line = find_line(*target)) {
         line->leave(*this);
     }
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "backend/local_state.hpp"
 #include "backend/queue.hpp"
 #include "runtime/await.hpp"
 
@@ -71,7 +72,8 @@ struct start_enqueue {
         // The call may end on another thread, and release its queue, before `start` has returned.
         // NOLINTNEXTLINE(performance-unnecessary-copy-initialization)
         const std::shared_ptr<runtime::engine> engine = target->engine();
-        if (!engine->is_forked_child() && engine->enqueue_lines().contains(target->name())) {
+        if (!engine->is_forked_child() &&
+            backend::local_state::of(*engine).enqueue_lines.contains(target->name())) {
             first_handler(std::move(handler), target, std::move(call)).wait_in_line(nullptr);
             return;
         }

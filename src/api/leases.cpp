@@ -3,6 +3,7 @@
 #include "api/arguments/jobs.hpp"
 #include "api/arguments/messages.hpp"
 #include "backend/heartbeat.hpp"
+#include "backend/local_state.hpp"
 #include "backend/step_log.hpp"
 
 #include <skein/retry.hpp>
@@ -40,7 +41,8 @@ drop_verdict judge_unread(runtime::engine& database, const std::string& name)
     constexpr backoff pauses{.initial = std::chrono::milliseconds{100},
                              .max = std::chrono::minutes{1}};
     constexpr std::int64_t free_drops = 10;
-    const std::int64_t repetitions = database.count_failure_of("unread " + name) - free_drops;
+    const std::int64_t repetitions =
+        backend::local_state::of(database).failures.add("unread " + name) - free_drops;
     if (repetitions <= 0) {
         return {};
     }
@@ -62,7 +64,8 @@ drop_verdict judge_drop(const Lease& lease, std::string error = {})
     }
     const std::string name = name_of_lease(lease);
     const std::optional<std::int64_t> counted = lease.attempt;
-    const std::int64_t attempt = counted ? *counted : database.count_failure_of(name);
+    const std::int64_t attempt =
+        counted ? *counted : backend::local_state::of(database).failures.add(name);
     if (error.empty()) {
         error = is_unwinding ? "an exception has dropped it before it was settled"
                              : "it was dropped before it was settled";

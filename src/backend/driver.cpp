@@ -1,5 +1,6 @@
 #include "backend/driver.hpp"
 
+#include "backend/local_state.hpp"
 #include "runtime/engine.hpp"
 
 namespace skein::backend {
@@ -34,6 +35,11 @@ std::shared_ptr<runtime::io_thread> start_thread(runtime::io_thread::idle_mode i
 }
 
 } // namespace
+
+driver::driver(std::shared_ptr<runtime::engine> engine) : engine_(std::move(engine))
+{
+    engine_->attach(std::make_unique<local_state>());
+}
 
 database driver::make_database(const asio::any_io_executor& executor, const factory& open)
 {

@@ -163,7 +163,7 @@ public:
     [[nodiscard]] virtual bulk_operation shrink() const { return {}; }
 
 protected:
-    explicit driver(std::shared_ptr<runtime::engine> engine) : engine_(std::move(engine)) {}
+    explicit driver(std::shared_ptr<runtime::engine> engine);
 
 private:
     const std::shared_ptr<runtime::engine> engine_;

@@ -1,9 +1,9 @@
 #pragma once
 
 #include "backend/handler_state.hpp"
+#include "backend/suspect_gate.hpp"
 #include "runtime/engine_hold.hpp"
 #include "runtime/operation.hpp"
-#include "runtime/suspect_gate.hpp"
 #include "runtime/time.hpp"
 
 #include <skein/clock.hpp>
@@ -221,7 +221,7 @@ public:
 
     /// Set before the handle exists, if a worker has claimed a crash suspect. It is dropped when
     /// the lease ends.
-    runtime::suspect_gate::pass suspect_pass;
+    suspect_gate::pass suspect_pass;
 
     /// Lets the handle settle the lease after the database has been closed.
     runtime::engine_hold hold;

@@ -50,7 +50,7 @@ struct job_claim_request {
     /// These limits apply to all queues together. A claim that has them must not wait.
     std::optional<core::prefetch_limits> prefetch;
     /// Whether a worker claims. It extends the leases, and takes crash suspects only as
-    /// `runtime::suspect_gate` allows.
+    /// `suspect_gate` allows.
     bool has_heartbeats = false;
 
     /// Returns the key of the wait queue for a worker's claim. Only claims that accept the same

@@ -54,7 +54,7 @@ struct message_claim_request {
     /// Whether the claim counts as an attempt.
     bool counts_attempt = false;
     /// A worker's limit of attempts, or 0. With a limit, the claim takes crash suspects only as
-    /// `runtime::suspect_gate` allows; see `core::is_suspect_message`.
+    /// `suspect_gate` allows; see `core::is_suspect_message`.
     std::int64_t max_attempts = 0;
     core::claim_filter filter;
 };

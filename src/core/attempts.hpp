@@ -45,7 +45,7 @@ struct attempt_history {
     return lapses > 0 && attempt >= max_attempts;
 }
 
-/// What a claim does with crash suspects; see `runtime::suspect_gate`.
+/// What a claim does with crash suspects; see `backend::suspect_gate`.
 enum class suspect_rule {
     take_all, ///< they are jobs like any other
     take_one, ///< the claim ends with the first one

@@ -154,16 +154,6 @@ void engine::remove_hold() noexcept
     }
 }
 
-std::int64_t engine::count_failure_of(const std::string& item)
-{
-    constexpr std::size_t max_items = 10'000; // other processes may have finished them
-    const std::lock_guard lock(failures_mutex_);
-    if (failures_.size() == max_items) {
-        failures_.clear();
-    }
-    return ++failures_[item];
-}
-
 void engine::post(std::function<void()> function)
 {
     submit(make_call(std::move(function)));

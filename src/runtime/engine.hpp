@@ -6,11 +6,9 @@
 #include "runtime/event_sink.hpp"
 #include "runtime/fork_detector.hpp"
 #include "runtime/lease_grace.hpp"
-#include "runtime/line_directory.hpp"
 #include "runtime/logger.hpp"
 #include "runtime/operation.hpp"
 #include "runtime/submission_queue.hpp"
-#include "runtime/suspect_gate.hpp"
 #include "runtime/time.hpp"
 
 #include <skein/clock.hpp>
@@ -57,6 +55,12 @@ public:
     [[nodiscard]] virtual std::vector<std::shared_ptr<operation>> extend_now() = 0;
 };
 
+/// What the layers above keep for as long as an engine exists.
+class attachment {
+public:
+    virtual ~attachment() = default;
+};
+
 /// The base class of all engines: one open database. It carries operations, cancellations and the
 /// request to close from any thread to the strand, and runs timers and logging there. The derived
 /// class runs its own operations, in any order.
@@ -94,10 +98,6 @@ public:
     /// For `engine_hold`. `add_hold` returns the database's own thread, if it has one.
     [[nodiscard]] std::shared_ptr<io_thread> add_hold() noexcept;
     void remove_hold() noexcept;
-
-    /// Counts a failure of a job or message whose attempts the database does not count, and returns
-    /// how many it has had in this process.
-    [[nodiscard]] std::int64_t count_failure_of(const std::string& item);
 
     /// Calls a function on the strand soon, or not at all once the database is closed.
     void post(std::function<void()> function);
@@ -218,7 +218,9 @@ public:
         return events_.has_observer() ? std::optional(clock_->steady_now()) : std::nullopt;
     }
 
-    [[nodiscard]] line_directory& enqueue_lines() noexcept { return enqueue_lines_; }
+    /// Stores the state of the layers above. Call it before other threads can use the engine.
+    void attach(std::unique_ptr<attachment> state) noexcept { attachment_ = std::move(state); }
+    [[nodiscard]] attachment& attached() const noexcept { return *attachment_; }
 
     // The following functions may be called on the strand only.
 
@@ -235,7 +237,6 @@ public:
     /// Logs a warning about a lasting condition, unless the same one was logged in the last minute.
     void warn_occasionally(const std::string& text) noexcept { logger_.warn_occasionally(text); }
     [[nodiscard]] event_sink& events() noexcept { return events_; }
-    [[nodiscard]] suspect_gate& suspects() noexcept { return suspects_; }
 
     /// Gives the holder's overdue leases priority for as long as it exists; see
     /// `overdue_heartbeats`.
@@ -340,14 +341,11 @@ private:
     std::mutex shared_holders_mutex_;
     std::map<duration, std::weak_ptr<lease_holder>> shared_holders_;
     lease_grace grace_{*clock_};
-    suspect_gate suspects_;
-    line_directory enqueue_lines_;
+    std::unique_ptr<attachment> attachment_;
     std::atomic<bool> is_close_requested_ = false;
     std::atomic<bool> is_disowned_ = false;
     std::atomic<std::size_t> holds_ = 0;
     std::weak_ptr<io_thread> thread_;
-    std::mutex failures_mutex_;
-    std::map<std::string, std::int64_t> failures_; ///< see `count_failure_of`
     // Both are null if the database has its own thread.
     std::shared_ptr<context_lifetime> user_context_;
     std::shared_ptr<const asio::any_io_executor> user_executor_;

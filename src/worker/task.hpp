@@ -121,7 +121,7 @@ public:
     [[nodiscard]] virtual testing::failed_attempt identity() const = 0;
 
     /// Whether the task may have crashed a worker, and one more crash would use up its attempts;
-    /// see `runtime::suspect_gate`.
+    /// see `backend::suspect_gate`.
     [[nodiscard]] virtual bool is_crash_suspect() const noexcept = 0;
 
     /// Whether it can spare the attempt that the crash of another task would cost it.

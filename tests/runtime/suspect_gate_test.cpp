@@ -1,4 +1,4 @@
-#include "runtime/suspect_gate.hpp"
+#include "backend/suspect_gate.hpp"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@
 namespace {
 
 using namespace std::chrono_literals;
-using skein::runtime::suspect_gate;
+using skein::backend::suspect_gate;
 
 class SuspectGate : public ::testing::Test {
 protected:

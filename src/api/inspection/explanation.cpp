@@ -279,7 +279,7 @@ job_reason reason_for_position(const job_surroundings& facts)
 }
 
 /// Returns a reason if an unclaimed job is a crash suspect, so that its next claim has to pass the
-/// `runtime::suspect_gate`.
+/// `backend::suspect_gate`.
 std::optional<job_reason> reason_for_suspicion(const job_info& job)
 {
     const std::int64_t lapses =

@@ -3,6 +3,7 @@
 #include "api/arguments/deadlines.hpp"
 #include "api/arguments/jobs.hpp"
 #include "backend/events.hpp"
+#include "backend/local_state.hpp"
 #include "core/attempts.hpp"
 #include "core/hash.hpp"
 #include "runtime/decision.hpp"
@@ -74,7 +75,8 @@ private:
     {
         constexpr std::int64_t tries_on_full_disk = 5;
         if (runtime::is_disk_full(failure)) {
-            return lease_->engine().count_failure_of(subject()) < tries_on_full_disk;
+            return backend::local_state::of(lease_->engine()).failures.add(subject()) <
+                   tries_on_full_disk;
         }
         return runtime::is_transient(failure);
     }
@@ -289,8 +291,8 @@ duration step_call::pause_after(const std::exception_ptr& obstacle) const
     runtime::engine& database = lease->engine();
     const std::string step =
         "step " + std::to_string(key().number) + " of job " + std::to_string(lease->fence.id);
-    const std::int64_t count =
-        database.count_failure_of(step) - (runtime::is_queue_full(obstacle) ? 0 : 3);
+    const std::int64_t count = backend::local_state::of(database).failures.add(step) -
+                               (runtime::is_queue_full(obstacle) ? 0 : 3);
     if (count > silent_pauses) {
         warn_occasionally(database,
                           "jobs of '" + lease->queue->name() +

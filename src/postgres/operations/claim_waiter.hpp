@@ -1,8 +1,8 @@
 #pragma once
 
+#include "backend/local_state.hpp"
 #include "postgres/engine/op.hpp"
 #include "runtime/engine.hpp"
-#include "runtime/suspect_gate.hpp"
 
 #include <memory>
 #include <span>
@@ -12,7 +12,7 @@
 namespace skein::postgres {
 
 /// A claim of jobs or of messages. The server leases what it finds before the client sees it, so a
-/// worker's claim holds the pass of `runtime::suspect_gate` for as long as its call is under way.
+/// worker's claim holds the pass of `backend::suspect_gate` for as long as its call is under way.
 class claim_waiter : public waiter {
 public:
     using waiter::waiter;
@@ -24,8 +24,10 @@ protected:
                                     std::span<const std::shared_ptr<waiter>> waiters) const
     {
         // A call that is repeated keeps the pass that it has.
-        const runtime::suspect_gate::pass pass =
-            pass_ ? pass_ : database.suspects().try_reserve(claimant, database.steady_now());
+        const backend::suspect_gate::pass pass =
+            pass_ ? pass_
+                  : backend::local_state::of(database).suspects.try_reserve(claimant,
+                                                                            database.steady_now());
         for (const std::shared_ptr<waiter>& member : waiters) {
             static_cast<const claim_waiter&>(*member).pass_ = pass;
         }
@@ -33,10 +35,10 @@ protected:
     }
 
     /// Call it for each result. Only the lease of a suspect keeps the pass.
-    [[nodiscard]] runtime::suspect_gate::pass take_pass() noexcept { return std::move(pass_); }
+    [[nodiscard]] backend::suspect_gate::pass take_pass() noexcept { return std::move(pass_); }
 
 private:
-    mutable runtime::suspect_gate::pass pass_;
+    mutable backend::suspect_gate::pass pass_;
 };
 
 } // namespace skein::postgres

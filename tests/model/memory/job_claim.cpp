@@ -1,6 +1,7 @@
 #include "model/memory/job_claim.hpp"
 
 #include "backend/heartbeat.hpp"
+#include "backend/local_state.hpp"
 #include "backend/queue.hpp"
 
 #include <algorithm>
@@ -32,8 +33,8 @@ tried job_claim::attempt(plain_engine& engine)
             engine.try_again_at(runtime::from_exact_time(*next));
         }
     }
-    if (wish_.has_heartbeats && engine.suspects().is_in_use()) {
-        engine.try_again_at(engine.wall_now() + runtime::suspect_gate::poll_interval);
+    if (wish_.has_heartbeats && backend::local_state::of(engine).suspects.is_in_use()) {
+        engine.try_again_at(engine.wall_now() + backend::suspect_gate::poll_interval);
     }
     return has_buried ? tried::changed : tried::waits;
 }
@@ -43,7 +44,7 @@ bool job_claim::claim_from(const std::shared_ptr<const plain_queue>& queue)
 {
     const std::int64_t length =
         wish_.visibility.value_or(queue->settings().lease_length(wish_.has_heartbeats));
-    runtime::suspect_gate& gate = queue->engine()->suspects();
+    backend::suspect_gate& gate = backend::local_state::of(*queue->engine()).suspects;
     const runtime::steady_time now = queue->engine()->steady_now();
     const bool skips_suspects = wish_.has_heartbeats && !gate.is_open(from_.front()->name(), now);
     while (result.size() < wish_.max_count) {

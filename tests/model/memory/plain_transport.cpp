@@ -1,6 +1,7 @@
 #include "model/memory/plain_transport.hpp"
 
 #include "backend/heartbeat.hpp"
+#include "backend/local_state.hpp"
 #include "backend/transport.hpp"
 #include "core/error.hpp"
 #include "core/message.hpp"
@@ -38,7 +39,7 @@ public:
     tried attempt(plain_engine& engine) override
     {
         const double now = from_->now();
-        runtime::suspect_gate& gate = engine.suspects();
+        backend::suspect_gate& gate = backend::local_state::of(engine).suspects;
         while (result.size() < wish_.max_count) {
             std::optional<core::claimed_message> claimed = from_->groups().claim(
                 wish_, now, !gate.is_open(from_->prefix(), engine.steady_now()));
@@ -61,7 +62,7 @@ public:
             engine.try_again_at(runtime::from_epoch(*end + after_end));
         }
         if (gate.is_in_use()) {
-            engine.try_again_at(engine.wall_now() + runtime::suspect_gate::poll_interval);
+            engine.try_again_at(engine.wall_now() + backend::suspect_gate::poll_interval);
         }
         return tried::waits;
     }

@@ -2,6 +2,7 @@
 // that was claimed earlier.
 
 #include "postgres/sql/queue/claim.hpp"
+#include "backend/local_state.hpp"
 
 #include "backend/events.hpp"
 #include "backend/heartbeat.hpp"
@@ -91,7 +92,7 @@ public:
 
     bool decode(rows answer) override
     {
-        const runtime::suspect_gate::pass pass = take_pass();
+        const backend::suspect_gate::pass pass = take_pass();
         swept_.clear();
         std::vector<sql::queue::claim::claim_row> found =
             sql::queue::claim::claim.read(std::move(answer));
@@ -254,9 +255,10 @@ private:
         }
         // A prefetch stops before a suspect, and so needs no pass.
         runtime::engine& database = *owner_->engine();
-        const bool is_open = request_.prefetch ? database.suspects().is_open(targets_.wait_key,
-                                                                             database.steady_now())
-                                               : reserve_pass(database, targets_.wait_key, waiters);
+        const bool is_open = request_.prefetch
+                                 ? backend::local_state::of(database).suspects.is_open(
+                                       targets_.wait_key, database.steady_now())
+                                 : reserve_pass(database, targets_.wait_key, waiters);
         return is_open ? 1 : 0;
     }
 
@@ -274,7 +276,7 @@ private:
     }
 
     void add_job(std::int64_t id, sql::queue::claim::claim_row&& row,
-                 const runtime::suspect_gate::pass& pass)
+                 const backend::suspect_gate::pass& pass)
     {
         const server_queue& queue =
             **std::ranges::find(targets_.queues, row.queue, &server_queue::name);

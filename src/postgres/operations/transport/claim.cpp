@@ -115,7 +115,7 @@ call message_claim::encode(std::span<const std::shared_ptr<waiter>> waiters) con
 
 bool message_claim::decode(rows row)
 {
-    const runtime::suspect_gate::pass pass = take_pass();
+    const backend::suspect_gate::pass pass = take_pass();
     for (sql::transport::claim_row& found : sql::transport::claim.read(std::move(row))) {
         core::claimed_message claimed{
             .fence = {found.seq, std::move(found.group_id), tokens_[found.number]},

@@ -3,6 +3,7 @@
 #include "sqlite/store/queue/claim.hpp"
 #include "backend/events.hpp"
 #include "backend/heartbeat.hpp"
+#include "backend/local_state.hpp"
 #include "runtime/event_sink.hpp"
 #include "runtime/time.hpp"
 #include "sqlite/engine/operation.hpp"
@@ -111,7 +112,7 @@ engine::serve_result job_claim_waiter::serve(std::span<waiter* const> waiters, e
     // Together the waiters may ask for more than the limit. Each still gets at least one job.
     const std::size_t max_per_waiter =
         std::max<std::size_t>(1, max_jobs_per_serve / waiters.size());
-    const runtime::suspect_gate& gate = owner_->engine()->suspects();
+    const backend::suspect_gate& gate = backend::local_state::of(*owner_->engine()).suspects;
     const bool was_gate_in_use = gate.is_in_use();
     engine::serve_result total;
     while (total.served < waiters.size()) {
@@ -127,7 +128,7 @@ engine::serve_result job_claim_waiter::serve(std::span<waiter* const> waiters, e
         }
     }
     if (request_.has_heartbeats && (was_gate_in_use || gate.is_in_use())) {
-        total.next_poll = tx->now() + runtime::suspect_gate::poll_interval;
+        total.next_poll = tx->now() + backend::suspect_gate::poll_interval;
     }
     return total;
 }
@@ -175,7 +176,8 @@ core::suspect_rule job_claim_waiter::rule_for_suspects() const noexcept
         return core::suspect_rule::take_all;
     }
     runtime::engine& database = *owner_->engine();
-    return database.suspects().is_open(target_.wait_key, database.steady_now())
+    return backend::local_state::of(database).suspects.is_open(target_.wait_key,
+                                                               database.steady_now())
                ? core::suspect_rule::take_one
                : core::suspect_rule::skip;
 }
@@ -230,7 +232,8 @@ void job_claim_waiter::make_leases(engine::batch& batch, std::span<sourced_job> 
         if (request_.has_heartbeats && leases_.back()->is_crash_suspect()) {
             // Until the commit, the batch owns the pass, so that a rollback opens the gate again.
             runtime::engine& database = *owner_->engine();
-            const auto pass = database.suspects().enter(target_.wait_key, database.steady_now());
+            const auto pass = backend::local_state::of(database).suspects.enter(
+                target_.wait_key, database.steady_now());
             batch.after_commit([lease = leases_.back(), pass] { lease->suspect_pass = pass; });
         }
     }

@@ -1,5 +1,6 @@
 #include "sqlite/operations/queue/sources.hpp"
 
+#include "backend/local_state.hpp"
 #include "runtime/time.hpp"
 #include "sqlite/store/queue/forecast.hpp"
 
@@ -43,9 +44,10 @@ std::shared_ptr<job_end_source> job_end_source_of(engine::file_engine& engine)
 std::shared_ptr<queue_source> queue_source_of(engine::file_engine& engine, const std::string& name)
 {
     std::shared_ptr<queue_source> existing = engine.registry().find<queue_source>(name);
-    return existing ? existing
-                    : engine.registry().share<queue_source>(name, job_end_source_of(engine), name,
-                                                            &engine.suspects());
+    return existing
+               ? existing
+               : engine.registry().share<queue_source>(name, job_end_source_of(engine), name,
+                                                       &backend::local_state::of(engine).suspects);
 }
 
 } // namespace skein::sqlite::operations

@@ -32,7 +32,7 @@ public:
 class queue_source final : public engine::wait_source {
 public:
     queue_source(std::shared_ptr<job_end_source> job_ends, std::string queue_name,
-                 const runtime::suspect_gate* suspects)
+                 const backend::suspect_gate* suspects)
         : ends(std::move(job_ends)), name(std::move(queue_name)),
           wait_key("queue " + std::to_string(name.size()) + ':' + name), suspects_(suspects)
     {
@@ -51,7 +51,7 @@ public:
                                              clock::wall_time since) override;
 
 private:
-    const runtime::suspect_gate* const suspects_; ///< of its engine
+    const backend::suspect_gate* const suspects_; ///< of its engine
 };
 
 // Each of these returns the engine's one instance, and creates it if necessary.

@@ -2,6 +2,7 @@
 
 #include "backend/events.hpp"
 #include "backend/heartbeat.hpp"
+#include "backend/local_state.hpp"
 #include "runtime/time.hpp"
 #include "sqlite/operations/transport/events.hpp"
 #include "sqlite/store/transport/groups.hpp"
@@ -67,7 +68,7 @@ engine::serve_result claim_waiter::serve(std::span<waiter* const> waiters, engin
     for (const waiter* member : waiters) {
         static_cast<const claim_waiter*>(member)->add_requests(share, requests);
     }
-    runtime::suspect_gate& gate = transport_->engine()->suspects();
+    backend::suspect_gate& gate = backend::local_state::of(*transport_->engine()).suspects;
     const runtime::steady_time now = transport_->engine()->steady_now();
     store::claim_result claimed = store::claim_messages(
         transport_->tables(batch), request_.filter, requests, runtime::to_epoch(batch.now()),

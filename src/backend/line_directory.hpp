@@ -6,14 +6,10 @@
 #include <mutex>
 #include <string>
 
-namespace skein::api {
-class enqueue_line;
-}
-
-namespace skein::runtime {
+namespace skein::backend {
 
 /// The full queues of a database object in which enqueues wait for room, each with its line. Only
-/// the strand changes it.
+/// the strand changes it. What a line is, only api/back_pressure knows.
 class line_directory {
 public:
     /// Safe from any thread. Every enqueue asks, so it takes no lock while nobody waits.
@@ -27,13 +23,13 @@ public:
     }
 
     /// Returns null if nobody waits. Call it on the strand.
-    [[nodiscard]] std::shared_ptr<api::enqueue_line> find(const std::string& queue) const
+    [[nodiscard]] std::shared_ptr<void> find(const std::string& queue) const
     {
         const auto entry = lines_.find(queue);
         return entry == lines_.end() ? nullptr : entry->second.lock();
     }
 
-    void add(const std::string& queue, const std::shared_ptr<api::enqueue_line>& line)
+    void add(const std::string& queue, const std::shared_ptr<void>& line)
     {
         const std::lock_guard lock(mutex_);
         lines_[queue] = line;
@@ -49,8 +45,8 @@ public:
 
 private:
     mutable std::mutex mutex_;
-    std::map<std::string, std::weak_ptr<api::enqueue_line>> lines_;
+    std::map<std::string, std::weak_ptr<void>> lines_;
     std::atomic<bool> is_empty_ = true;
 };
 
-} // namespace skein::runtime
+} // namespace skein::backend

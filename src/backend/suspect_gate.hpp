@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-namespace skein::runtime {
+namespace skein::backend {
 
 /// Keeps apart the crash suspects that the workers of one database object lease; see
 /// `core::is_crash_suspect`. A job that kills its process then does not run beside another job that
@@ -40,7 +40,7 @@ public:
                                    [](const auto& entry) { return !entry.second.held.expired(); });
     }
 
-    [[nodiscard]] bool is_open(const std::string& claimant, steady_time now) const noexcept
+    [[nodiscard]] bool is_open(const std::string& claimant, runtime::steady_time now) const noexcept
     {
         return !has_own_suspect(claimant, now) &&
                std::ranges::none_of(passes_, [&](const auto& entry) {
@@ -49,7 +49,7 @@ public:
     }
 
     /// Closes the gate, which must be open for `claimant`.
-    [[nodiscard]] pass enter(const std::string& claimant, steady_time now)
+    [[nodiscard]] pass enter(const std::string& claimant, runtime::steady_time now)
     {
         std::erase_if(passes_, [](const auto& entry) { return entry.second.held.expired(); });
         pass issued = std::make_shared<const char>();
@@ -60,7 +60,7 @@ public:
     /// Reserves a pass for a claim that is sent to a server, before its result is known. Returns
     /// null if the gate is closed. Claimants that others have kept out enter in their order, so
     /// that busy workers cannot starve the one that has a suspect in its queue.
-    [[nodiscard]] pass try_reserve(const std::string& claimant, steady_time now)
+    [[nodiscard]] pass try_reserve(const std::string& claimant, runtime::steady_time now)
     {
         // One that has skipped a suspect asks again soon. The others must not hold up the line.
         std::erase_if(line_,
@@ -87,9 +87,10 @@ public:
 private:
     struct issued_pass {
         std::weak_ptr<const void> held;
-        steady_time issued_at;
+        runtime::steady_time issued_at;
 
-        [[nodiscard]] bool is_younger_than(std::chrono::seconds age, steady_time now) const noexcept
+        [[nodiscard]] bool is_younger_than(std::chrono::seconds age,
+                                           runtime::steady_time now) const noexcept
         {
             return !held.expired() && now - issued_at < age;
         }
@@ -97,10 +98,11 @@ private:
 
     struct refused_claimant {
         std::string name;
-        steady_time asked_at; ///< last
+        runtime::steady_time asked_at; ///< last
     };
 
-    [[nodiscard]] bool has_own_suspect(const std::string& claimant, steady_time now) const noexcept
+    [[nodiscard]] bool has_own_suspect(const std::string& claimant,
+                                       runtime::steady_time now) const noexcept
     {
         const auto own = passes_.find(claimant);
         return own != passes_.end() && own->second.is_younger_than(head_start_over_own, now);
@@ -110,4 +112,4 @@ private:
     std::vector<refused_claimant> line_;
 };
 
-} // namespace skein::runtime
+} // namespace skein::backend

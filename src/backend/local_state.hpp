@@ -1,0 +1,47 @@
+#pragma once
+
+#include "backend/line_directory.hpp"
+#include "backend/suspect_gate.hpp"
+#include "runtime/engine.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <string>
+
+namespace skein::backend {
+
+/// Counts the failures of jobs and messages whose attempts the database does not count.
+class failure_counts {
+public:
+    /// Returns how many failures the item has had, with this one. Safe from any thread.
+    [[nodiscard]] std::int64_t add(const std::string& item)
+    {
+        constexpr std::size_t max_items = 10'000; // other processes may have finished them
+        const std::lock_guard lock(mutex_);
+        if (counts_.size() == max_items) {
+            counts_.clear();
+        }
+        return ++counts_[item];
+    }
+
+private:
+    std::mutex mutex_;
+    std::map<std::string, std::int64_t> counts_;
+};
+
+/// What the policies above the engines remember about one database object, in this process only.
+/// Each `driver` attaches one to its engine.
+struct local_state final : runtime::attachment {
+    [[nodiscard]] static local_state& of(const runtime::engine& database) noexcept
+    {
+        return static_cast<local_state&>(database.attached());
+    }
+
+    failure_counts failures;
+    line_directory enqueue_lines;
+    suspect_gate suspects;
+};
+
+} // namespace skein::backend
