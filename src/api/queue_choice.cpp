@@ -1,24 +1,12 @@
-// The claims of a `queue` and of a `queue_choice`.
-
-#include "api/arguments/common.hpp"
-#include "api/arguments/jobs.hpp"
-#include "api/leases.hpp"
 #include "backend/queue.hpp"
-#include "runtime/await.hpp"
-#include "runtime/operation.hpp"
-#include "runtime/time.hpp"
 
-#include <skein/clock.hpp>
 #include <skein/error.hpp>
-#include <skein/job.hpp>
 #include <skein/queue.hpp>
 #include <skein/queue_choice.hpp>
 
 #include <algorithm>
 #include <memory>
-#include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 namespace skein::inline v1_0 {
@@ -52,20 +40,6 @@ void require_choice(const queue_handles& queues)
     }
 }
 
-template <class Convert>
-auto claim_jobs(const std::shared_ptr<const backend::claim_source>& source, std::size_t max_count,
-                const claim_options& options, std::optional<duration> limit)
-{
-    return runtime::await_verb(source->engine(), [&] {
-        auto make_claim =
-            [source, request = arguments::checked_claim(*source->engine(), max_count, options)](
-                runtime::timeout timeout) { return source->claim(request, timeout); };
-        return runtime::await_wait(
-            source->engine(), limit ? arguments::checked_timeout(*limit) : runtime::timeout(),
-            std::move(make_claim), api::hand_out<backend::job_lease, Convert>());
-    });
-}
-
 } // namespace
 
 queue_choice::queue_choice(const queue& only) noexcept : claims_(only.state_) {}
@@ -83,71 +57,6 @@ queue_choice::queue_choice(std::span<const queue> queues)
 queue_choice::queue_choice(std::initializer_list<queue> queues)
     : queue_choice(std::span<const queue>(queues.begin(), queues.size()))
 {
-}
-
-asio::awaitable<job> queue_choice::claim(claim_options options) const
-{
-    return claim_jobs<runtime::only_one>(claims_, 1, options, std::nullopt);
-}
-
-asio::awaitable<job> queue_choice::claim(std::string_view worker) const
-{
-    return claim({.worker = worker});
-}
-
-asio::awaitable<std::optional<job>> queue_choice::try_claim(claim_options options) const
-{
-    return claim_within(duration::zero(), options);
-}
-
-asio::awaitable<std::optional<job>> queue_choice::claim_within(duration limit,
-                                                               claim_options options) const
-{
-    return claim_jobs<runtime::one_or_none>(claims_, 1, options, limit);
-}
-
-asio::awaitable<std::vector<job>> queue_choice::claim_many(std::size_t max_count,
-                                                           claim_options options) const
-{
-    return claim_jobs<runtime::whole_result>(claims_, max_count, options, std::nullopt);
-}
-
-asio::awaitable<std::vector<job>>
-queue_choice::claim_many_within(duration limit, std::size_t max_count, claim_options options) const
-{
-    return claim_jobs<runtime::whole_result>(claims_, max_count, options, limit);
-}
-
-asio::awaitable<job> queue::claim(claim_options options) const
-{
-    return claim_jobs<runtime::only_one>(state_, 1, options, std::nullopt);
-}
-
-asio::awaitable<job> queue::claim(std::string_view worker) const
-{
-    return claim({.worker = worker});
-}
-
-asio::awaitable<std::optional<job>> queue::try_claim(claim_options options) const
-{
-    return claim_within(duration::zero(), options);
-}
-
-asio::awaitable<std::optional<job>> queue::claim_within(duration limit, claim_options options) const
-{
-    return claim_jobs<runtime::one_or_none>(state_, 1, options, limit);
-}
-
-asio::awaitable<std::vector<job>> queue::claim_many(std::size_t max_count,
-                                                    claim_options options) const
-{
-    return claim_jobs<runtime::whole_result>(state_, max_count, options, std::nullopt);
-}
-
-asio::awaitable<std::vector<job>> queue::claim_many_within(duration limit, std::size_t max_count,
-                                                           claim_options options) const
-{
-    return claim_jobs<runtime::whole_result>(state_, max_count, options, limit);
 }
 
 } // namespace skein::inline v1_0
