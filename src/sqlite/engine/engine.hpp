@@ -9,8 +9,10 @@
 #include "sqlite/engine/commit.hpp"
 #include "sqlite/engine/file_guard.hpp"
 #include "sqlite/engine/lease_renewer.hpp"
+#include "sqlite/engine/poller.hpp"
 #include "sqlite/engine/reads.hpp"
 #include "sqlite/engine/registry.hpp"
+#include "sqlite/engine/wait_alarm.hpp"
 #include "sqlite/engine/wait_queue.hpp"
 #include "sqlite/engine/watch.hpp"
 #include "sqlite/store/disk_space.hpp"
@@ -38,8 +40,8 @@ namespace skein::sqlite::engine {
 /// 2. runs the short reads, and collects the long ones    reads.hpp
 /// 3. runs one batch of writes and claims                 commit.hpp, backoff.hpp
 /// 4. checkpoints the log if it has grown enough          checkpoint.hpp
-/// 5. serves the waiters that only read                   wait_queue.hpp
-/// 6. watches for other connections' commits and timers   watch.hpp, wait_queue.hpp
+/// 5. serves the waiters that only read                   poller.hpp
+/// 6. watches for other connections' commits and timers   watch.hpp, wait_alarm.hpp
 class file_engine final : public runtime::engine {
 public:
     ~file_engine() override = default;

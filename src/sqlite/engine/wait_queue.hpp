@@ -1,8 +1,6 @@
 #pragma once
 
-#include "runtime/fork_detector.hpp"
 #include "sqlite/c_api/connection.hpp"
-#include "sqlite/c_api/statement.hpp"
 #include "sqlite/engine/operation.hpp"
 
 #include <skein/clock.hpp>
@@ -152,71 +150,6 @@ private:
     std::size_t blocking_count_ = 0;
     const wait_queue* visited_ = nullptr; ///< not erased, even if its last waiter leaves
     std::uint64_t last_ticket_ = 0;
-};
-
-/// Polls the dirty wait queues without the write lock, and puts those that find nothing to sleep.
-/// Keeps references to its arguments. Used on the strand only.
-///
-/// Throws `sqlite::api_error` if another process prevents reading. Any other error fails only the
-/// queue that met it.
-class poller {
-public:
-    poller(wait_list& waiters, store::file_tables& tables, skein::clock& clock, std::string file);
-
-    /// Whether any queue has work for a batch.
-    [[nodiscard]] bool any_has_work();
-
-    /// Serves the queues that only read. They see committed data, so a failed batch does not affect
-    /// them.
-    void serve_readers();
-
-    /// Fails the queues that need to write, when nothing can be written. The others keep waiting.
-    void fail_writers(const error& reason);
-
-private:
-    bool poll_or_fail(wait_queue& queue);
-    bool poll(wait_queue& queue);
-    std::pair<poll_result, clock::wall_time> look_for_work(const wait_queue& queue);
-    void serve_all(wait_queue& queue);
-
-    wait_list& waiters_;
-    store::file_tables& tables_;
-    skein::clock& clock_;
-    const std::string file_;
-    sqlite::statement begin_read_;
-};
-
-/// The single alarm for all deadlines and due times of the wait queues. It may ring early, but
-/// never late. Keeps references to its arguments. Used on the strand only.
-class wait_alarm {
-public:
-    /// `on_alarm` is called after each ring, once `pass_time` has run.
-    wait_alarm(wait_list& waiters, store::file_tables& tables, const runtime::fork_detector& forks,
-               skein::clock& clock, std::unique_ptr<skein::alarm> alarm,
-               std::function<void()> on_alarm);
-
-    /// Rings at `latest` or earlier.
-    void set(runtime::steady_time latest = runtime::steady_time::max());
-    void clear();
-
-    /// Completes the waiters whose deadline has passed, and makes the due queues dirty.
-    void pass_time();
-
-private:
-    void ring();
-    void notice_clock_step();
-    [[nodiscard]] skein::duration clock_offset() const noexcept;
-
-    wait_list& waiters_;
-    store::file_tables& tables_;
-    const runtime::fork_detector& forks_;
-    skein::clock& clock_;
-    std::function<void()> on_alarm_;
-    std::unique_ptr<skein::alarm> alarm_;
-    std::optional<runtime::steady_time> rings_at_;
-    /// The offset between the wall clock and the steady clock when the queues scheduled their
-    /// polls.
-    skein::duration clock_offset_;
 };
 
 } // namespace skein::sqlite::engine
