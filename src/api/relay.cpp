@@ -4,7 +4,7 @@
 #include "api/consumer.hpp"
 #include "api/exclusive_run.hpp"
 #include "api/relay_delivery.hpp"
-#include "backend/handler_state.hpp"
+#include "api/relay_sink.hpp"
 #include "backend/lock.hpp"
 #include "backend/stream.hpp"
 #include "runtime/asio.hpp"
@@ -29,7 +29,6 @@
 #include <memory>
 #include <optional>
 #include <span>
-#include <stdexcept>
 #include <stop_token>
 #include <string>
 #include <string_view>
@@ -40,19 +39,6 @@ namespace skein::api {
 
 namespace {
 
-/// The checked arguments of `stream::relay`.
-struct relay_state {
-    std::shared_ptr<const backend::topic> topic;
-    std::shared_ptr<const backend::named_lock> lock; ///< only its holder relays
-    std::string name;                                ///< of the consumer whose offset is saved
-    runtime::steady_time::duration initial_pause;
-    runtime::steady_time::duration max_pause;
-    arguments::deadlines deadlines;
-    std::optional<arguments::batch_limits> batches; ///< absent if the sink takes single events
-};
-
-/// Views are passed by reference, so that a sink may take them by reference and then suspend.
-using relay_sink = std::function<asio::awaitable<void>(const std::span<const relayed_event>&)>;
 using single_sink =
     std::function<asio::awaitable<void>(const std::string_view&, const stream_event&)>;
 
@@ -61,182 +47,6 @@ asio::awaitable<void> call_single_sink(const single_sink* sink, const relayed_ev
 {
     const std::string_view id = only->id;
     co_await (*sink)(id, only->event);
-}
-
-/// One call of a relay's sink, for `runtime::await_run`. It owns everything that the sink refers
-/// to, so that a stop can leave behind a sink that ignores its cancellation. Used on the relay's
-/// strand.
-class sink_call : public std::enable_shared_from_this<sink_call> {
-public:
-    /// The sink is cancelled once `holds_lock` returns false. That is called only until the caller
-    /// has been resumed.
-    sink_call(runtime::strand strand, std::shared_ptr<const relay_state> relay,
-              std::shared_ptr<relay_sink> sink, relay_delivery part,
-              std::function<bool()> holds_lock);
-
-    /// Calls the sink. Resumes `caller` when the sink has ended, or at the hard deadline of a stop.
-    void start(std::unique_ptr<runtime::caller> caller);
-
-    /// The first call starts the deadlines of a stop. A second call cancels the sink immediately.
-    void cancel();
-
-    [[nodiscard]] bool is_running() const noexcept { return is_running_; }
-
-    /// Holds the relay's lock until the sink has ended, so that no other relay starts beside it.
-    void keep_lock(lock_guard guard) noexcept { guard_ = std::move(guard); }
-
-private:
-    using step = void (sink_call::*)();
-
-    static asio::awaitable<void> call(std::shared_ptr<sink_call> self);
-    [[nodiscard]] std::unique_ptr<alarm> after(std::chrono::nanoseconds delay, step then);
-    void exceed_time_limit();
-    void check_lock();
-    void interrupt();
-    void cancel_sink();
-    void warn_of_hang();
-    void leave_behind();
-    void finish(std::exception_ptr failure);
-
-    const runtime::strand strand_;
-    const std::shared_ptr<const relay_state> relay_;
-    const std::shared_ptr<relay_sink> sink_;
-    const relay_delivery delivery_;
-    const std::function<bool()> holds_lock_;
-    std::unique_ptr<runtime::caller> caller_; ///< null once it has been resumed
-    asio::cancellation_signal signal_;
-    backend::handler_state handler_;
-    std::unique_ptr<alarm> time_limit_;
-    std::unique_ptr<alarm> lock_check_;
-    std::unique_ptr<alarm> soft_deadline_;
-    std::unique_ptr<alarm> hard_deadline_;
-    std::unique_ptr<alarm> hang_warning_;
-    lock_guard guard_;
-    bool is_running_ = true;
-    bool is_stopping_ = false;
-    bool has_exceeded_limit_ = false;
-};
-
-std::exception_ptr sink_failure(const char* text)
-{
-    return std::make_exception_ptr(std::runtime_error(text));
-}
-
-sink_call::sink_call(runtime::strand strand, std::shared_ptr<const relay_state> relay,
-                     std::shared_ptr<relay_sink> sink, relay_delivery part,
-                     std::function<bool()> holds_lock)
-    : strand_(std::move(strand)), relay_(std::move(relay)), sink_(std::move(sink)),
-      delivery_(std::move(part)), holds_lock_(std::move(holds_lock))
-{
-}
-
-void sink_call::start(std::unique_ptr<runtime::caller> caller)
-{
-    caller_ = std::move(caller);
-    time_limit_ = after(relay_->deadlines.time_limit, &sink_call::exceed_time_limit);
-    check_lock();
-    // Posted, so that the coroutine has released the exception and the sink by then.
-    const auto end = [self = shared_from_this()](std::exception_ptr failure) {
-        asio::post(self->strand_, [self, failure = std::move(failure)]() mutable {
-            self->is_running_ = false;
-            self->finish(std::move(failure));
-        });
-    };
-    asio::co_spawn(strand_, call(shared_from_this()),
-                   asio::bind_cancellation_slot(signal_.slot(), asio::bind_executor(strand_, end)));
-}
-
-asio::awaitable<void> sink_call::call(std::shared_ptr<sink_call> self)
-{
-    co_await (*self->sink_)(self->delivery_.events);
-    self->handler_.require_uninterrupted();
-}
-
-void sink_call::cancel()
-{
-    if (!caller_) {
-        return;
-    }
-    if (std::exchange(is_stopping_, true)) {
-        interrupt();
-    } else {
-        soft_deadline_ = after(relay_->deadlines.soft, &sink_call::interrupt);
-    }
-}
-
-std::unique_ptr<alarm> sink_call::after(std::chrono::nanoseconds delay, step then)
-{
-    std::unique_ptr<alarm> timer;
-    if (delay != arguments::no_limit) {
-        timer = relay_->topic->engine()->make_alarm(strand_);
-        timer->set(delay, [weak = weak_from_this(), then] {
-            if (const auto self = weak.lock()) {
-                ((*self).*then)();
-            }
-        });
-    }
-    return timer;
-}
-
-void sink_call::exceed_time_limit()
-{
-    has_exceeded_limit_ = true;
-    hang_warning_ = after(relay_->deadlines.grace(), &sink_call::warn_of_hang);
-    cancel_sink();
-}
-
-void sink_call::check_lock()
-{
-    if (holds_lock_()) {
-        lock_check_ = after(std::chrono::milliseconds{500}, &sink_call::check_lock);
-    } else {
-        cancel_sink();
-    }
-}
-
-void sink_call::interrupt()
-{
-    if (!hard_deadline_) {
-        hard_deadline_ = after(relay_->deadlines.grace(), &sink_call::leave_behind);
-    }
-    cancel_sink();
-}
-
-void sink_call::cancel_sink()
-{
-    handler_.note_cancelled_coroutine();
-    signal_.emit(asio::cancellation_type::terminal);
-}
-
-void sink_call::warn_of_hang()
-{
-    relay_->topic->engine()->log_soon(
-        log_level::warning,
-        "the sink of " + delivery_.name() +
-            " has not ended after its cancellation; it keeps the relay's lock until it does");
-}
-
-void sink_call::leave_behind()
-{
-    warn_of_hang();
-    finish(sink_failure("the sink was left behind"));
-}
-
-void sink_call::finish(std::exception_ptr failure)
-{
-    if (!caller_) {
-        return; // it was left behind
-    }
-    if (failure && has_exceeded_limit_) {
-        failure = sink_failure("the time limit has passed");
-    }
-    const std::unique_ptr<runtime::caller> caller = std::move(caller_);
-    time_limit_.reset();
-    lock_check_.reset();
-    soft_deadline_.reset();
-    hard_deadline_.reset();
-    hang_warning_.reset();
-    caller->resume(std::move(failure));
 }
 
 // The offset is saved after this many events, or after this long if the sink is slow. A crash
