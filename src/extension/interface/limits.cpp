@@ -151,13 +151,12 @@ void replace_settings(function_call& call)
     call.result(call.host().atomically_anywhere([&] {
         constexpr std::int64_t jobs_per_slice = 10'000;
         sqlite::session& db = call.host().tables();
-        const bool has_new_capacity = store::set_capacity(db, queue, limits);
+        const bool has_changed =
+            store::replace_settings(db, queue, settings, limits, retention, call.exact_now());
         for (bool has_more = limits.is_set(); has_more;) {
             has_more = store::count_earlier_jobs(db, queue, jobs_per_slice);
         }
-        const bool has_new_retention = store::set_keep_finished(db, queue, retention);
-        return store::set_queue_settings(db, queue, settings, call.exact_now()) ||
-               has_new_capacity || has_new_retention;
+        return has_changed;
     }));
 }
 

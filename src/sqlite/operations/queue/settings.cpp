@@ -7,7 +7,6 @@
 #include "sqlite/operations/generic_ops.hpp"
 #include "sqlite/operations/queue/queue.hpp"
 #include "sqlite/sql/queue/settings.hpp"
-#include "sqlite/store/queue/capacity.hpp"
 
 #include <utility>
 
@@ -51,12 +50,8 @@ runtime::request<bool> file_queue::replace_settings(queue_settings settings) con
                                : std::nullopt;
     return make_write_op([queue = self(), stored, limits, retention](engine::batch& batch) {
         batch.notify_waiters(*queue->source);
-        const bool has_new_capacity = store::set_capacity(batch.tables(), queue->name(), limits);
-        const bool has_new_limits = store::set_queue_settings(batch.tables(), queue->name(), stored,
-                                                              runtime::to_exact_time(batch.now()));
-        const bool has_new_retention =
-            store::set_keep_finished(batch.tables(), queue->name(), retention);
-        return has_new_capacity || has_new_limits || has_new_retention;
+        return store::replace_settings(batch.tables(), queue->name(), stored, limits, retention,
+                                       runtime::to_exact_time(batch.now()));
     });
 }
 

@@ -3,6 +3,7 @@
 #include "sqlite/sql/queue/held_jobs.hpp"
 #include "sqlite/sql/queue/settings.hpp"
 #include "sqlite/store/queue/attempts.hpp"
+#include "sqlite/store/queue/capacity.hpp"
 #include "sqlite/store/queue/waiting_lists.hpp"
 
 #include <algorithm>
@@ -142,12 +143,17 @@ std::optional<std::int64_t> find_keep_finished(session& db, std::string_view que
     return settings_sql::find_keep_finished(db, {.queue = queue});
 }
 
-bool set_keep_finished(session& db, std::string_view queue, std::optional<std::int64_t> seconds)
+bool replace_settings(session& db, std::string_view queue, const stored_settings& limits,
+                      const core::capacity& capacity, std::optional<std::int64_t> keep_finished,
+                      core::exact_time now)
 {
-    if (seconds == find_keep_finished(db, queue)) {
-        return false;
+    const bool has_new_capacity = set_capacity(db, queue, capacity);
+    const bool has_new_limits = set_queue_settings(db, queue, limits, now);
+    if (keep_finished == find_keep_finished(db, queue)) {
+        return has_new_capacity || has_new_limits;
     }
-    settings_sql::set_keep_finished(db, {.queue = queue, .seconds = seconds});
+    // Unlike a limit, this adds no work to the queue's claims.
+    settings_sql::set_keep_finished(db, {.queue = queue, .seconds = keep_finished});
     settings_sql::remove_if_plain(db, {.queue = queue});
     return true;
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "core/capacity.hpp"
 #include "core/exact_time.hpp"
 #include "core/pace.hpp"
 #include "sqlite/c_api/session.hpp"
@@ -39,8 +40,11 @@ bool set_key_limit(session& db, std::string_view queue, std::string_view key,
 /// For how many seconds the queue keeps its finished jobs, if it does.
 [[nodiscard]] std::optional<std::int64_t> find_keep_finished(session& db, std::string_view queue);
 
-/// Returns whether the setting has changed. Unlike a limit, it adds no work to the queue's claims.
-bool set_keep_finished(session& db, std::string_view queue, std::optional<std::int64_t> seconds);
+/// Stores all settings of a queue, and returns whether any has changed. `keep_finished` is in
+/// seconds. A new capacity applies once `count_earlier_jobs` has finished.
+bool replace_settings(session& db, std::string_view queue, const stored_settings& limits,
+                      const core::capacity& capacity, std::optional<std::int64_t> keep_finished,
+                      core::exact_time now);
 
 /// What the settings of a queue mean for a claim at one time.
 struct claim_allowance {
