@@ -8,6 +8,7 @@ import unittest
 from documents import GUIDE, ROOT, blocks_of, documents, prose_of
 
 GUARANTEES = ROOT / "examples/reference/guarantees.md"
+TESTS_OF_GUARANTEES = ROOT / "tests/guarantees.md"
 
 
 def contains(source, code):
@@ -94,22 +95,25 @@ class Documents(unittest.TestCase):
         self.assertCountEqual(re.findall(r"(?m)^[ ├└─]*([a-z_]+) +\w", diagram), tables)
 
     def test_each_test_of_a_guarantee_is_in_the_linked_file(self):
-        named = re.findall(r"`([A-Z]\w+)\.([A-Z]\w+)`(?:\]\((.*?)\))?", prose_of(GUARANTEES))
+        page = prose_of(TESTS_OF_GUARANTEES)
+        named = re.findall(r"`([A-Z]\w+)\.([A-Z]\w+)`(?:\]\((.*?)\))?", page)
         self.assertTrue(named)
         for fixture, name, path in named:
             with self.subTest(f"{fixture}.{name}"):
                 self.assertTrue(path, "the name is not a link")
-                source = (GUARANTEES.parent / path).read_text("utf-8")
+                source = (TESTS_OF_GUARANTEES.parent / path).read_text("utf-8")
                 definition = rf"(?m)^(TYPED_)?TEST(_F|_P)?\({fixture},\s+{name}\)"
                 self.assertTrue(re.search(definition, source), f"not in {path}")
 
     def test_each_guarantee_links_to_a_test(self):
-        _introduction, *sections, tables = prose_of(GUARANTEES).split("\n## ")
-        tests = {section.partition("\n")[0]: section.partition("\nTests:")[2] for section in sections}
-        rows = dict(re.findall(r"(?m)^\| (?!guarantee |-)(.*?)\|(.*)\|$", tables))
+        _introduction, *sections, tables = prose_of(TESTS_OF_GUARANTEES).split("\n## ")
+        tests = dict(section.split("\n", 1) for section in sections)
+        self.assertEqual(list(tests), re.findall(r"(?m)^## (.*)", prose_of(GUARANTEES)))
+        rows = dict(re.findall(r"(?m)^\| (?!guarantee |difference |-)(.*?)\|(.*)\|$", tables))
         self.assertTrue(tests and rows)
+        link_into_tests = re.compile(r"\]\(\w")
         self.assertEqual([guarantee for guarantee, links in (tests | rows).items()
-                          if "](../../tests/" not in links], [])
+                          if not link_into_tests.search(links)], [])
 
 
 unittest.main()
