@@ -1,5 +1,6 @@
 #pragma once
 
+#include "backend/suspect_gate.hpp"
 #include "sqlite/engine/engine.hpp"
 
 #include <cstdint>
