@@ -2,49 +2,16 @@
 
 #include "core/error.hpp"
 #include "core/json.hpp"
+#include "core/json_parts.hpp"
 
 #include <nlohmann/json.hpp>
 
 #include <utility>
+#include <vector>
 
 namespace skein::core {
 
 namespace {
-
-// These functions scan JSON that has already been validated, so they only find where values end.
-
-std::size_t skip_space(std::string_view text, std::size_t at)
-{
-    return text.find_first_not_of(" \t\r\n", at);
-}
-
-std::size_t end_of_string(std::string_view text, std::size_t at)
-{
-    for (++at; text[at] != '"'; ++at) {
-        if (text[at] == '\\') {
-            ++at;
-        }
-    }
-    return at + 1;
-}
-
-std::size_t end_of_value(std::string_view text, std::size_t at)
-{
-    if (text[at] != '"' && text[at] != '{' && text[at] != '[') {
-        return text.find_first_of(",} \t\r\n", at);
-    }
-    int depth = 0;
-    do {
-        const char next = text[at];
-        if (next == '{' || next == '[') {
-            ++depth;
-        } else if (next == '}' || next == ']') {
-            --depth;
-        }
-        at = next == '"' ? end_of_string(text, at) : at + 1;
-    } while (depth > 0);
-    return at;
-}
 
 std::string string_value(std::string_view quoted)
 {
@@ -53,24 +20,17 @@ std::string string_value(std::string_view quoted)
                : nlohmann::json::parse(quoted).get<std::string>();
 }
 
-/// `at` is the position of the opening brace.
-std::optional<envelope> read_members(std::string_view text, std::size_t at)
+std::optional<envelope> read_members(std::string_view text)
 {
     envelope members;
-    at = skip_space(text, at + 1);
-    while (text[at] != '}') {
-        const std::size_t name_end = end_of_string(text, at);
-        const std::string name = string_value(text.substr(at, name_end - at));
-        at = skip_space(text, text.find(':', name_end) + 1);
-        const std::string_view value = text.substr(at, end_of_value(text, at) - at);
+    const std::vector<std::string_view> parts = split_json(text);
+    for (std::size_t index = 0; index != parts.size(); index += 2) {
+        const std::string name = string_value(parts[index]);
+        const std::string_view value = parts[index + 1];
         if (name == "kind" && value.front() == '"') {
             members.kind = string_value(value);
         } else if (name == "payload") {
             members.payload = value;
-        }
-        at = skip_space(text, at + value.size());
-        if (text[at] == ',') {
-            at = skip_space(text, at + 1);
         }
     }
     if (members.kind.empty() || members.payload.empty()) {
@@ -93,7 +53,7 @@ bool may_be_envelope(std::string_view text) noexcept
 
 std::optional<envelope> read_envelope(std::string_view text)
 {
-    const std::size_t at = skip_space(text, 0);
+    const std::size_t at = text.find_first_not_of(" \t\r\n");
     if (at == std::string_view::npos || text[at] != '{' || !may_be_envelope(text)) {
         return std::nullopt;
     }
@@ -102,7 +62,7 @@ std::optional<envelope> read_envelope(std::string_view text)
     } catch (const invalid_payload&) {
         return std::nullopt; // a message, or a job written by another program
     }
-    return read_members(text, at);
+    return read_members(text);
 }
 
 std::string kind_of(std::string_view payload)

@@ -3,6 +3,7 @@
 #include "extension/interface/interface.hpp"
 
 #include "core/error.hpp"
+#include "core/json_parts.hpp"
 #include "extension/host.hpp"
 #include "extension/interface/arguments.hpp"
 #include "extension/job_keys.hpp"
@@ -113,34 +114,6 @@ std::string_view without_blanks(std::string_view text)
     return text.substr(0, text.find_last_not_of(blanks) + 1);
 }
 
-/// Splits a valid JSON array. A parser would not keep the elements byte for byte.
-std::vector<std::string_view> elements_of(std::string_view array)
-{
-    std::vector<std::string_view> elements;
-    std::size_t start = 1;
-    int depth = 0;
-    bool is_in_string = false;
-    for (std::size_t index = 1; index < array.size(); ++index) {
-        const char character = array[index];
-        if (character == '\\') {
-            ++index;
-        } else if (character == '"') {
-            is_in_string = !is_in_string;
-        } else if (is_in_string) {
-            continue;
-        } else if (depth == 0 && (character == ',' || character == ']')) {
-            elements.push_back(without_blanks(array.substr(start, index - start)));
-            start = index + 1;
-        } else if (character == '[' || character == '{') {
-            ++depth;
-        } else if (character == ']' || character == '}') {
-            --depth;
-        }
-    }
-    std::erase(elements, ""); // of an empty array
-    return elements;
-}
-
 std::string outcome_name(enqueue_outcome outcome)
 {
     switch (outcome) {
@@ -165,7 +138,7 @@ std::deque<enqueue_request> read_requests(function_call& call, std::size_t job_c
         requests.emplace_back(call, options);
         return requests;
     }
-    for (const std::string_view element : elements_of(checked_json("options", options))) {
+    for (const std::string_view element : core::split_json(checked_json("options", options))) {
         requests.emplace_back(call, element);
     }
     if (requests.size() != job_count) {
@@ -180,7 +153,7 @@ result_rows enqueue_many(function_call& call)
     if (!array.starts_with('[')) {
         throw core::invalid_argument("payloads must be a JSON array");
     }
-    const std::vector<std::string_view> payloads = elements_of(array);
+    const std::vector<std::string_view> payloads = core::split_json(array);
     const std::string_view queue = checked_name("queue", call.text(0));
     std::deque<enqueue_request> requests = read_requests(call, payloads.size());
     return call.host().atomically(call, [&] {
