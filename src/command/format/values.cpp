@@ -3,12 +3,14 @@
 #include "command/failure.hpp"
 #include "text/durations.hpp"
 #include "text/percent_codes.hpp"
+
 #include <CLI/Error.hpp>
+#include <absl/time/civil_time.h>
+#include <absl/time/time.h>
 
 #include <algorithm>
 #include <array>
 #include <chrono>
-#include <cstdlib>
 #include <ctime>
 #include <set>
 #include <string_view>
@@ -63,19 +65,20 @@ struct time_reader {
     bool is_valid = true;
 };
 
-/// Returns the moments at which a clock shows this minute: none for February 31 or for an hour that
-/// daylight saving time skips, and two for an hour that it repeats.
+/// Returns the moments at which this machine's clock shows a minute: none for an hour that daylight
+/// saving time skips, and two for an hour that it repeats.
 ///
-/// `convert`: `mktime` or `timegm`. Both normalize the fields of a time that does not exist.
-std::set<std::time_t> moments_of(const std::tm& parts, std::time_t (*convert)(std::tm*))
+/// Abseil cannot do this, since it takes rules in TZ, such as "CET-1CEST", for UTC.
+std::set<std::time_t> local_moments_of(absl::CivilMinute minute)
 {
     std::set<std::time_t> moments;
     for (const int is_summer : {0, 1}) {
-        std::tm normal = parts;
-        normal.tm_isdst = is_summer;
-        const std::time_t moment = convert(&normal);
-        if (normal.tm_mon == parts.tm_mon && normal.tm_mday == parts.tm_mday &&
-            normal.tm_hour == parts.tm_hour && normal.tm_min == parts.tm_min) {
+        std::tm parts =
+            absl::ToTM(absl::FromCivil(minute, absl::UTCTimeZone()), absl::UTCTimeZone());
+        parts.tm_isdst = is_summer;
+        const std::time_t moment = std::mktime(&parts); // normalizes a time that does not exist
+        if (parts.tm_mday == minute.day() && parts.tm_hour == minute.hour() &&
+            parts.tm_min == minute.minute()) {
             moments.insert(moment);
         }
     }
@@ -121,16 +124,15 @@ clock::wall_time parse_time(const std::string& text)
                std::chrono::round<clock::wall_time::duration>(age);
     }
     time_reader reader{typed};
-    std::tm parts = {};
     const int year = reader.field("", 4, 9999);
-    parts.tm_year = year - 1900;
-    parts.tm_mon = reader.field("-", 2, 12, true) - 1;
-    parts.tm_mday = reader.field("-", 2, 31, true);
+    const int month = reader.field("-", 2, 12, true);
+    const int day = reader.field("-", 2, 31, true);
+    absl::CivilMinute minute(year, month, day);
     std::chrono::microseconds addend{0};
     bool has_offset = false;
     if (reader.skip("Tt ")) {
-        parts.tm_hour = reader.field("", 2, 23, true);
-        parts.tm_min = reader.field(":", 2, 59);
+        minute += std::int64_t{60} * reader.field("", 2, 23, true);
+        minute += reader.field(":", 2, 59);
         addend = reader.skip(":") ? reader.seconds() : addend;
         reader.skip(" ");
         has_offset = reader.rest.find_first_of("+-") == 0;
@@ -141,8 +143,11 @@ clock::wall_time parse_time(const std::string& text)
     require(reader.is_valid && (zone.empty() || (!has_offset && !is_local)),
             "is not a time; examples: 2026-12-24 18:00, 2026-12-24T18:00:00+01:00, 10min ago");
     require(year >= 1678 && year <= 2261, "is too far away; the years 1678 to 2261 are accepted");
-    require(!moments_of(parts, ::timegm).empty(), "names a day that does not exist");
-    const std::set<std::time_t> moments = moments_of(parts, is_local ? ::mktime : ::timegm);
+    require(minute.month() == month && minute.day() == day, "names a day that does not exist");
+    if (!is_local) {
+        return absl::ToChronoTime(absl::FromCivil(minute, absl::UTCTimeZone())) + addend;
+    }
+    const std::set<std::time_t> moments = local_moments_of(minute);
     require(moments.size() == 1,
             "is skipped or repeated when the clocks change; add an offset, such as +01:00");
     return clock::wall_time(std::chrono::seconds(*moments.begin()) + addend);
@@ -193,9 +198,8 @@ std::string distance(const std::optional<clock::wall_time>& time)
 
 std::string local_time(clock::wall_time time, const std::string& zone)
 {
-    if (!zone.empty()) {
-        ::setenv("TZ", zone.c_str(), 1); // NOLINT(concurrency-mt-unsafe): there is one thread
-        ::tzset();
+    if (absl::TimeZone named; !zone.empty() && absl::LoadTimeZone(zone, &named)) {
+        return absl::FormatTime("%a %F %T %Z", absl::FromChrono(time), named);
     }
     const std::time_t seconds = std::chrono::system_clock::to_time_t(time);
     std::tm parts = {};
