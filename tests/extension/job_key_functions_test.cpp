@@ -18,6 +18,12 @@ protected:
         return value("SELECT count(*) FROM _honker_live WHERE run_at = 253402300797");
     }
 
+    bool has_triggers_of_keys()
+    {
+        return value("SELECT count(*) FROM sqlite_schema WHERE type = 'trigger'"
+                     " AND sql LIKE '%_skein_job_keys%'") != "0";
+    }
+
     std::string refused(const std::string& options)
     {
         return refusal_of("skein_enqueue('q', '{}', '" + options + "')");
@@ -33,9 +39,9 @@ TEST_F(JobKeyFunctions, EnqueueWithOptions)
               "scheduled|1005|2|7|1060");
     add(R"({"run_at":990})");
     EXPECT_EQ(value("SELECT run_at FROM _honker_live WHERE id = 3"), "990");
-    EXPECT_EQ(value("SELECT count(*) FROM sqlite_schema WHERE type = 'trigger'"
-                    " AND sql LIKE '%_skein_unique%'"),
-              "0");
+    EXPECT_FALSE(has_triggers_of_keys());
+    add(R"({"unique_key":"u"})");
+    EXPECT_TRUE(has_triggers_of_keys());
 }
 
 TEST_F(JobKeyFunctions, LetOneJobHaveAKey)
@@ -158,10 +164,9 @@ TEST_F(JobKeyFunctions, RollbackRemovesTheTriggersOfKeys)
 {
     sql("BEGIN");
     add(R"({"unique_key":"u","concurrency_key":"c"})");
+    EXPECT_TRUE(has_triggers_of_keys());
     sql("ROLLBACK");
-    EXPECT_EQ(value("SELECT count(*) FROM sqlite_schema WHERE type = 'trigger'"
-                    " AND sql LIKE '%_skein_unique%'"),
-              "0");
+    EXPECT_FALSE(has_triggers_of_keys());
     EXPECT_EQ(add(R"({"unique_key":"u","concurrency_key":"c"})"), "1|created");
 }
 

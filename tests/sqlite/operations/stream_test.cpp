@@ -200,13 +200,11 @@ TEST_F(StreamHeaders, AreRefusedUntilTheOwnerCreatesTheirTable)
     EXPECT_EQ(read().at(0).headers, about_);
 }
 
-TEST_F(StreamHeaders, CostNoTriggerAndNoStatementUntilTheyAreUsed)
+TEST_F(StreamHeaders, CostNoRowAndNoStatementUntilTheyAreUsed)
 {
     const headers none;
     db_.run(stream_.publish("1", {.headers = &none}));
-    EXPECT_EQ(
-        value("SELECT count(*) FROM sqlite_schema WHERE name = '_skein_forget_event_headers'"),
-        "0");
+    EXPECT_EQ(value("SELECT count(*) FROM _skein_entry_headers"), "0");
     publish_many(3);
     consumer who = consume();
     const support::statement_counter statements(db_.handle());
@@ -214,6 +212,10 @@ TEST_F(StreamHeaders, CostNoTriggerAndNoStatementUntilTheyAreUsed)
     publish();
     EXPECT_EQ(statements.count("headers"), statements.count("FROM _honker_stream entry"))
         << "only the query that reads the events looks for headers";
+    const auto of_reads = statements.count("headers");
+    db_.run(stream_.publish("1", {.headers = &about_}));
+    EXPECT_GT(statements.count("headers"), of_reads);
+    EXPECT_EQ(value("SELECT count(*) FROM _skein_entry_headers"), "1");
 }
 
 class StreamConsumer : public support::topic_fixture {};
