@@ -30,7 +30,7 @@ function(skein_test_as_installed name)
 endfunction()
 
 skein_test_as_installed(
-    docs.site NEEDS python chromium doxygen doxygen_theme lunr COMMAND ${here}/site_test.py
+    docs.site NEEDS python chromium doxygen doxygen_theme COMMAND ${here}/site_test.py
 )
 if(NOT TARGET skein_command)
     return()

@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Builds the site with `./cmake/dev docs`, and tests its HTML. It needs an installed skein."""
 
+import ast
 import html
-import json
 import re
 import sqlite3
 import subprocess
@@ -17,7 +17,7 @@ sys.path.append(str(ROOT / "tests/web"))
 from browser import Browser
 
 SITE = ROOT / "build/docs/html"
-SEARCH_BOX = "document.querySelector('#search-box input')"
+SEARCH_BOX = "document.querySelector('#MSearchField')"
 HEADERS = [path for path in ROOT.glob("include/**/*.hpp") if path.parent.name != "detail"]
 
 PUBLIC_NAMESPACE = re.compile(
@@ -49,14 +49,12 @@ def public_names():
             yield from (f"skein{namespace}::{''.join(names)}" for names in DECLARATION.findall(body))
 
 
-def shown_results(browser, tag):
-    return browser.run(f"[...document.querySelectorAll('#search-results {tag}')].map(each => each.textContent)")
-
-
-def search(browser, question, tag):
-    """Types a question on the page of results, and returns the text of their elements with a tag."""
-    browser.run(f"{SEARCH_BOX}.value = {json.dumps(question)}; {SEARCH_BOX}.dispatchEvent(new Event('input'))")
-    return shown_results(browser, tag)
+def search_entries():
+    """Yields each name that the search knows, its link, and the scope or signature beside it."""
+    for script in SITE.glob("search/all_*.js"):
+        for _, (name, *places) in ast.literal_eval(script.read_text("utf-8").partition("=")[2].strip(";\n")):
+            for link, _, scope in places:
+                yield html.unescape(name), link.removeprefix("../"), html.unescape(scope)
 
 
 class Site(unittest.TestCase):
@@ -66,32 +64,22 @@ class Site(unittest.TestCase):
     def setUpClass(cls):
         subprocess.run([ROOT / "cmake/dev", "docs"], check=True, stdin=subprocess.DEVNULL)
         cls.pages = {page.name: page.read_text("utf-8") for page in SITE.glob("*.html")}
-        script = (SITE / "search_sections.js").read_text("utf-8")
-        cls.sections = json.loads(script[script.index("[") : script.rindex(";")])
 
     def test_every_public_name_has_its_page_and_can_be_searched(self):
-        found = {section["title"].partition("<")[0] for section in self.sections}
+        found = {re.sub(r"[<(].*", "", full_name) for name, _, scope in search_entries()
+                 for full_name in (scope, f"{scope}::{name}")}
         names = set(public_names())
         self.assertLessEqual({"skein::run", "skein::errc", "skein::testing::drain"}, names)
         self.assertEqual(names - found, set())
 
-    def test_the_search_finds_words_and_names_without_a_server(self):
+    def test_the_search_finds_names_without_a_server(self):
         with Browser() as browser:
             browser.open((SITE / "guide_jobs.html").as_uri())
-            browser.wait_for_text("Jobs", ".title")
-            browser.run(f"{SEARCH_BOX}.value = 'debounce'; {SEARCH_BOX}.form.submit()")
-            browser.wait_for_text("Results for “debounce”", "#search-status")
-            self.assertIn("skein::unique_options::max_wait", shown_results(browser, "a"))
-            self.assertIn("Keys, limits and locks", shown_results(browser, "small"))
-            self.assertIn("debounce", shown_results(browser, "mark"))
-
-            self.assertIn("Boost", search(browser, "boost", "mark"))
-            for variant in "debouncing", "debou":
-                self.assertIn("debounce", search(browser, variant, "mark"))
-            for name in "skein::run", "skein::queue::enqueue", "skein::backoff::initial", "Dead letter":
-                self.assertEqual(search(browser, name, "a")[0], name)
-            for nothing in "debounce xyzzy", "*:^", "":
-                self.assertEqual(search(browser, nothing, "a"), [])
+            browser.wait_until(f"{SEARCH_BOX} !== null")
+            browser.run(f"{SEARCH_BOX}.value = 'enqueue'; {SEARCH_BOX}.dispatchEvent(new KeyboardEvent('keyup'))")
+            browser.wait_until("document.querySelector('#MSearchResultsWindow').style.display == 'block'")
+            browser.open((SITE / "search").as_uri() + "/all_4.html?enqueue")
+            browser.wait_for_text("enqueue_many")
 
     def test_run_links_to_its_page_and_each_topic_to_the_glossary(self):
         self.assertIn('href="reference_run.html"', self.pages["group__topic__workers.html"])
@@ -101,7 +89,7 @@ class Site(unittest.TestCase):
     def test_no_link_is_dead(self):
         anchors = {name: set(re.findall(r'\b(?:id|name)="([^"]+)"', page))
                    for name, page in self.pages.items()}
-        links = {("search", section["link"]) for section in self.sections}
+        links = {("search", link) for _, link, _ in search_entries()}
         for name, page in self.pages.items():
             links |= {(name, link) for link in re.findall(r'<\w[^>]* (?:href|src|data)="([^":]+)"', page)}
         for script in SITE.glob("*.js"):  # the sidebar
@@ -149,7 +137,8 @@ class Site(unittest.TestCase):
         self.assertFalse(plain)
 
     def test_the_first_program_compiles_and_runs_with_the_transaction(self):
-        program, *others = code_of(self.pages["index.html"])
+        others = code_of(self.pages["index.html"])
+        [program] = (code for code in others if "int main" in code)
         [cmake] = (code for code in others if "add_executable" in code)
         [transaction] = (code for code in others if "place_order" in code)
         loop = "    skein::sync_wait(consume("
