@@ -138,7 +138,7 @@ class Manuals(Fixture):
 
     def test_the_manual_decides_on_each_reason(self):
         header = (ROOT / "include/skein/inspection/job_explanation.hpp").read_text()
-        table = (ROOT / "examples/reference/command.md").read_text().split("| reason | finding |")[1].split("\n\n")[0]
+        table = (ROOT / "examples/reference/metrics.md").read_text().split("| reason | finding |")[1].split("\n\n")[0]
         first_column = "".join(re.findall(r"(?m)^\|.*?\|", table))
         self.assertCountEqual(re.findall(r"\w+", first_column), re.findall(r"(?m)^    (\w+),", header))
 
