@@ -39,6 +39,11 @@ TEST_F(JobKeyFunctions, EnqueueWithOptions)
               "scheduled|1005|2|7|1060");
     add(R"({"run_at":990})");
     EXPECT_EQ(value("SELECT run_at FROM _honker_live WHERE id = 3"), "990");
+}
+
+TEST_F(JobKeyFunctions, InstallTheTriggersOfKeysWithTheFirstKey)
+{
+    add(R"({"run_at":990,"priority":2,"max_attempts":7,"expires_s":60})");
     EXPECT_FALSE(has_triggers_of_keys());
     add(R"({"unique_key":"u"})");
     EXPECT_TRUE(has_triggers_of_keys());
