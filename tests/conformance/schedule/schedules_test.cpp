@@ -327,6 +327,9 @@ TEST_F(Schedules, RefuseAnAmbiguousDayOfMonthAndWeekday)
     EXPECT_THAT(refusal("CRON_TZ=UTC 0 0 13 * FRI", {.match_both_days = true}),
                 HasSubstr("match_both_days"));
     add("neither", "0 * * * *", {.match_both_days = true});
+    if (support::tested_engine() != engine_kind::postgres) { // a server wants a zone for it
+        add("one", "0 0 13 * *", {.match_both_days = true});
+    }
 }
 
 TEST_F(Schedules, RefuseInvalidOptions)
