@@ -122,6 +122,24 @@ TEST_F(PostgresSharedCalls, TakeSeveralLocksInOneCommit)
     EXPECT_TRUE(tries[3].result());
 }
 
+TEST_F(PostgresSharedCalls, GiveEachFindItsOwnJob)
+{
+    std::vector<support::operation<std::optional<job_info>>> finds;
+    for (const std::int64_t id : {3, 99, 1, 3}) {
+        finds.emplace_back(io_, hosted_.find_job(id));
+    }
+    finds.emplace_back(io_, hosted_.queue("a").find(2));
+    finds.emplace_back(io_, hosted_.queue("b").dead_letters().find(2));
+    finds.emplace_back(io_, hosted_.queue("b").find(2));
+    std::string queues;
+    for (auto& find : finds) {
+        finish(find);
+        const std::optional<job_info> found = find.result();
+        queues += found ? found->queue : "-";
+    }
+    EXPECT_EQ(queues, "c-ac--b");
+}
+
 TEST_F(PostgresSharedCalls, IncludeAQueueWithAConcurrencyLimit)
 {
     sync_wait(db_.queue("b").replace_settings({.concurrency = 5}));

@@ -148,11 +148,6 @@ job_info to_job_info(sql::queue::list::job_row&& row)
     return info;
 }
 
-std::optional<job_info> to_optional_job(std::optional<sql::queue::list::job_row> row)
-{
-    return row ? std::optional(to_job_info(std::move(*row))) : std::nullopt;
-}
-
 queue_counts to_queue_counts(const sql::queue::counts::counts_row& row)
 {
     queue_counts counts;
@@ -195,11 +190,47 @@ core::job_standing to_standing(const std::vector<sql::queue::counts::standing_ro
     return standing;
 }
 
-auto find_call(const server_queue& queue, std::int64_t id)
-{
-    return sql::queue::list::find(
-        {.queue = queue.name(), .id = id, .clock = queue.clock_argument()});
-}
+/// Finds one job, in a call that all such operations share.
+class job_find final : public command {
+public:
+    /// Without `queue` or `state`, the job may have any.
+    job_find(std::optional<double> clock, std::int64_t id, std::optional<std::string> queue = {},
+             std::optional<job_state> state = {})
+        : command(queue_schema()), id_(id), clock_(clock), queue_(std::move(queue)), state_(state)
+    {
+    }
+
+    const void* kind() const noexcept override { return &sql::queue::list::find; }
+    bool only_reads() const noexcept override { return true; }
+    std::size_t size() const noexcept override { return 1; }
+
+    call encode(std::span<const std::shared_ptr<command>> commands) const override
+    {
+        array<std::int64_t> ids;
+        for (const std::shared_ptr<command>& member : commands) {
+            ids.add(static_cast<const job_find&>(*member).id_);
+        }
+        const auto& newest = static_cast<const job_find&>(*commands.back());
+        return sql::queue::list::find({.ids = std::move(ids), .clock = newest.clock_});
+    }
+
+    void decode(rows row) override
+    {
+        auto found = sql::queue::list::find.read(std::move(row));
+        if (found && (!queue_ || found->queue == *queue_) &&
+            (!state_ || job_state(found->shown) == *state_)) {
+            result = to_job_info(*std::move(found));
+        }
+    }
+
+    std::optional<job_info> result;
+
+private:
+    const std::int64_t id_;
+    const std::optional<double> clock_;
+    const std::optional<std::string> queue_;
+    const std::optional<job_state> state_;
+};
 
 /// The first time at which a job is due, and the settings of its key and its queue admit it.
 std::optional<clock::wall_time> to_next_due(std::optional<sql::queue::forecast::next_due_row> row)
@@ -300,23 +331,17 @@ std::optional<job_progress> to_job_progress(std::optional<double> fraction,
 
 runtime::request<std::optional<job_info>> server_queue::find(std::int64_t id) const
 {
-    return make_read(queue_schema(), find_call(*this, id), to_optional_job);
+    return std::make_shared<job_find>(clock_argument(), id, name());
 }
 
 runtime::request<std::optional<job_info>> server_queue::find_dead_letter(std::int64_t id) const
 {
-    return make_read(queue_schema(), find_call(*this, id), [](auto row) {
-        std::optional<job_info> info = to_optional_job(std::move(row));
-        return info && info->state == job_state::dead ? std::move(info) : std::nullopt;
-    });
+    return std::make_shared<job_find>(clock_argument(), id, name(), job_state::dead);
 }
 
 runtime::request<std::optional<job_info>> find_job(const server_engine& engine, std::int64_t id)
 {
-    return make_read(
-        queue_schema(),
-        sql::queue::list::find_in_any_queue({.id = id, .clock = engine.clock_argument()}),
-        to_optional_job);
+    return std::make_shared<job_find>(engine.clock_argument(), id);
 }
 
 runtime::request<list_page<job_info>>

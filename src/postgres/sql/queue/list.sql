@@ -9,8 +9,8 @@
 
 -- ---- One job ------------------------------------------------------------------------------------
 
--- row: job_row(id: int, queue: text, payload: text, shown: int, priority: int, run_at: int,
---     worker: text?, leased_until: int?, claimed_at: int?, attempts: int,
+-- row: job_row(number: index, id: int, queue: text, payload: text, shown: int, priority: int,
+--     run_at: int, worker: text?, leased_until: int?, claimed_at: int?, attempts: int,
 --     max_attempts: int, created_at: int, expires_at: int?, ended_at: int?, headers: text?,
 --     errors: text, progress: real?, progress_text: text?, last_error: text?, uncounted: int,
 --     lapses: int, origin_transport: text?, origin_group: text?, due_at: int?, exact_now: int,
@@ -19,7 +19,8 @@
 --     limit_key: text?, turn: int, turn_priority: int, turn_time: int, turn_number: int,
 --     is_match: bool, is_last_checked: bool)
 -- The columns named `turn` are the job's position in its list. A page with a filter also has the
--- last job that it has checked, so that the next page can go on from there.
+-- last job that it has checked, so that the next page can go on from there. Only `find` has a use
+-- for `number`.
 
 -- fragment: shown_now
 CASE WHEN j.falls_due_at <= (SELECT _skein_exact_now(:clock)) THEN j.shown_when_due ELSE j.shown END
@@ -48,11 +49,10 @@ LEFT JOIN LATERAL (SELECT * FROM _skein_wait_of(j.id, j.attempts, :clock)
 LATERAL (SELECT j.turn, j.turn_priority, j.turn_time, j.id AS turn_number, true AS is_match,
     false AS is_last_checked) AS p
 
--- name: find(queue: text, id: int, clock: real?) -> one job_row
-{{select_job_info}}, {{own_position}} WHERE j.queue = :queue AND j.id = :id;
-
--- name: find_in_any_queue(id: int, clock: real?) -> one job_row
-{{select_job_info}}, {{own_position}} WHERE j.id = :id;
+-- name: find(ids: int[], clock: real?) -> one job_row
+-- Returns a row for each id that a job of any queue has. Each operation reads its own.
+SELECT wanted.number, job.* FROM unnest(:ids::bigint[]) WITH ORDINALITY AS wanted (id, number),
+    LATERAL ({{select_job_info}}, {{own_position}} WHERE j.id = wanted.id OFFSET 0) AS job;
 
 -- ---- Pages --------------------------------------------------------------------------------------
 
@@ -75,8 +75,8 @@ row_number() OVER (ROWS UNBOUNDED PRECEDING) = {{max_checked}} AS is_last_checke
 
 -- fragment: select_page
 -- Nothing here sorts, so `checked` is read only as far as the page needs it.
-SELECT id, queue, payload, shown, priority, run_at, worker, leased_until, claimed_at,
-    attempts, max_attempts, created_at, expires_at, ended_at, headers, errors, progress,
+SELECT 0::bigint AS number, id, queue, payload, shown, priority, run_at, worker, leased_until,
+    claimed_at, attempts, max_attempts, created_at, expires_at, ended_at, headers, errors, progress,
     progress_text, last_error, uncounted, lapses, origin_transport, origin_group, due_at, exact_now,
     is_paused, holding_key, list, wait_kind, wait_name, wait_deadline, awaited_job, is_wait_over,
     unique_key, limit_key, turn, turn_priority, turn_time, turn_number, is_match, is_last_checked
