@@ -138,6 +138,36 @@ TEST_F(PostgresPlainClaims, ShareACommitWithTheAckBeforeThem)
     EXPECT_TRUE(was_claim_plain(held_));
 }
 
+asio::awaitable<void> claim_without_awaiting_acks(transport messages, int count)
+{
+    for (; count != 0; --count) {
+        message held = co_await messages.claim();
+        asio::awaitable<bool> ack = held.ack();
+        if (count == 1) {
+            co_await std::move(ack);
+        }
+    }
+}
+
+TEST_F(PostgresPlainClaims, OfMessagesShareACommitWithTheAckBeforeThem)
+{
+    const transport messages = hosted_.database().transport();
+    for (int count = 0; count != 10; ++count) {
+        await(messages.publish("g", "1"));
+    }
+    other_.sql(R"sql(
+        CREATE FUNCTION note_commit() RETURNS TRIGGER LANGUAGE plpgsql AS $$ BEGIN
+            INSERT INTO writes (transaction) VALUES (pg_current_xact_id());
+            RETURN NULL;
+        END $$;
+        CREATE TRIGGER note AFTER UPDATE OR DELETE ON harel_transport_groups
+        FOR EACH ROW EXECUTE FUNCTION note_commit();
+        DELETE FROM writes)sql");
+    await(claim_without_awaiting_acks(messages, 10));
+    EXPECT_EQ(other_.sql("SELECT count(DISTINCT transaction) FROM writes"), "11");
+    EXPECT_EQ(other_.sql("SELECT count(*) FROM harel_transport_messages"), "0");
+}
+
 TEST_F(PostgresPlainClaims, GiveAWorkerWithOneSlotOneCommitForEachJob)
 {
     await(held_.ack());

@@ -93,7 +93,8 @@ public:
     /// one connection is reserved for them.
     [[nodiscard]] virtual bool is_about_leases() const noexcept { return false; }
 
-    /// Whether it only acknowledges plain jobs. A plain poll may then share its commit.
+    /// Whether it only acknowledges plain jobs, or messages. A plain poll may then share its
+    /// commit.
     [[nodiscard]] virtual bool is_plain_ack() const noexcept { return false; }
 
     [[nodiscard]] virtual on_lock lock_policy() const noexcept { return on_lock::retry; }

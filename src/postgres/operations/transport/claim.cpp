@@ -73,6 +73,12 @@ public:
     call encode(std::span<const std::shared_ptr<waiter>> waiters) const override;
     bool decode(rows row) override;
 
+    /// It skips locked groups. One that may meet crash suspects needs a call of its own.
+    bool is_plain_poll(clock::wall_time /*now*/) const noexcept override
+    {
+        return request_.max_attempts == 0;
+    }
+
     /// Other programs that share the tables send no notifications.
     std::optional<duration> poll_interval() const noexcept override
     {

@@ -119,6 +119,7 @@ public:
     }
 
     const void* kind() const noexcept override;
+    bool is_plain_ack() const noexcept override;
     std::size_t size() const noexcept override { return updates_.size(); }
     call encode(std::span<const std::shared_ptr<command>> commands) const override;
     void decode(rows row) override;
@@ -132,6 +133,13 @@ private:
     const std::shared_ptr<const server_transport> transport_;
     runtime::small_vector<double> lease_ends_; ///< of the extended leases, in epoch seconds
 };
+
+bool message_finish::is_plain_ack() const noexcept
+{
+    return std::ranges::all_of(updates_, [](const backend::message_update& update) {
+        return update.action.what == action_kind::ack;
+    });
+}
 
 /// Heartbeats are a kind of their own, so that they never wait for a lock that another action
 /// needs.
