@@ -15,20 +15,23 @@ constexpr std::chrono::minutes max_unawaited_time{5};
 
 } // namespace
 
-void decision::start()
+void decision::start(timing when)
 {
     if (std::shared_ptr<operation> prerequisite = make_prerequisite()) {
         is_pausing_ = true;
         submit(std::move(prerequisite));
     } else {
-        submit_attempt();
+        submit_attempt(when);
     }
 }
 
-void decision::submit_attempt()
+void decision::submit_attempt(timing when)
 {
     std::shared_ptr<operation> attempt = make_attempt();
     attempt->allow_while_closing();
+    if (when == timing::with_company) {
+        attempt->let_wait_for_company();
+    }
     submit(std::move(attempt));
 }
 

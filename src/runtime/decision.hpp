@@ -28,8 +28,11 @@ namespace skein::runtime {
 ///        └─────────▶ ended ◀───────────┘
 class decision : public completion_listener, public std::enable_shared_from_this<decision> {
 public:
+    /// When the first attempt begins. One that waits for company also begins once it is awaited.
+    enum class timing { at_once, with_company };
+
     /// Submits the first attempt. If it throws, nothing is decided.
-    void start();
+    void start(timing when = timing::at_once);
 
     /// Calls `handler(failure)` after the end, or after a cancellation. Call it at most once.
     template <class Handler>
@@ -37,6 +40,7 @@ public:
     {
         try {
             engine_.require_not_forked();
+            engine_.hurry();
             if (slot.is_connected()) {
                 slot.assign([weak = weak_from_this()](asio::cancellation_type /*any*/) {
                     if (const std::shared_ptr<decision> self = weak.lock()) {
@@ -85,7 +89,7 @@ private:
     void on_complete(std::exception_ptr failure, caller_group& callers) noexcept final;
     [[nodiscard]] bool try_again_after(const std::exception_ptr& failure);
     void end(std::exception_ptr failure, caller_group& callers) noexcept;
-    void submit_attempt();
+    void submit_attempt(timing when = timing::at_once);
     void submit(std::shared_ptr<operation> op);
     void cancel_wait() noexcept;
     bool change_state(state from, state to) noexcept
@@ -152,13 +156,14 @@ private:
     const bool* attempt_result_ = nullptr;
 };
 
-/// Starts a decision, and returns the wait for it. The wait is allocated first, so that nothing is
-/// decided if this throws.
+/// Starts a decision, and returns the wait for it. If the caller drops the wait, the decision
+/// shares its commit with the caller's next operation. The wait is allocated first, so that nothing
+/// is decided if this throws.
 template <class Decision, class Convert = whole_result>
 auto decide(const std::shared_ptr<Decision>& made, Convert convert = {})
 {
     auto wait = await_decision(made, convert);
-    made->start();
+    made->start(decision::timing::with_company);
     return wait;
 }
 

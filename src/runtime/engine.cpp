@@ -44,6 +44,9 @@ namespace {
 
 constexpr nanoseconds max_sleep = std::chrono::seconds{60};
 
+// A claim loop goes from its ack to its next claim within microseconds, unless it is preempted.
+constexpr nanoseconds max_wait_for_company = std::chrono::milliseconds{1};
+
 std::shared_ptr<operation> make_call(std::function<void()> function)
 {
     // No caller awaits the function, so an exception could not be reported.
@@ -70,7 +73,8 @@ std::string make_instance_id()
 engine::engine(std::string name, asio::any_io_executor strand, const database_options& options)
     : name_(std::move(name)), instance_id_(make_instance_id()),
       process_name_(platform::host_name() + ':' + std::to_string(platform::process_id())),
-      clock_(options.clock ? options.clock : system_clock()), logger_(name_, options.log, *clock_),
+      clock_(options.clock ? options.clock : system_clock()),
+      has_system_clock_(clock_ == system_clock()), logger_(name_, options.log, *clock_),
       has_log_(options.log), closed_(closed_error(name_)), is_read_only_(options.read_only),
       events_(options.observer, [this](const std::string& text) { log(log_level::warning, text); }),
       strand_(std::move(strand)),
@@ -122,6 +126,13 @@ void engine::cancel(const std::shared_ptr<operation>& op)
     if (!is_forked_child()) {
         op->request_cancel();
         submissions_.push_cancellation(op);
+    }
+}
+
+void engine::hurry()
+{
+    if (!is_forked_child()) {
+        submissions_.hurry();
     }
 }
 
@@ -225,7 +236,9 @@ void engine::drain()
         return;
     }
     logger_.summarize_due();
-    const submission_queue::contents submitted = submissions_.take();
+    // A test with a clock of its own must not depend on real time.
+    const submission_queue::contents submitted = submissions_.take(has_system_clock());
+    limit_wait_for_company(submitted.has_left_operations);
     accept_all(submitted.operations);
     for (const std::weak_ptr<operation>& entry : submitted.cancelled) {
         const std::shared_ptr<operation> cancelled = entry.lock();
@@ -246,6 +259,24 @@ void engine::drain()
         shut_down();
     } else {
         work();
+    }
+}
+
+void engine::limit_wait_for_company(bool is_any_waiting)
+{
+    try {
+        if (!is_any_waiting) {
+            company_alarm_.reset();
+        } else if (company_alarm_ == nullptr) {
+            company_alarm_ = make_alarm(strand_);
+            company_alarm_->set(max_wait_for_company, [this] {
+                company_alarm_.reset();
+                hurry();
+            });
+        }
+    } catch (const std::bad_alloc&) {
+        company_alarm_.reset();
+        hurry();
     }
 }
 
@@ -423,6 +454,7 @@ void engine::finish(const submission_queue::contents& remaining) noexcept
     const std::shared_ptr<engine> self = shared_from_this();
     logger_.summarize_all();
     alarm_thread_.reset();
+    company_alarm_.reset();
     fail_timers(closed_);
     for (const std::shared_ptr<operation>& op : remaining.operations) {
         op->complete(std::make_exception_ptr(closed_));

@@ -81,6 +81,9 @@ public:
     void submit(std::shared_ptr<operation> op);
     void cancel(const std::shared_ptr<operation>& op);
 
+    /// Starts the operations that wait for company; see `operation::let_wait_for_company`.
+    void hurry();
+
     /// Calls `submit_all`, and wakes the strand only afterwards, so that the operations that it
     /// submits can share a commit. It must not wait for anything.
     void submit_together(const std::function<void()>& submit_all);
@@ -309,12 +312,13 @@ protected:
     [[nodiscard]] const fork_detector& forks() const noexcept { return fork_detector_; }
     [[nodiscard]] clock& time() const noexcept { return *clock_; }
     [[nodiscard]] bool has_own_thread() const noexcept { return user_executor_ == nullptr; }
-    [[nodiscard]] bool has_system_clock() const { return clock_ == system_clock(); }
+    [[nodiscard]] bool has_system_clock() const noexcept { return has_system_clock_; }
 
 private:
     static void destroy(engine* doomed) noexcept;
 
     void drain();
+    void limit_wait_for_company(bool is_any_waiting);
     void finish(const submission_queue::contents& remaining) noexcept;
     void forget_callbacks_if_disowned() noexcept;
     void accept_all(const std::vector<std::shared_ptr<operation>>& operations);
@@ -328,6 +332,7 @@ private:
     const std::string instance_id_;
     const std::string process_name_;
     const std::shared_ptr<clock> clock_;
+    const bool has_system_clock_;
     mutable logger logger_;
     const bool has_log_;
     const error closed_;
@@ -335,6 +340,7 @@ private:
     event_sink events_;
     asio::any_io_executor strand_;
     submission_queue submissions_;
+    std::unique_ptr<alarm> company_alarm_; ///< null unless operations wait for company
     std::map<std::shared_ptr<local_operation>, std::unique_ptr<alarm>> timers_;
     std::unique_ptr<alarm_thread> alarm_thread_; ///< see `try_wake_from_outside`
     std::vector<std::weak_ptr<lease_holder>> lease_holders_;

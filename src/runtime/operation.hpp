@@ -62,6 +62,11 @@ public:
         return is_allowed_while_closing_;
     }
 
+    /// Lets the operation wait briefly for the next one, with which it can then share a commit. Use
+    /// it while nobody waits for the operation, and call `engine::hurry` once somebody does.
+    void let_wait_for_company() noexcept { can_wait_for_company_ = true; }
+    [[nodiscard]] bool can_wait_for_company() const noexcept { return can_wait_for_company_; }
+
     /// Safe from any thread. The strand checks it before the operation begins.
     void request_cancel() noexcept { cancel_requested_.store(true, std::memory_order_relaxed); }
     [[nodiscard]] bool is_cancel_requested() const noexcept
@@ -113,6 +118,7 @@ private:
     caller caller_;
     std::shared_ptr<completion_listener> listener_;
     bool is_allowed_while_closing_ = false;
+    bool can_wait_for_company_ = false;
     std::atomic<bool> cancel_requested_ = false;
     bool is_complete_ = false;
 };

@@ -9,6 +9,7 @@ bool submission_queue::push(std::shared_ptr<operation>& op)
         return false;
     }
     can_all_join_batch_ = can_all_join_batch_ && op->can_join_batch();
+    can_all_wait_ = can_all_wait_ && op->can_wait_for_company();
     contents_.operations.push_back(std::move(op));
     wake_once();
     return true;
@@ -59,15 +60,28 @@ void submission_queue::end_group() noexcept
     }
 }
 
-submission_queue::contents submission_queue::take()
+submission_queue::contents submission_queue::take(bool may_leave)
 {
     const std::lock_guard lock(mutex_);
     is_wake_pending_ = false;
-    can_all_join_batch_ = true;
-    contents taken = std::exchange(contents_, {});
+    contents taken;
+    taken.cancelled.swap(contents_.cancelled);
     taken.is_closing = is_closed_;
-    taken.close_requests.swap(contents_.close_requests); // they stay queued
+    if (may_leave && can_all_wait_ && !is_closed_) {
+        taken.has_left_operations = !contents_.operations.empty();
+    } else {
+        take_operations(taken.operations);
+    }
     return taken;
+}
+
+void submission_queue::hurry()
+{
+    const std::lock_guard lock(mutex_);
+    if (can_all_wait_ && !contents_.operations.empty()) {
+        can_all_wait_ = false;
+        wake_once();
+    }
 }
 
 std::vector<std::shared_ptr<operation>> submission_queue::take_late_arrivals()
@@ -75,7 +89,7 @@ std::vector<std::shared_ptr<operation>> submission_queue::take_late_arrivals()
     std::vector<std::shared_ptr<operation>> taken;
     const std::lock_guard lock(mutex_);
     if (!is_closed_ && can_all_join_batch_) {
-        taken.swap(contents_.operations);
+        take_operations(taken);
     }
     return taken;
 }
@@ -95,6 +109,13 @@ submission_queue::contents submission_queue::finish()
     is_closed_ = true;
     is_finished_ = true;
     return std::exchange(contents_, {});
+}
+
+void submission_queue::take_operations(std::vector<std::shared_ptr<operation>>& taken) noexcept
+{
+    taken.swap(contents_.operations);
+    can_all_join_batch_ = true;
+    can_all_wait_ = true;
 }
 
 void submission_queue::wake_once()

@@ -19,6 +19,7 @@ public:
         std::vector<std::shared_ptr<operation>> operations;
         std::vector<std::weak_ptr<operation>> cancelled;
         bool is_closing = false;
+        bool has_left_operations = false;                       ///< see `take`
         std::vector<std::shared_ptr<operation>> close_requests; ///< only `finish` returns them
     };
 
@@ -43,7 +44,11 @@ public:
     void begin_group() noexcept;
     void end_group() noexcept;
 
-    [[nodiscard]] contents take();
+    /// With `may_leave`, it leaves the operations in the queue if all of them can wait for company.
+    [[nodiscard]] contents take(bool may_leave);
+
+    /// Makes the next `take` leave nothing, and wakes the strand unless the queue is empty.
+    void hurry();
 
     /// Takes only the operations, during a batch. Takes none if one of them cannot join a batch, or
     /// if the queue is closed; they then wait for `take`.
@@ -56,12 +61,14 @@ public:
     [[nodiscard]] contents finish();
 
 private:
+    void take_operations(std::vector<std::shared_ptr<operation>>& taken) noexcept;
     void wake_once();
 
     std::mutex mutex_;
     std::function<void()> wake_;
     contents contents_;
     bool can_all_join_batch_ = true;
+    bool can_all_wait_ = true;
     bool is_closed_ = false;
     bool is_finished_ = false;
     bool is_wake_pending_ = false;

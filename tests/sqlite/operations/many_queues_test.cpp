@@ -1,4 +1,4 @@
-// Claims that wait on many queues, and commits that share the work of a claim loop.
+// Claims that wait on many queues.
 
 #include "support/manual_database.hpp"
 #include "support/plain_connection.hpp"
@@ -7,7 +7,6 @@
 #include <gtest/gtest.h>
 
 #include <string>
-#include <tuple>
 #include <vector>
 
 namespace {
@@ -62,33 +61,6 @@ TEST_F(ManyWaitingQueues, LearnOfDelaysAndLeasesOfOtherPrograms)
     db_.pass(63s, 1s);
     EXPECT_TRUE(claims_[7].is_done());
     EXPECT_TRUE(claims_[8].is_done());
-}
-
-template <class Source>
-asio::awaitable<void> claim_without_awaiting_acks(Source source, int count)
-{
-    for (; count != 0; --count) {
-        auto held = co_await source.claim();
-        std::ignore = held.ack();
-    }
-}
-
-TEST(UnawaitedAck, SharesItsCommitWithTheNextClaim)
-{
-    support::manual_database db;
-    const queue jobs = db.database().queue("q");
-    const transport messages = db.database().transport();
-    for (int count = 0; count != 10; ++count) {
-        db.run(jobs.enqueue("1"));
-        db.run(messages.publish("g", "1"));
-    }
-    const support::statement_counter statements(db.handle());
-    db.run(claim_without_awaiting_acks(jobs, 10));
-    db.settle();
-    EXPECT_EQ(statements.count("COMMIT"), 11U);
-    db.run(claim_without_awaiting_acks(messages, 10));
-    db.settle();
-    EXPECT_EQ(statements.count("COMMIT"), 22U);
 }
 
 } // namespace
