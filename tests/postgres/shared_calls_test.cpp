@@ -122,6 +122,17 @@ TEST_F(PostgresSharedCalls, TakeSeveralLocksInOneCommit)
     EXPECT_TRUE(tries[3].result());
 }
 
+TEST_F(PostgresSharedCalls, PublishThroughSeveralHandlesInOneCommit)
+{
+    finish(support::operation(io_, hosted_.transport().publish("first", "1")));
+    std::vector<support::operation<void>> calls;
+    for (const char* const group : {"a", "b", "c"}) {
+        calls.emplace_back(io_, hosted_.transport().publish(group, "1"));
+    }
+    std::ranges::for_each(calls, [this](const auto& call) { finish(call); });
+    EXPECT_EQ(other_.sql("SELECT count(DISTINCT xmin::text) FROM harel_transport_messages"), "2");
+}
+
 TEST_F(PostgresSharedCalls, GiveEachFindItsOwnJob)
 {
     std::vector<support::operation<std::optional<job_info>>> finds;

@@ -24,7 +24,9 @@
 #include <skein/postgres/open.hpp>
 
 #include <cstdint>
+#include <map>
 #include <memory>
+#include <mutex>
 #include <span>
 #include <string>
 #include <vector>
@@ -98,7 +100,8 @@ public:
     std::shared_ptr<const backend::transport>
     make_transport(backend::transport_settings settings) const override
     {
-        return std::make_shared<server_transport>(server_, settings);
+        return std::make_shared<server_transport>(server_, settings,
+                                                  statements_of(settings.folded_prefix));
     }
 
     std::shared_ptr<const backend::queue>
@@ -242,7 +245,25 @@ public:
     }
 
 private:
+    using shared_statements = std::shared_ptr<const transport_statements>;
+
+    /// Operations share a call only if they have the same statement, whatever their handles are.
+    shared_statements statements_of(const std::string& prefix) const
+    {
+        if (server_->is_forked_child()) {
+            return std::make_shared<transport_statements>(prefix);
+        }
+        const std::lock_guard lock(statements_mutex_);
+        shared_statements& known = statements_[prefix];
+        if (known == nullptr) {
+            known = std::make_shared<transport_statements>(prefix);
+        }
+        return known;
+    }
+
     const std::shared_ptr<server_engine> server_;
+    mutable std::mutex statements_mutex_;
+    mutable std::map<std::string, shared_statements> statements_; ///< by prefix
 };
 
 backend::driver::factory server_factory(std::string connection, database_options options)

@@ -58,9 +58,9 @@ struct transport_statements {
 class server_transport final : public backend::transport {
 public:
     server_transport(const std::shared_ptr<server_engine>& engine,
-                     const backend::transport_settings& settings)
-        : transport(engine, settings),
-          statements(std::make_shared<transport_statements>(settings.folded_prefix))
+                     const backend::transport_settings& settings,
+                     std::shared_ptr<const transport_statements> shared)
+        : transport(engine, settings), statements(std::move(shared))
     {
     }
 
