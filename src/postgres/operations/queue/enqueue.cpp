@@ -127,9 +127,7 @@ public:
         if (has_dependencies_) {
             return enqueue_call(clock_argument(), additions.jobs);
         }
-        // The session of a user's transaction lacks the planner settings that the plain form needs.
-        if (commands.size() == 1 && size() == 1 && !is_in_transaction_ &&
-            is_plain(additions.jobs.front())) {
+        if (commands.size() == 1 && size() == 1 && is_plain(additions.jobs.front())) {
             return plain_enqueue_call(clock_argument(), additions.jobs.front());
         }
         sql::queue::enqueue::enqueue_parameters arguments{};
@@ -143,7 +141,6 @@ public:
         return sql::queue::enqueue::enqueue(arguments);
     }
 
-    void set_in_transaction(bool is_inside) noexcept override { is_in_transaction_ = is_inside; }
     void decode(rows row) override { result = read_enqueued(std::move(row)); }
 
     void report(runtime::event_sink& sink) const override
@@ -167,7 +164,6 @@ private:
     }
 
     const bool has_dependencies_;
-    bool is_in_transaction_ = false;
 };
 
 } // namespace

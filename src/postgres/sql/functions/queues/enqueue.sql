@@ -25,7 +25,7 @@ $$;
 CREATE OR REPLACE FUNCTION _skein_enqueue_plain(clock DOUBLE PRECISION, queue_name TEXT,
     new_payload TEXT, new_priority BIGINT, new_max_attempts BIGINT, new_headers TEXT,
     OUT id BIGINT, OUT outcome TEXT)
-LANGUAGE plpgsql AS $$
+LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
     job RECORD;
 BEGIN
