@@ -5,23 +5,17 @@ endif()
 
 add_custom_target(skein_benchmarks)
 
-# skein_benchmark(<name> [INTERNALS] [<sources>...])
+# skein_benchmark(<name> [<sources>...])
 #
 # Adds the program <name>, built from <name>.cpp unless sources are given. It uses the library as
-# any program does; with INTERNALS it may also include headers from src/.
+# any program does.
 function(skein_benchmark name)
-    cmake_parse_arguments(PARSE_ARGV 1 arg "INTERNALS" "" "")
-    set(sources ${arg_UNPARSED_ARGUMENTS})
+    set(sources ${ARGN})
     if(NOT sources)
         set(sources ${name}.cpp)
     endif()
     add_executable(${name} ${sources})
-    target_link_libraries(${name} PRIVATE benchmark::benchmark_main)
-    if(arg_INTERNALS)
-        target_link_libraries(${name} PRIVATE skein_internals)
-    else()
-        target_link_libraries(${name} PRIVATE skein::skein)
-    endif()
+    target_link_libraries(${name} PRIVATE benchmark::benchmark_main skein::skein)
     set_target_properties(
         ${name} PROPERTIES CXX_EXTENSIONS OFF RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}
     )
@@ -42,38 +36,30 @@ skein_benchmark(throughput throughput.cpp support/plain_loop.cpp)
 skein_benchmark(
     queue_flatness queue_flatness.cpp support/crowded_queue.cpp support/fill_file.cpp
 )
-skein_benchmark(job_keys job_keys.cpp support/fill_file.cpp support/keyed_queue.cpp)
-skein_benchmark(schedule_tick)
 skein_benchmark(
     transport_flatness transport_flatness.cpp support/crowded_file.cpp support/fill_file.cpp
 )
 skein_benchmark(notify_latency notify_latency.cpp support/child.cpp)
 skein_benchmark(wake_latency wake_latency.cpp support/child.cpp support/plain_loop.cpp)
 skein_benchmark(idle_waiters idle_waiters.cpp support/child.cpp)
-skein_benchmark(log_growth log_growth.cpp support/child.cpp support/plain_loop.cpp)
 skein_benchmark(bytes_written)
 skein_benchmark(first_commits)
 skein_benchmark(waiting_queues)
-skein_benchmark(flood)
 skein_benchmark(loop_stall)
 skein_benchmark(observer)
-skein_benchmark(read_stall)
 skein_benchmark(process_fairness process_fairness.cpp support/child.cpp)
-skein_benchmark(cron_occurrence INTERNALS)
 skein_benchmark(worker)
 
 if(TARGET skein::postgres)
     skein_benchmark(postgres postgres.cpp support/child.cpp support/plain_loop.cpp support/raw_server.cpp)
-    skein_benchmark(slow_commits)
-    skein_benchmark(single_enqueue)
     skein_benchmark(backlog)
     skein_benchmark(features)
     skein_benchmark(service service.cpp support/child.cpp)
-    skein_benchmark(verbs)
+    skein_benchmark(verbs verbs.cpp support/verb_list.cpp)
     skein_benchmark(workflows)
     add_dependencies(features skein_extension)
     target_compile_definitions(features PRIVATE SKEIN_EXTENSION="$<TARGET_FILE:skein_extension>")
-    foreach(name backlog features postgres service single_enqueue slow_commits verbs workflows)
+    foreach(name backlog features postgres service verbs workflows)
         target_link_libraries(${name} PRIVATE skein::postgres PostgreSQL::PostgreSQL)
         target_compile_definitions(
             ${name} PRIVATE SKEIN_POSTGRES_SERVER="${PROJECT_SOURCE_DIR}/tests/postgres_server"

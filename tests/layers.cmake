@@ -70,9 +70,6 @@ set(platform_macros
 set(folders_for_either_asio "^(src|tests)/")
 set(folders_for_one_asio "^(src/(command|web)|tests/(consumer|refusals))/")
 
-# Benchmarks of parts that have no public interface.
-set(may_include_internals benchmarks/cron_occurrence.cpp)
-
 # A public header includes the standard library, its neighbours and these. JSON is opt-in.
 set(public_headers_may_include "^([a-z_0-9]+|skein/.+)$")
 set(public_asio_header_may_include
@@ -149,7 +146,7 @@ function(judge_include tree file mark header reason)
         judge_source_include(${file} ${mark} ${header} why)
         set(${reason} "${why}" PARENT_SCOPE)
     elseif(top MATCHES "^(examples|benchmarks)$" AND mark STREQUAL "\""
-        AND NOT file IN_LIST may_include_internals AND NOT header MATCHES "\\.pb\\.h$")
+        AND NOT header MATCHES "\\.pb\\.h$")
         # Their own files only, or what protoc makes; they reach the library through <skein/...>.
         cmake_path(GET file PARENT_PATH folder)
         if(NOT EXISTS ${tree}/${folder}/${header} AND NOT EXISTS ${tree}/${top}/${header})

@@ -20,7 +20,7 @@
 
 namespace {
 
-const std::string payload = R"({"text":")" + std::string(89, 'x') + "\"}";
+const std::string payload = R"({"text":")" + std::string(239, 'x') + "\"}";
 
 asio::awaitable<void> enqueue(skein::queue jobs, std::size_t count)
 {

@@ -1,9 +1,9 @@
 // node services.mjs <peer> <server> <at once> <enqueues> <backlog>: the peers' part of
-// `compare`. Prints the jobs enqueued per second, and those worked off per second.
+// `compare`. Prints the jobs enqueued per second, and those processed per second.
 import { setTimeout as sleep } from "node:timers/promises";
 
 const [peer, server, atOnce, enqueues, backlog] = process.argv.slice(2).map((text) => Number(text) || text);
-const payload = { text: "x".repeat(89) };
+const payload = { text: "x".repeat(239) };
 const batchOf = (job) => Array.from({ length: 128 }, () => ({ ...job }));
 
 // Its calls block, so its callers and workers take turns, however many there are.
