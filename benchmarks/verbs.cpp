@@ -1,8 +1,5 @@
 // The public verbs, with 1 and with 64 callers, on both engines. Each case has a new database.
 // Every commit is synced, and the payloads have 300 bytes.
-//
-//   items_per_second   rounds of the verb
-//   of_enqueue         against the enqueues of as many callers, just afterwards
 
 #include "support/own_server.hpp"
 #include "support/rethrow.hpp"
@@ -102,14 +99,10 @@ void time_verb(benchmark::State& state)
     const scratch_file file;
     const skein::database db =
         open_new(is_on_server ? server.connection() : file.path(), is_on_server);
-    const std::size_t rounds = callers == 1 ? 300 : 40;
-    // These create the tables, and let the sessions plan.
-    rate_of(db, all_verbs().front(), callers, 4);
-    rate_of(db, timed, callers, 4);
+    const std::size_t rounds = callers == 1 ? 600 : 160;
+    rate_of(db, timed, callers, 4); // creates the tables, and lets the sessions plan
     for ([[maybe_unused]] auto turn : state) {
-        const double rate = rate_of(db, timed, callers, rounds);
-        state.counters["items_per_second"] = rate;
-        state.counters["of_enqueue"] = rate / rate_of(db, all_verbs().front(), callers, rounds);
+        state.counters["items_per_second"] = rate_of(db, timed, callers, rounds);
     }
 }
 BENCHMARK(time_verb)

@@ -222,6 +222,89 @@ step add_and_remove_schedule(caller* self, std::size_t round)
     co_await self->db.scheduler().remove(self->name);
 }
 
+/// Puts a batch into the caller's own queue, and returns that queue.
+asio::awaitable<skein::queue> fill_own_queue(caller* self)
+{
+    const skein::queue own = self->db.queue(self->name);
+    const std::vector<skein::new_job> jobs(batch_size, skein::new_job(self->payload));
+    co_await own.enqueue_many(jobs);
+    co_return own;
+}
+
+step fill_and_cancel(caller* self, std::size_t /*round*/)
+{
+    const skein::queue own = co_await fill_own_queue(self);
+    co_await own.cancel_many({});
+}
+
+step fill_and_move(caller* self, std::size_t /*round*/)
+{
+    const skein::queue own = co_await fill_own_queue(self);
+    const skein::job_change move{.queue = "elsewhere"};
+    co_await own.change_many({}, move);
+}
+
+step fail_redrive_and_purge(caller* self, std::size_t /*round*/)
+{
+    const skein::queue own = self->db.queue(self->name);
+    co_await own.enqueue(self->payload);
+    skein::job first = co_await own.claim();
+    co_await first.fail("refused");
+    co_await own.dead_letters().redrive_many({});
+    skein::job second = co_await own.claim();
+    co_await second.fail("refused");
+    co_await own.dead_letters().purge_many({});
+}
+
+step detach_and_attach(caller* self, std::size_t /*round*/)
+{
+    const skein::job_fence fence = self->job.value().detach();
+    auto attached = co_await self->jobs.attach(fence);
+    self->job = std::move(attached);
+}
+
+step run_step(caller* self, std::size_t round)
+{
+    const std::string name = std::to_string(round);
+    const auto work = [](skein::transaction& /*tx*/) {};
+    co_await self->job.value().step(name, work);
+}
+
+step publish_and_purge(caller* self, std::size_t round)
+{
+    co_await publish_batch(self, round);
+    co_await self->messages.purge(self->name);
+}
+
+step publish_and_skip(caller* self, std::size_t round)
+{
+    co_await publish(self, round);
+    const auto first = co_await self->messages.peek(self->name);
+    const skein::message_destination letters = skein::to_dead_letters{"skipped"};
+    co_await self->messages.skip(self->name, first.value().seq, letters);
+}
+
+step publish_and_prune(caller* self, std::size_t /*round*/)
+{
+    const skein::stream own = self->db.stream(self->name);
+    co_await own.publish(self->payload);
+    const skein::event_retention none{.keep = 0};
+    co_await own.prune(none);
+}
+
+step change_schedule(caller* self, std::size_t round)
+{
+    const std::string payload = std::to_string(round);
+    const skein::schedule_change change{.payload = payload};
+    co_await self->db.scheduler().change(self->name, change);
+}
+
+step read_row(caller* self, std::size_t /*round*/)
+{
+    const auto read = [](skein::read_transaction& tx) { tx.execute("SELECT 1"); };
+    co_await self->db.read(read);
+}
+
 constexpr auto verbs = std::to_array<timed_verb>({
     {"queue::enqueue", enqueue},
     {"queue::enqueue_many, of 16", enqueue_batch},
@@ -234,6 +317,8 @@ constexpr auto verbs = std::to_array<timed_verb>({
     {"claim, and job::snooze", [](caller* self, std::size_t ) { return with_job(self, [](skein::job& job) { return job.snooze(1h); }); }, enqueue},
     {"job::extend", [](caller* self, std::size_t ) { return await(self->job.value().extend(1h)); }, hold_job},
     {"job::save_checkpoint", [](caller* self, std::size_t round) { return await(self->job.value().save_checkpoint(std::to_string(round))); }, hold_job},
+    {"job::step", run_step, hold_job},
+    {"job::detach, and queue::attach", detach_and_attach, hold_job},
     {"a row and its job, in a transaction", write_row_and_job},
     {"claim, then a row and the ack", write_row_and_ack, enqueue},
     {"enqueue, claim, ack, and results::wait", await_result},
@@ -241,12 +326,15 @@ constexpr auto verbs = std::to_array<timed_verb>({
     {"results::get", [](caller* self, std::size_t round) { return await(self->db.results().get(self->id(round))); }, enqueue},
     {"queue::change", [](caller* self, std::size_t round) { return await(self->jobs.change(self->id(round), {.priority = 1})); }, enqueue},
     {"queue::cancel", [](caller* self, std::size_t round) { return await(self->jobs.cancel(self->id(round))); }, enqueue},
+    {"enqueue_many of 16, and queue::cancel_many", fill_and_cancel},
+    {"enqueue_many of 16, and queue::change_many", fill_and_move},
     {"queue::request_stop, again", [](caller* self, std::size_t ) { return await(self->jobs.request_stop(self->job.value().id())); }, hold_job},
     {"queue::pause, and resume", pause_and_resume},
     {"queue::replace_settings, of a key", [](caller* self, std::size_t round) { return await(self->jobs.replace_settings(self->name, {.concurrency = std::ssize(self->ids) - static_cast<std::int64_t>(round)})); }, enqueue},
     {"queue::sweep_expired, with nothing to do", [](caller* self, std::size_t ) { return await(self->jobs.sweep_expired()); }, enqueue},
     {"dead_letters::redrive", [](caller* self, std::size_t round) { return await(self->jobs.dead_letters().redrive(self->id(round))); }, make_dead_letter},
     {"dead_letters::purge", [](caller* self, std::size_t round) { return await(self->jobs.dead_letters().purge(self->id(round))); }, make_dead_letter},
+    {"a job that fails twice, with redrive_many and purge_many", fail_redrive_and_purge},
     {"database::signal", [](caller* self, std::size_t round) { return await(self->db.signal(self->name + '-' + std::to_string(round))); }},
     {"database::replace_signal", [](caller* self, std::size_t round) { return await(self->db.replace_signal(self->name, std::to_string(round))); }},
     {"database::cancel_with_descendants", [](caller* self, std::size_t round) { return await(self->db.cancel_with_descendants(self->id(round))); }, enqueue},
@@ -260,9 +348,12 @@ constexpr auto verbs = std::to_array<timed_verb>({
     {"claim, and message::fail", [](caller* self, std::size_t ) { return with_message(self, [](skein::message& held) { return held.fail("refused", skein::to_dead_letters{"failed"}); }); }, publish},
     {"message::extend", [](caller* self, std::size_t ) { return await(self->message.value().extend(1h)); }, hold_message},
     {"transport::unpark, of a free group", [](caller* self, std::size_t ) { return await(self->messages.unpark(self->name)); }, publish},
+    {"publish_many of 16, and transport::purge", publish_and_purge},
+    {"publish, peek, and transport::skip", publish_and_skip},
     {"stream::publish", publish_event},
     {"stream::publish_many, of 16", publish_event_batch},
     {"consumer::next, and save", read_event_and_save, publish_for_consumer},
+    {"publish, and stream::prune", publish_and_prune},
     {"channel::notify", notify},
     {"notify, and listener::next", notify_and_receive},
     {"named_lock::acquire, and release", take_lock},
@@ -270,6 +361,7 @@ constexpr auto verbs = std::to_array<timed_verb>({
     {"rate_limit::take", [](caller* self, std::size_t ) { return await(self->limit.take()); }},
     {"scheduler::add, and remove", add_and_remove_schedule},
     {"scheduler::pause, and resume", pause_and_resume_schedule, add_schedule},
+    {"scheduler::change", change_schedule, add_schedule},
     {"scheduler::run_now", [](caller* self, std::size_t ) { return await(self->db.scheduler().run_now(self->name)); }, add_schedule},
     {"queue::find", [](caller* self, std::size_t round) { return await(self->jobs.find(self->id(round))); }, enqueue},
     {"queue::list", [](caller* self, std::size_t ) { return await(self->jobs.list()); }, enqueue},
@@ -280,9 +372,17 @@ constexpr auto verbs = std::to_array<timed_verb>({
     {"queue::is_paused", [](caller* self, std::size_t ) { return await(self->jobs.is_paused()); }, enqueue},
     {"queue::settings", [](caller* self, std::size_t ) { return await(self->jobs.settings()); }, enqueue},
     {"queue::usage", [](caller* self, std::size_t ) { return await(self->jobs.usage()); }, enqueue},
+    {"queue::list_finished", [](caller* self, std::size_t ) { return await(self->jobs.list_finished()); }, enqueue},
+    {"queue::configured_keys", [](caller* self, std::size_t ) { return await(self->jobs.configured_keys()); }, enqueue},
+    {"queue::count_excess", [](caller* self, std::size_t ) { return await(self->jobs.count_excess({})); }, enqueue},
     {"dead_letters::find", [](caller* self, std::size_t round) { return await(self->jobs.dead_letters().find(self->id(round))); }, make_dead_letter},
     {"dead_letters::list", [](caller* self, std::size_t ) { return await(self->jobs.dead_letters().list()); }, make_dead_letter},
+    {"dead_letters::count", [](caller* self, std::size_t ) { return await(self->jobs.dead_letters().count({})); }, make_dead_letter},
     {"dead_letters::errors", [](caller* self, std::size_t ) { return await(self->jobs.dead_letters().errors()); }, make_dead_letter},
+    {"database::read", read_row},
+    {"database::search_jobs", [](caller* self, std::size_t ) { return await(self->db.search_jobs({.text = "absent"})); }, enqueue},
+    {"database::preview_removal", [](caller* self, std::size_t round) { return await(self->db.preview_removal(std::span(self->ids).subspan(round, 1))); }, enqueue},
+    {"database::history", [](caller* self, std::size_t ) { return await(self->db.history()); }, enqueue},
     {"database::explain_job", [](caller* self, std::size_t round) { return await(self->db.explain_job(self->id(round))); }, enqueue},
     {"database::find_workflow", [](caller* self, std::size_t round) { return await(self->db.find_workflow(self->id(round))); }, enqueue},
     {"database::find_signal", [](caller* self, std::size_t ) { return await(self->db.find_signal(self->name)); }, enqueue},
@@ -291,6 +391,8 @@ constexpr auto verbs = std::to_array<timed_verb>({
     {"database::inspect", [](caller* self, std::size_t ) { return await(self->db.inspect()); }, enqueue},
     {"database::check", [](caller* self, std::size_t ) { return await(self->db.check()); }, enqueue},
     {"database::maintain_once", [](caller* self, std::size_t ) { return await(self->db.maintain_once()); }, enqueue},
+    {"database::repair_queues, with nothing to do", [](caller* self, std::size_t ) { return await(self->db.repair_queues()); }, enqueue},
+    {"transport::repair, with nothing to do", [](caller* self, std::size_t ) { return await(self->messages.repair()); }, publish},
     {"transport::peek", [](caller* self, std::size_t ) { return await(self->messages.peek(self->name)); }, publish},
     {"transport::messages", [](caller* self, std::size_t ) { return await(self->messages.messages(self->name)); }, publish},
     {"transport::groups", [](caller* self, std::size_t ) { return await(self->messages.groups()); }, publish},
@@ -298,8 +400,10 @@ constexpr auto verbs = std::to_array<timed_verb>({
     {"stream::read_since", [](caller* self, std::size_t ) { return await(self->events.read_since(0)); }, publish_event},
     {"stream::last_offset", [](caller* self, std::size_t ) { return await(self->events.last_offset()); }, publish_event},
     {"stream::backlog", [](caller* self, std::size_t ) { return await(self->events.backlog(self->name)); }, publish_for_consumer},
+    {"stream::consumers", [](caller* self, std::size_t ) { return await(self->events.consumers()); }, publish_for_consumer},
     {"named_lock::holder", [](caller* self, std::size_t ) { return await(self->lock.holder()); }, hold_lock},
     {"scheduler::find", [](caller* self, std::size_t ) { return await(self->db.scheduler().find(self->name)); }, add_schedule},
+    {"scheduler::next_due", [](caller* self, std::size_t ) { return await(self->db.scheduler().next_due()); }, add_schedule},
     {"scheduler::list", [](caller* self, std::size_t ) { return await(self->db.scheduler().list()); }, add_schedule},
 });
 

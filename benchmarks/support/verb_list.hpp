@@ -48,7 +48,7 @@ struct timed_verb {
     verb prepare = nullptr; ///< runs for each round before, and is not timed
 };
 
-/// The public verbs, with `queue::enqueue` first. The `try_` and `_within` forms of a verb run the
+/// The public verbs. The `try_` and `_within` forms of a verb run the
 /// same operation, and the verbs that run until they are stopped have benchmarks of their own.
 [[nodiscard]] std::span<const timed_verb> all_verbs();
 
