@@ -69,7 +69,13 @@ double rate_of(const skein::database& db, const timed_verb& timed, int caller_co
     if (timed.prepare != nullptr) {
         run_all(callers, timed.prepare, rounds, 1h);
     }
-    return run_all(callers, timed.run, rounds, 500ms);
+    const double rate = run_all(callers, timed.run, rounds, 500ms);
+    for (caller& one : callers) {
+        if (one.job) {
+            skein::sync_wait(one.job->ack());
+        }
+    }
+    return rate;
 }
 
 skein::database open_new(const std::string& place, bool is_on_server)

@@ -234,26 +234,29 @@ asio::awaitable<skein::queue> fill_own_queue(caller* self)
 step fill_and_cancel(caller* self, std::size_t /*round*/)
 {
     const skein::queue own = co_await fill_own_queue(self);
-    co_await own.cancel_many({});
+    const skein::job_filter everything{.all = true};
+    co_await own.cancel_many(everything);
 }
 
 step fill_and_move(caller* self, std::size_t /*round*/)
 {
     const skein::queue own = co_await fill_own_queue(self);
     const skein::job_change move{.queue = "elsewhere"};
-    co_await own.change_many({}, move);
+    const skein::job_filter everything{.all = true};
+    co_await own.change_many(everything, move);
 }
 
 step fail_redrive_and_purge(caller* self, std::size_t /*round*/)
 {
     const skein::queue own = self->db.queue(self->name);
+    const skein::dead_letter_filter all_letters{.all = true};
     co_await own.enqueue(self->payload);
     skein::job first = co_await own.claim();
     co_await first.fail("refused");
-    co_await own.dead_letters().redrive_many({});
+    co_await own.dead_letters().redrive_many(all_letters);
     skein::job second = co_await own.claim();
     co_await second.fail("refused");
-    co_await own.dead_letters().purge_many({});
+    co_await own.dead_letters().purge_many(all_letters);
 }
 
 step detach_and_attach(caller* self, std::size_t /*round*/)
