@@ -73,6 +73,23 @@ TEST_F(LargeBacklog, LargeCountsAreMarkedEstimatesAndSmallOnesStayExact)
         Contains(Field(&skein::job_reason::what, HasSubstr("at least 10,000 jobs are ahead"))));
 }
 
+TEST_F(LargeBacklog, JobsOfKeysAreEstimatedAndTheLargestKeyComesFirst)
+{
+    const auto add = [&](std::string_view key, std::size_t count) {
+        const skein::new_job job("0", {.due = 1h, .concurrency = {.key = key}});
+        db_.run(queue_.enqueue_many(std::vector<skein::new_job>(count, job)));
+    };
+    add("small", 21'000);
+    add("large", 80'000);
+
+    const std::vector<skein::key_count> keys = db_.run(queue_.key_counts());
+    ASSERT_EQ(keys.size(), 2U);
+    EXPECT_EQ(keys[0].key, "large");
+    EXPECT_TRUE(keys[0].is_estimated);
+    EXPECT_NEAR(static_cast<double>(keys[0].live), 80'000, 4000);
+    EXPECT_NEAR(static_cast<double>(keys[1].live), 21'000, 2000);
+}
+
 TEST_F(LargeBacklog, LargeTransportIsEstimatedAndStillNamesItsOldestWaitingMessage)
 {
     const skein::transport orders = db_.database().transport();

@@ -2,6 +2,7 @@
 
 #include <gmock/gmock.h>
 
+#include <string>
 #include <string_view>
 
 namespace {
@@ -62,6 +63,19 @@ TEST_F(AddingAtEachStart, RefusesAStepThatIsLongerThanItsField)
     }
     live(2h, "*/60 * * * *");
     EXPECT_EQ(jobs(), 2U);
+}
+
+TEST_F(AddingAtEachStart, AcceptsSuchAStepIfItIsAlreadyStored)
+{
+    add("s", "*/60 * * * *");
+    const std::string update = db_.storage().is_on_server()
+                                   ? "UPDATE skein_schedules SET expression = $1"
+                                   : "UPDATE _honker_scheduler_tasks SET cron_expr = $1";
+    const auto store = [&](transaction& tx) { tx.execute(update, "*/90 * * * *"); };
+    db_.run(db_.database().transaction(store));
+    live(2h, "*/90 * * * *");
+    EXPECT_EQ(jobs(), 2U);
+    EXPECT_THROW(add("another", "*/90 * * * *"), error);
 }
 
 TEST_F(AddingAtEachStart, MayLowerTheNumberOfRuns)
