@@ -69,6 +69,12 @@ def text_of_script(script):
     return "".join(file.read_text() for file in [script, *sorted(script.with_suffix("").glob("*.sql"))])
 
 
+def facts_of_migrations():
+    """A released migration must not change, because databases that it has converted will not run it again."""
+    files = (ROOT / "src" / ENGINE / "sql/migrations").glob("*.sql")
+    return {f"the migration {file.name} has the digest {digest_of(file.read_text())}" for file in files}
+
+
 def members_of(value):
     """The path and the type of each member, such as "holds.name is a string"."""
     if isinstance(value, list):
@@ -211,7 +217,7 @@ class ReleasedInterface(Fixture):
         return set(column_of(self.db, SERVER_FACTS.replace("<documented>", ",".join(documented))))
 
     def test_nothing_that_a_release_needs_or_offers_has_changed(self):
-        facts, parts = self.facts(), self.parts()
+        facts, parts = self.facts() | facts_of_migrations(), self.parts()
         queries = {name: [query, self.prepared(query)] for name, query in queries_of_build()}
         if folder := os.environ.get("SKEIN_STORE_RELEASE"):
             interface = {"facts": sorted(facts), "parts": parts, "queries": queries}
