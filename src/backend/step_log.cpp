@@ -64,8 +64,9 @@ std::optional<std::int64_t> step_log::last_passed_in_chain() const noexcept
         return std::nullopt;
     }
     const auto last =
-        std::find_if(passed_.rbegin(), passed_.rend(),
-                     [this](const passed_step& step) { return order_.is_in_chain(step.number); });
+        std::ranges::find_if(passed_.rbegin(), passed_.rend(), [this](const passed_step& step) {
+            return order_.is_in_chain(step.number);
+        });
     return last != passed_.rend() ? last->number : 0;
 }
 

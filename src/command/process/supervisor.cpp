@@ -193,7 +193,7 @@ private:
         // Copying the memory once more would take longer than many commands. This process has one
         // thread, and nothing to do until the command is executed.
         // NOLINTBEGIN(clang-analyzer-security.insecureAPI.vfork,clang-analyzer-unix.Vfork)
-        const ::pid_t started = ::vfork();
+        const ::pid_t started = ::vfork(); // NOLINT(bugprone-unsafe-functions)
         if (started == 0) {
             become_command(options_, options_.has_own_group ? 0 : parents_group,
                            report_.start_error);

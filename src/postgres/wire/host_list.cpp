@@ -89,7 +89,7 @@ void host_list::split_current(const PGconn* connection)
     if (addresses.size() < 2 || std::ranges::count(addresses, tried) == 0) {
         return;
     }
-    const host whole = *current;
+    const host whole = std::move(*current);
     auto place = hosts_.erase(current);
     for (const std::string& address : addresses) {
         place = hosts_.insert(place, {whole.name, address, whole.port}) + 1;

@@ -34,7 +34,7 @@ void socket_stream::close() noexcept
         sender_.join();
     }
     asio_error_code ignored;
-    socket_.close(ignored); // this also cancels pending waits
+    static_cast<void>(socket_.close(ignored)); // this also cancels pending waits
     watchdog_->clear();
     handle_.reset();
     fatal_state_.clear();
@@ -44,14 +44,14 @@ void socket_stream::close() noexcept
 void socket_stream::attach_socket()
 {
     asio_error_code failure;
-    socket_.close(failure);
+    static_cast<void>(socket_.close(failure));
     const int duplicate = platform::duplicate_socket(PQsocket(handle()));
     if (duplicate < 0) {
         const std::string reason = std::generic_category().message(errno);
         close();
         throw connection_error("could not duplicate the socket: " + reason);
     }
-    socket_.assign(duplicate, failure);
+    static_cast<void>(socket_.assign(duplicate, failure));
     if (failure) {
         platform::close_socket(duplicate);
         close();

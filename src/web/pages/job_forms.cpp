@@ -360,8 +360,7 @@ markup change_form(const page_context& ctx, const job_info& job, const workflow_
     const form& sent = sent_by(ctx, is_dead ? "redrive" : "change");
     const markup redrive_id = html(R"( id="redrive")");
     // A job may die while its page is open, and the button that then appears needs its form.
-    const markup spare =
-        is_dead ? markup() : post_form(ctx, ctx.address(), job_field(job), redrive_id);
+    markup spare = is_dead ? markup() : post_form(ctx, ctx.address(), job_field(job), redrive_id);
     if (!is_dead && sent.fields().empty() &&
         !find_command("priority")->applies_to(to_string(job.state))) {
         return spare;

@@ -155,7 +155,7 @@ backend::bulk_operation file_transport::purge(std::string group, message_range r
                                      runtime::to_epoch(batch.now()));
     };
     return {make_removal(find_last, remove)};
-}
+} // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): it loses track of std::function
 
 runtime::request<bool> file_transport::unpark(std::string group) const
 {
