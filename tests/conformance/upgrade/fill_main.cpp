@@ -348,6 +348,11 @@ void add_configured_queues(const skein::database& db)
     sync_wait(configured.enqueue("2"));
     sync_wait(configured.enqueue("3"));
 
+    const skein::queue tenants = db.queue("tenants");
+    sync_wait(tenants.replace_settings("paused", {.concurrency = 0}));
+    sync_wait(tenants.enqueue("1", {.concurrency = {.key = "paused"}}));
+    sync_wait(tenants.enqueue("2", {.concurrency = {.key = "other"}}));
+
     const skein::queue bounded = db.queue("bounded");
     sync_wait(bounded.replace_settings({.max_jobs = 2,
                                         .max_bytes = 1000,

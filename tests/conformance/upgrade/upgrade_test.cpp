@@ -138,6 +138,7 @@ TEST_P(StoredFormat, HasEveryJobAndMessageProcessed)
     db_.advance(25h);
     for (const auto& [name, counts] : stored.queues) {
         db_.run(database_.queue(name).replace_settings({}));
+        db_.run(database_.queue(name).replace_settings("paused", {}));
         db_.run(database_.queue(name).resume());
     }
     std::size_t served = 0;

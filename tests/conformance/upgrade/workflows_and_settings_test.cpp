@@ -40,7 +40,7 @@ TEST_P(StoredWorkflowsAndSettings, SuspendedJobsContinueAfterTheirStoredSteps)
     }
 }
 
-TEST_P(StoredWorkflowsAndSettings, JobsThatHaveStepsMayStillPassThemInAnyOrder)
+TEST_P(StoredWorkflowsAndSettings, JobsMustKeepTheOrderOfTheirStepsOnlyIfItIsStored)
 {
     const queue parts = database_.queue("parts");
     const auto reordered = [parts](job& held) -> asio::awaitable<int> {
@@ -48,6 +48,11 @@ TEST_P(StoredWorkflowsAndSettings, JobsThatHaveStepsMayStillPassThemInAnyOrder)
         co_return co_await continue_stored_order(held, parts);
     };
     db_.advance(1h);
+    if (is_since("1.0.0-rc.3")) {
+        EXPECT_EQ(db_.run(testing::drain(database_.queue("orders"), reordered)).snoozed, 1U);
+        EXPECT_THAT(db_.warnings(), ElementsAre(::testing::HasSubstr("'added in front' where")));
+        return;
+    }
     EXPECT_EQ(db_.run(testing::drain(database_.queue("orders"), reordered)).finished, 1U);
     EXPECT_TRUE(db_.run(database_.signal("approval", "2")));
     EXPECT_EQ(db_.run(testing::drain(database_.queue("orders"), reordered)).finished, 1U);
@@ -134,10 +139,13 @@ TEST_P(StoredProgress, HandlerThatStillCatchesTheOldTypeMakesADeadLetterAndRepea
 TEST_P(StoredProgress, WaitsGetTheResultOfAChildAndAReplacedSignal)
 {
     const std::int64_t live_child = db_.run(database_.queue("children").list()).at(0).id;
-    const std::vector<std::int64_t> children{live_child - 1, live_child};
     db_.advance(2h);
     db_.run(database_.results().prune());
     job parent = claim("parents");
+    const std::vector<new_job> two(2, new_job("1"));
+    const auto children =
+        db_.run(parent.enqueue_children("pack", database_.queue("children"), two));
+    EXPECT_THAT(children, ElementsAre(live_child - 1, live_child));
     const auto ends = db_.run(parent.wait_all(children, 1h));
     EXPECT_EQ(ends.at(0).value().result, "5");
     EXPECT_FALSE(ends.at(1).has_value());
@@ -160,6 +168,18 @@ TEST_P(StoredProgress, QueuesKeepTheirRetentionTheirLastDropAndTheTrueStartOfADe
 }
 
 INSTANTIATE_TEST_SUITE_P(Release, StoredProgress, ::testing::ValuesIn(releases_since("1.0.0-rc.1")),
+                         support::named_by_text);
+
+class StoredTenants : public StoredDatabase {};
+
+TEST_P(StoredTenants, PausedKeyHoldsItsJobUntilItsLimitIsLifted)
+{
+    EXPECT_THAT(serve("tenants"), ElementsAre("2"));
+    db_.run(database_.queue("tenants").replace_settings("paused", {}));
+    EXPECT_THAT(serve("tenants"), ElementsAre("1"));
+}
+
+INSTANTIATE_TEST_SUITE_P(Release, StoredTenants, ::testing::ValuesIn(releases_since("1.0.0-rc.3")),
                          support::named_by_text);
 
 } // namespace
