@@ -21,8 +21,9 @@ constexpr nanoseconds max_tick = std::chrono::seconds{1};
 
 nanoseconds third_of(duration lease)
 {
-    constexpr duration century = std::chrono::hours{24 * 365 * 100};
-    return std::chrono::duration_cast<nanoseconds>(std::min(lease / 3, century));
+    // Three times as much must still fit into nanoseconds, which end at 292 years.
+    constexpr duration longest = std::chrono::years{50};
+    return std::chrono::duration_cast<nanoseconds>(std::min(lease / 3, longest));
 }
 
 /// The operation that extends a lease, a function that returns its result, and one that tells the
