@@ -221,7 +221,8 @@ bool kept_jobs::store_limit(const std::string& queue, const std::optional<std::s
     if (!slots) {
         return stored_limits_.erase({queue, name}) == 1;
     }
-    return std::exchange(stored_limits_[{queue, name}], *slots) != *slots;
+    const auto [stored, is_new] = stored_limits_.try_emplace({queue, name}, *slots);
+    return is_new || std::exchange(stored->second, *slots) != *slots;
 }
 
 bool kept_jobs::is_held(const kept_job& job) const
