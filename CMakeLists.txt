@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 3.25...4.4)
 
 project(
     skein
@@ -90,6 +90,11 @@ include(GenerateExportHeader)
 include(GNUInstallDirs)
 include(cmake/dependencies.cmake)
 include(cmake/embed_sql.cmake)
+
+# The Abseil of Debian 12 includes <ciso646>, which has a #warning since g++ 15.
+if(absl_VERSION VERSION_LESS 20240722)
+    add_compile_options($<$<CXX_COMPILER_ID:GNU,Clang>:-Wno-cpp>)
+endif()
 
 # Where the sources find each other's headers, and those that are made from .sql files.
 set(private_includes ${PROJECT_SOURCE_DIR}/src ${PROJECT_BINARY_DIR}/embedded)

@@ -2,6 +2,8 @@
 
 // What most sources include, compiled once. A source still includes what it uses: clang builds the
 // library without this.
+#include <cstdint> // first, since SQLiteCpp 3.2 uses it without including it
+
 #include <SQLiteCpp/Database.h>
 #include <algorithm>
 #include <chrono>

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <cstdint> // first, since SQLiteCpp 3.2 uses it without including it
+
 #include <SQLiteCpp/SQLiteCpp.h>
 
 #include <functional>

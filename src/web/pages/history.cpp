@@ -202,10 +202,11 @@ markup interval_table(const work_history& history, const history_series& series,
                  backlog.values.contains(number) ? backlog.values.at(number).text : "–",
                  series.contains(number) ? work_cells(series.at(number).work) : unknown_cells(6));
     }
-    return rows.empty() ? rows
-                        : html("<details><summary>The charts as a table</summary>{}</details>",
-                               table("Intervals",
-                                     with_work_columns({{"From (UTC)"}, {"Backlog", "n"}}), rows));
+    if (rows.empty()) {
+        return rows;
+    }
+    return html("<details><summary>The charts as a table</summary>{}</details>",
+                table("Intervals", with_work_columns({{"From (UTC)"}, {"Backlog", "n"}}), rows));
 }
 
 markup kind_table(const form& query, const work_history& history, const source_history& source)
@@ -227,10 +228,11 @@ markup kind_table(const form& query, const work_history& history, const source_h
                      link(url("history", query.with("kind", kind)), kind),
                      sparkline(throughput_chart(history, series)), work_cells(total_work(series)));
     }
-    return rows.empty()
-               ? rows
-               : html("<h2>{}</h2>{}", count > max_shown ? "The busiest kinds" : "Kinds",
-                      table("Kinds", with_work_columns({{"Kind"}, {"Throughput", "wide"}}), rows));
+    if (rows.empty()) {
+        return rows;
+    }
+    return html("<h2>{}</h2>{}", count > max_shown ? "The busiest kinds" : "Kinds",
+                table("Kinds", with_work_columns({{"Kind"}, {"Throughput", "wide"}}), rows));
 }
 
 markup span_links(const form& query)

@@ -98,9 +98,11 @@ markup errors_of(const job_info& job)
         rows += html(R"(<tr><td class="n">{}</td><td>{}</td><td class="rest text">{}</td></tr>)",
                      attempt.attempt, time_element(attempt.at), attempt.text);
     }
-    return rows.empty() ? rows
-                        : html("<h2>Errors</h2>{}",
-                               table("Errors", {{"Attempt", "n"}, {"Time"}, {"Error"}}, rows));
+    if (rows.empty()) {
+        return rows;
+    }
+    return html("<h2>Errors</h2>{}",
+                table("Errors", {{"Attempt", "n"}, {"Time"}, {"Error"}}, rows));
 }
 
 markup headers_of(const job_info& job)
@@ -110,9 +112,10 @@ markup headers_of(const job_info& job)
         rows +=
             html(R"(<tr><th scope="row">{}</th><td class="rest text">{}</td></tr>)", name, value);
     }
-    return rows.empty()
-               ? rows
-               : html("<h2>Headers</h2>{}", table("Headers", {{"Header"}, {"Value"}}, rows));
+    if (rows.empty()) {
+        return rows;
+    }
+    return html("<h2>Headers</h2>{}", table("Headers", {{"Header"}, {"Value"}}, rows));
 }
 
 markup description(const page_context& ctx, const job_info& job, const workflow_info& workflow,

@@ -16,9 +16,10 @@ markup locks(const inventory& snapshot)
                  preview(name), preview(holder.owner), time_element(holder.leased_until),
                  holder.fence ? skein::to_string(*holder.fence) : "");
     }
-    return rows.empty()
-               ? nothing("Nobody holds a lock.")
-               : table("Locks", {{"Lock"}, {"Holder"}, {"Lease ends"}, {"Fence", "n"}}, rows);
+    if (rows.empty()) {
+        return nothing("Nobody holds a lock.");
+    }
+    return table("Locks", {{"Lock"}, {"Holder"}, {"Lease ends"}, {"Fence", "n"}}, rows);
 }
 
 std::string allowance(const std::optional<paced>& pace)
@@ -45,10 +46,11 @@ markup limits(const inventory& snapshot)
                      queue_link(queue), allowance(settings.rate));
         }
     }
-    return rows.empty()
-               ? nothing("No queue has a rate, and no permit of a rate limit has been taken.")
-               : table("Rate limits",
-                       {{"Limit"}, {"Kind"}, {"Allows"}, {"Taken", "n"}, {"Window began"}}, rows);
+    if (rows.empty()) {
+        return nothing("No queue has a rate, and no permit of a rate limit has been taken.");
+    }
+    return table("Rate limits", {{"Limit"}, {"Kind"}, {"Allows"}, {"Taken", "n"}, {"Window began"}},
+                 rows);
 }
 
 markup channels(const inventory& snapshot)
@@ -58,8 +60,10 @@ markup channels(const inventory& snapshot)
         rows += html(R"(<tr><th scope="row">{}</th>{}</tr>)", preview(name),
                      estimate_cell(count, snapshot.estimated_channels.contains(name)));
     }
-    return rows.empty() ? nothing("There are no notifications.")
-                        : table("Channels", {{"Channel"}, {"Notifications kept", "n"}}, rows);
+    if (rows.empty()) {
+        return nothing("There are no notifications.");
+    }
+    return table("Channels", {{"Channel"}, {"Notifications kept", "n"}}, rows);
 }
 
 } // namespace

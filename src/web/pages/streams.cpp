@@ -65,10 +65,11 @@ asio::awaitable<markup> consumer_rows(skein::stream stream)
 
 markup consumers_table(const markup& rows)
 {
-    return rows.empty()
-               ? nothing("No consumer has read this topic.")
-               : table("Consumers",
-                       {{"Consumer"}, {"Offset", "n"}, {"Behind", "n"}, {"Oldest unread"}}, rows);
+    if (rows.empty()) {
+        return nothing("No consumer has read this topic.");
+    }
+    return table("Consumers", {{"Consumer"}, {"Offset", "n"}, {"Behind", "n"}, {"Oldest unread"}},
+                 rows);
 }
 
 markup events_table(const page_context& ctx, const list_page<stream_event, std::int64_t>& events)
@@ -80,10 +81,11 @@ markup events_table(const page_context& ctx, const list_page<stream_event, std::
                      event.offset, time_element(event.created_at), preview(event.key.value_or("")),
                      payload_line(ctx, event.payload));
     }
-    return rows.empty()
-               ? nothing(events.next ? "No match so far, but the search is not complete."
-                                     : "There are no such events.")
-               : table("Events", {{"Offset", "n"}, {"Published"}, {"Key"}, {"Payload"}}, rows);
+    if (rows.empty()) {
+        return nothing(events.next ? "No match so far, but the search is not complete."
+                                   : "There are no such events.");
+    }
+    return table("Events", {{"Offset", "n"}, {"Published"}, {"Key"}, {"Payload"}}, rows);
 }
 
 markup event_filter_form(const page_context& ctx)
@@ -123,16 +125,18 @@ markup topics(const page_context& ctx)
             topic_link(topic), stream.first_offset, stream.last_offset,
             number_cell(stream.consumers), lag_cells(ctx, stream));
     }
-    return rows.empty() ? nothing("There are no events. A topic appears here with its first one.")
-                        : table("Streams",
-                                {{"Topic"},
-                                 {"First offset", "n"},
-                                 {"Last offset", "n"},
-                                 {"Consumers", "n"},
-                                 {"Lag", "n"},
-                                 {"Oldest unread"},
-                                 {"Slowest consumer"}},
-                                rows);
+    if (rows.empty()) {
+        return nothing("There are no events. A topic appears here with its first one.");
+    }
+    return table("Streams",
+                 {{"Topic"},
+                  {"First offset", "n"},
+                  {"Last offset", "n"},
+                  {"Consumers", "n"},
+                  {"Lag", "n"},
+                  {"Oldest unread"},
+                  {"Slowest consumer"}},
+                 rows);
 }
 
 } // namespace
