@@ -19,8 +19,9 @@ unpack_source() {
     tar -x -f "${1%/*}"_*.orig.tar.* -C "$2" --strip-components=1 --warning=no-unknown-keyword
 }
 
-# Makes local copies of what cmake/fetched would download. They are the pinned releases, except for
-# SQLite, which is Debian 13's, and SQLiteCpp, which is the oldest that skein supports.
+# Makes local copies of the libraries that cmake/fetched would download. They are Debian 13's releases,
+# except for SQLiteCpp, which is the oldest that skein supports. A folder that exists is kept, so one
+# with the pinned releases tests those.
 copy_sources() (
     [ ! -d "$downloads/sources" ] || return 0
     need gcc libc6-dev make tcl bzip2 xz-utils

@@ -13,7 +13,7 @@ set(CMAKE_POLICY_VERSION_MINIMUM 3.10)
 # FetchContent reports a failed download in pages of logs, and does not say what to do instead.
 function(skein_download_archive name url hash archive)
     if(EXISTS ${archive})
-        file(SHA256 ${archive} actual)
+        file(SHA512 ${archive} actual)
         if(actual STREQUAL hash)
             return()
         endif()
@@ -31,7 +31,7 @@ function(skein_download_archive name url hash archive)
     endif()
 endfunction()
 
-# skein_download(<name> <URL> <SHA-256>)
+# skein_download(<name> <URL> <SHA-512>)
 #
 # Sets <name>_SOURCE_DIR. If a parent project has declared the same name, its release is taken.
 macro(skein_download name url hash)
@@ -43,15 +43,15 @@ macro(skein_download name url hash)
         skein_download_archive(${upper_name} ${url} ${hash} ${archive})
     endif()
     # A subfolder that does not exist keeps FetchContent from adding the project to the build.
-    FetchContent_Declare(${name} URL ${archive} URL_HASH SHA256=${hash} SOURCE_SUBDIR none)
+    FetchContent_Declare(${name} URL ${archive} URL_HASH SHA512=${hash} SOURCE_SUBDIR none)
     FetchContent_MakeAvailable(${name})
     FetchContent_GetProperties(${name})
 endmacro()
 
 if(SQLite3 IN_LIST skein_fetched)
     skein_download(
-        sqlite3 https://www.sqlite.org/2026/sqlite-amalgamation-3510300.zip
-        acb1e6f5d832484bf6d32b681e858c38add8b2acdfd42ac5df24b8afb46552b4
+        sqlite3 https://sqlite.org/2026/sqlite-autoconf-3550000.tar.gz
+        442141e24bd3b0eac045c876faaefede5033b2e8517aaf3bc66e57cf0b391c3688c891dd27756040a738892d759500a5f2effca45ed84c768ca0f768d4249867
     )
 endif()
 if(SQLite3 IN_LIST skein_fetched AND NOT TARGET SQLite::SQLite3)
@@ -73,8 +73,8 @@ set(BUILD_SHARED_LIBS OFF)
 
 if(SQLiteCpp IN_LIST skein_fetched)
     skein_download(
-        sqlitecpp https://github.com/SRombauts/SQLiteCpp/archive/3.3.2.tar.gz
-        5aa8eda130d0689bd5ed9b2074714c2dbc610f710483c61ba6cf944cebfe03af
+        sqlitecpp https://github.com/SRombauts/SQLiteCpp/archive/3.4.0.tar.gz
+        416b0c671f3f2e4566089f80c36334ce9479e7204f28cacf8ce0549389c2b2a59bd1df8ef7089edd09e55eae9d0286b92871adfce6b16158d2574f49df57e21a
     )
 endif()
 if(SQLiteCpp IN_LIST skein_fetched AND NOT TARGET SQLiteCpp)
@@ -87,10 +87,16 @@ endif()
 
 if(Asio IN_LIST skein_fetched)
     skein_download(
-        asio https://github.com/chriskohlhoff/asio/archive/refs/tags/asio-1-30-2.tar.gz
-        755bd7f85a4b269c67ae0ea254907c078d408cce8e1a352ad2ed664d233780e8
+        asio https://github.com/chriskohlhoff/asio/archive/asio-1-40-0.tar.gz
+        dcfe82565f01e8f1c188f19b34beac3a85c60f197aaa225d6eabe6e4698d91756e03fc85eb2965ac2eee8d5144ca9d411d958d878da9623317743256b7e7409e
     )
-    set(Asio_INCLUDE_DIR ${asio_SOURCE_DIR}/asio/include)
+    # A parent project may have declared an older release, which has everything in a subfolder.
+    set(skein_asio_folder .)
+    if(NOT EXISTS ${asio_SOURCE_DIR}/include)
+        set(skein_asio_folder asio)
+    endif()
+    set(skein_asio_folder ${skein_asio_folder} PARENT_SCOPE)
+    cmake_path(SET Asio_INCLUDE_DIR NORMALIZE ${asio_SOURCE_DIR}/${skein_asio_folder}/include)
     set(CMAKE_DISABLE_FIND_PACKAGE_Asio OFF)
     find_package(Asio MODULE REQUIRED QUIET)
     set(Asio_VERSION ${Asio_VERSION} PARENT_SCOPE)
@@ -105,8 +111,8 @@ endfunction()
 
 if(nlohmann_json IN_LIST skein_fetched)
     skein_download(
-        nlohmann_json https://github.com/nlohmann/json/releases/download/v3.11.3/json.tar.xz
-        d6c65aca6b1ed68e7a182f4757257b107ae403032760ed6ef121c9d55e81757d
+        nlohmann_json https://github.com/nlohmann/json/archive/v3.12.0.tar.gz
+        6cc1e86261f8fac21cc17a33da3b6b3c3cd5c116755651642af3c9e99bb3538fd42c1bd50397a77c8fb6821bc62d90e6b91bcdde77a78f58f2416c62fc53b97d
     )
     # Its own target cannot be installed without the rest of its package.
     add_library(nlohmann_json INTERFACE)
@@ -120,9 +126,8 @@ if(absl IN_LIST skein_fetched)
     set(ABSL_PROPAGATE_CXX_STD ON)
     set(BUILD_TESTING OFF)
     skein_download(
-        absl
-        https://github.com/abseil/abseil-cpp/releases/download/20240722.0/abseil-cpp-20240722.0.tar.gz
-        f50e5ac311a81382da7fa75b97310e4b9006474f9560ac46f54a9967f07d4ae3
+        absl https://github.com/abseil/abseil-cpp/archive/20260817.0.tar.gz
+        27e2db9269aff1c114c3fd26e501fcc186678102326f580a81c4c04392175523eb13967ffa36a43acfdf92498377d80d849558cf0c341fae1f83e677ab87a08e
     )
     skein_add_project(absl absl::time)
 endif()
@@ -131,9 +136,8 @@ if(GTest IN_LIST skein_fetched)
     set(INSTALL_GTEST OFF)
     set(gtest_force_shared_crt ON)
     skein_download(
-        googletest
-        https://github.com/google/googletest/releases/download/v1.16.0/googletest-1.16.0.tar.gz
-        78c676fc63881529bf97bf9d45948d905a66833fbfa5318ea2cd7478cb98f399
+        googletest https://github.com/google/googletest/archive/v1.18.0.tar.gz
+        ba0f5769ccf34acf1bc72d1f7e9ffb8202176d02b64f6f3d9047accfc0cf9026ff5a653d24935e2705fff8709566676452616c93ca0ca6277f1e21d79b58a10a
     )
     skein_add_project(googletest GTest::gmock)
 endif()

@@ -55,8 +55,9 @@ function(skein_find_linked_absl result)
 endfunction()
 
 if(Asio IN_LIST skein_bundled)
-    skein_install_headers(asio asio/include) # skeinConfig.cmake points FindAsio.cmake to them
-    skein_install_license(asio asio/LICENSE_1_0.txt)
+    # skeinConfig.cmake points FindAsio.cmake to them.
+    skein_install_headers(asio ${skein_asio_folder}/include)
+    skein_install_license(asio ${skein_asio_folder}/LICENSE_1_0.txt)
 endif()
 if(SQLite3 IN_LIST skein_bundled)
     skein_install_headers(sqlite3 .)
