@@ -46,7 +46,7 @@ foreach(orm django sqlalchemy)
 endforeach()
 
 skein_test(
-    docs.better_sqlite3 NIGHTLY NEEDS npm python
+    docs.better_sqlite3 NIGHTLY NEEDS node npm python
     COMMAND ${recipe_test} node ${examples}/languages/node/with_better_sqlite3.cjs
     PROPERTIES FIXTURES_REQUIRED node_drivers ENVIRONMENT NODE_PATH=${node_folder}/node_modules
 )

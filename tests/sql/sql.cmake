@@ -8,7 +8,7 @@ endif()
 # The drivers for Node.js come from the npm registry, on which CI does not depend.
 set(node_folder ${CMAKE_CURRENT_BINARY_DIR}/node)
 skein_test(
-    sql.install_node_drivers NIGHTLY NEEDS npm
+    sql.install_node_drivers NIGHTLY NEEDS node npm
     COMMAND ${CMAKE_CURRENT_LIST_DIR}/install_node_drivers ${node_folder}
     PROPERTIES FIXTURES_SETUP node_drivers
 )
@@ -30,7 +30,7 @@ function(skein_sql_test file engine language)
     set(tier EXTENDED)
     if(language STREQUAL node)
         set(tier NIGHTLY)
-        list(APPEND tools npm)
+        list(APPEND tools node npm)
     endif()
     skein_test(
         ${name} ${tier} NEEDS ${tools} BUILDS library_way skein_command skein_extension

@@ -10,7 +10,7 @@ import unittest
 import browser_test
 from dashboard import Dashboard, InABrowser
 
-AXE = "axe-core@4.14.1"
+AXE = "axe-core@4.14.2"
 VIOLATIONS = """axe.run({resultTypes: ["violations"]}).then(result => result.violations.map(
     rule => `${rule.id}: ${rule.nodes[0].html} ${rule.nodes[0].failureSummary}`))"""
 
