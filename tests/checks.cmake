@@ -11,7 +11,7 @@ skein_test(checks.layers.self_test COMMAND ${CMAKE_COMMAND} -P ${here}/layers_te
 skein_test(checks.dev NEEDS python COMMAND ${here}/dev_test.py ${PROJECT_SOURCE_DIR}/cmake/dev)
 
 skein_test(
-    checks.lint EXTENDED NEEDS python clang-tidy-19 flake8 git mypy shellcheck
+    checks.lint EXTENDED NEEDS python clang-tidy-22 flake8 git mypy shellcheck
     COMMAND ${here}/lint_test.py ${PROJECT_SOURCE_DIR}/cmake/lint
 )
 
@@ -21,7 +21,8 @@ skein_test(
 
 # What some operations cost, in instructions: a change of more than 5 % must be meant.
 cmake_path(GET PROJECT_BINARY_DIR FILENAME preset)
-if(preset MATCHES "^(dev|release)$") # only these have a record
+set(compiler "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}")
+if(preset MATCHES "^(dev|release)$" AND compiler MATCHES "^GNU 16\\.") # only these have a record
     skein_test(
         checks.instructions EXTENDED NEEDS python valgrind BUILDS instructions
         COMMAND ${PROJECT_SOURCE_DIR}/benchmarks/instructions ${preset} enqueue job publish message

@@ -62,7 +62,7 @@ class Dev(unittest.TestCase):
         return {word for line in lines if line.startswith(call) for word in line.split()}
 
     def test_installs_no_server_browser_or_other_language_unless_asked_for_all(self):
-        heavy = {"postgresql", "libpq-dev", "chromium", "ruby", "fish", "zsh", "clang-19"}
+        heavy = {"postgresql", "libpq-dev", "chromium", "ruby", "fish", "zsh", "clang-22"}
         output = self.dev("test")
         self.assertRegex(output, "About to install.* libasio-dev")
         self.assertRegex(output, "(?s)Left out.* postgres.*./cmake/dev test all\n$")
@@ -107,6 +107,11 @@ class Dev(unittest.TestCase):
         self.dev("test", CXX="mistyped++", status=1)
         self.assertFalse(self.words_of("apt-get"))
         self.assertIn("-L/own", self.words_of("cmake"))
+
+    def test_installs_debian_packages_for_another_compiler_that_reads_their_headers(self):
+        self.program("own++", "echo ' /usr/include' >&2")
+        self.dev("test", CXX=self.root / "own++")
+        self.assertIn("libasio-dev", self.words_of("apt-get"))
 
     def test_starts_no_more_compilers_than_the_memory_holds(self):
         script = self.root / "cmake/dev"

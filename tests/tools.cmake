@@ -34,6 +34,10 @@ function(skein_python_has_orms result program)
     skein_python_loads_extensions(${result} ${program})
     return(PROPAGATE ${result})
 endfunction()
+function(skein_node_is_recent result program)
+    skein_require_success(${result} ${program} -e "process.exit(+(parseInt(process.versions.node) < 26))")
+    return(PROPAGATE ${result})
+endfunction()
 function(skein_ruby_loads_extensions result program)
     skein_require_success(${result} ${program} -e "require 'sqlite3'")
     return(PROPAGATE ${result})
@@ -51,7 +55,7 @@ file(GLOB postgres_folders /usr/lib/postgresql/*/bin)
 find_program(SKEIN_INITDB initdb PATHS ${postgres_folders})
 file(GLOB plpgsql_checkers /usr/lib/postgresql/*/lib/plpgsql_check.so)
 find_program(SKEIN_PGBOUNCER pgbouncer PATHS /usr/sbin)
-find_program(SKEIN_CLANG clang++-19)
+find_program(SKEIN_CLANG clang++-22)
 find_program(SKEIN_NGINX nginx PATHS /usr/sbin)
 find_program(SKEIN_PROMTOOL promtool)
 find_program(SKEIN_SYSTEMD_ANALYZE systemd-analyze)
@@ -81,19 +85,27 @@ skein_tool(mosquitto extended "mosquitto mosquitto-clients" SKEIN_MOSQUITTO AND 
 skein_tool(nginx extended nginx SKEIN_NGINX)
 skein_tool(promtool extended prometheus SKEIN_PROMTOOL)
 skein_tool(systemd extended systemd SKEIN_SYSTEMD_ANALYZE)
-skein_tool(clang extended clang-19 SKEIN_CLANG)
+skein_tool(clang extended clang-22 SKEIN_CLANG)
 skein_tool(
     protobuf extended "libprotobuf-dev protobuf-compiler" Protobuf_FOUND AND Protobuf_PROTOC_EXECUTABLE
 )
 foreach(
     program
-    chromium clang-tidy-19 doxygen fish flake8 git mypy npm pkg-config shellcheck valgrind zsh
+    chromium clang-tidy-22 doxygen fish flake8 git mypy npm pkg-config shellcheck valgrind zsh
 )
     string(MAKE_C_IDENTIFIER SKEIN_${program} path)
     string(TOUPPER ${path} path)
     find_program(${path} ${program})
     skein_tool(${program} extended ${program} ${path})
 endforeach()
+
+# Only nightly tests need it, and Debian's is older, so it is not listed as a missing package.
+find_program(SKEIN_NODE node VALIDATOR skein_node_is_recent)
+if(SKEIN_NODE)
+    set(skein_has_node TRUE)
+else()
+    message(STATUS "The nightly tests for Node.js are left out. They need Node.js 26 or newer.")
+endif()
 
 set(skein_missing_tools "${missing_for_quick}${missing_for_extended}")
 file(WRITE ${PROJECT_BINARY_DIR}/tests/missing_for_quick.txt "${missing_for_quick}")

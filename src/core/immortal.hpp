@@ -12,8 +12,8 @@ namespace skein::core {
 template <class Value>
 class immortal {
 public:
-    immortal() : value_(new(storage_.data()) Value()) {}
-    explicit immortal(Value value) : value_(new(storage_.data()) Value(std::move(value))) {}
+    immortal() : value_(new (storage_.data()) Value()) {}
+    explicit immortal(Value value) : value_(new (storage_.data()) Value(std::move(value))) {}
     immortal(const immortal&) = delete;
     immortal& operator=(const immortal&) = delete;
 

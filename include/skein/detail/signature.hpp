@@ -52,7 +52,7 @@ template <class Result, class Object, class... Parameters>
 struct signature<Result (Object::*)(Parameters...) const noexcept>
     : signature<Result (*)(Parameters...)> {};
 template <class Result, class Object, class... Parameters>
-struct signature<Result (Object::*)(Parameters...)&> : signature<Result (*)(Parameters...)> {};
+struct signature<Result (Object::*)(Parameters...) &> : signature<Result (*)(Parameters...)> {};
 template <class Result, class Object, class... Parameters>
 struct signature<Result (Object::*)(Parameters...) const&> : signature<Result (*)(Parameters...)> {
 };
