@@ -96,8 +96,10 @@ std::string fill(std::string_view text,
                  std::initializer_list<std::pair<std::string_view, std::string_view>> placeholders)
 {
     // Abseil's string_view may be a type of its own.
-    const std::vector<std::pair<std::string, std::string>> replacements(placeholders.begin(),
-                                                                        placeholders.end());
+    std::vector<std::pair<std::string, std::string>> replacements;
+    for (const auto& [placeholder, value] : placeholders) {
+        replacements.emplace_back(placeholder, value);
+    }
     return absl::StrReplaceAll(std::string(text), replacements);
 }
 
