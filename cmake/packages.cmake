@@ -16,7 +16,6 @@ if(DEFINED ENV{DEBFULLNAME} AND DEFINED ENV{DEBEMAIL})
     set(CPACK_DEBIAN_PACKAGE_MAINTAINER "$ENV{DEBFULLNAME} <$ENV{DEBEMAIL}>")
 endif()
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "") # each package has its own
-set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 # Whatever the umask is.
 set(CPACK_INSTALL_DEFAULT_DIRECTORY_PERMISSIONS
     OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE
@@ -49,6 +48,11 @@ function(skein_shared_library component library package)
     file(WRITE ${control}/shlibs "${library} ${soname} ${package} (>= ${CPACK_DEBIAN_PACKAGE_VERSION})\n")
     file(WRITE ${control}/triggers "activate-noawait ldconfig\n")
     string(TOUPPER ${component} name)
+    # CPack's own strict permissions would make `triggers` executable, which lintian refuses.
+    file(
+        CHMOD ${control}/shlibs ${control}/triggers
+        PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ WORLD_READ
+    )
     set(CPACK_DEBIAN_${name}_PACKAGE_CONTROL_EXTRA
         ${control}/shlibs ${control}/triggers PARENT_SCOPE
     )
@@ -169,6 +173,7 @@ install(
     FILES ${services}/sysusers.conf
     DESTINATION lib/sysusers.d RENAME skein.conf COMPONENT skein_command
 )
+set(CPACK_DEBIAN_SKEIN_COMMAND_PACKAGE_CONTROL_STRICT_PERMISSION ON)
 set(CPACK_DEBIAN_SKEIN_COMMAND_PACKAGE_CONTROL_EXTRA
     ${services}/postinst ${services}/prerm ${services}/postrm
 )
