@@ -1,5 +1,6 @@
 #include "sqlite/store/queue/settings.hpp"
 
+#include "core/saturating.hpp"
 #include "sqlite/sql/queue/held_jobs.hpp"
 #include "sqlite/sql/queue/settings.hpp"
 #include "sqlite/store/queue/attempts.hpp"
@@ -60,7 +61,7 @@ bool review_key(session& db, std::string_view queue, std::string_view key)
     }
     std::optional<std::int64_t> requested_limit = state->requested_limit.value_or(state->slots);
     std::int64_t slots = state->stored_limit.value_or(*requested_limit);
-    if (state->has_blocked_jobs && slots - state->slots > review_slice) {
+    if (state->has_blocked_jobs && slots > core::saturating_add(state->slots, review_slice)) {
         // The claims of the released jobs review the key again, and so release the next slice.
         const std::int64_t running =
             settings_sql::count_running(db, {.queue = queue, .key = key}).value_or(0);
