@@ -22,6 +22,7 @@ struct table_definition {
 /// The virtual table behind a table function. SQLite connects it when a statement first names the
 /// function.
 struct function_table : sqlite3_vtab {
+    // NOLINTNEXTLINE(cppcoreguidelines-pro-type-member-init): the base is value-initialized
     function_table(table_definition target, std::string_view schema)
         : sqlite3_vtab(), function(std::move(target)), is_temporary(schema == "temp")
     {

@@ -82,12 +82,13 @@ private:
     std::int64_t commits_ = 0;          ///< since the log last restarted, or was meant to
 
     // The log since it last restarted, in pages.
-    int pages_ = 0;             ///< after our last commit
-    int retry_at_ = 0;          ///< length before which no checkpoint is tried again
-    int copied_ = 0;            ///< by the checkpoints so far
-    int held_back_ = 0;         ///< left by the last checkpoint, because of readers
-    int blocked_count_ = 0;     ///< checkpoints in a row that readers cut short
-    bool has_tried_ = false;    ///< a checkpoint has run on this log
+    int pages_ = 0;          ///< after our last commit
+    int retry_at_ = 0;       ///< length before which no checkpoint is tried again
+    int copied_ = 0;         ///< by the checkpoints so far
+    int held_back_ = 0;      ///< left by the last checkpoint, because of readers
+    int blocked_count_ = 0;  ///< checkpoints in a row that readers cut short
+    bool has_tried_ = false; ///< a checkpoint has run on this log
+    // NOLINTNEXTLINE(modernize-use-default-member-init): its first value is private to the source
     std::int64_t next_warning_; ///< in bytes
 };
 
