@@ -133,9 +133,15 @@ void tie_group_to(const std::array<int, 2>& lifeline) noexcept
     }
 }
 
-/// Executes the command in the supervisor's child. If that fails, it sets `failure` to `errno`.
-[[noreturn]] void become_command(const supervisor_options& options, ::pid_t group,
-                                 volatile int& failure) noexcept
+void send_report(int pipe, const supervisor_report& report) noexcept
+{
+    [[maybe_unused]] const ::ssize_t written = ::write(pipe, &report, sizeof report);
+}
+
+/// Executes the command in the supervisor's child. If that fails, the child reports it itself. It
+/// cannot leave the error in the supervisor's memory, since ThreadSanitizer turns `vfork` into
+/// `fork`, as POSIX allows.
+[[noreturn]] void become_command(const supervisor_options& options, ::pid_t group) noexcept
 {
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     ::setpgid(0, group);
@@ -149,7 +155,7 @@ void tie_group_to(const std::array<int, 2>& lifeline) noexcept
         }
     }
     ::execvpe(options.arguments[0], options.arguments, options.environment);
-    failure = errno;
+    send_report(options.report, {.start_error = errno});
     ::_exit(EXIT_FAILURE);
 }
 
@@ -180,8 +186,7 @@ public:
         ::sigset_t pending;
         ::sigpending(&pending);
         report_.saw_sigterm = ::sigismember(&pending, SIGTERM) == 1;
-        [[maybe_unused]] const ::ssize_t written =
-            ::write(options_.report, &report_, sizeof report_);
+        send_report(options_.report, report_);
         ::_exit(EXIT_SUCCESS);
     }
 
@@ -195,8 +200,7 @@ private:
         // NOLINTBEGIN(clang-analyzer-security.insecureAPI.vfork,clang-analyzer-unix.Vfork)
         const ::pid_t started = ::vfork(); // NOLINT(bugprone-unsafe-functions)
         if (started == 0) {
-            become_command(options_, options_.has_own_group ? 0 : parents_group,
-                           report_.start_error);
+            become_command(options_, options_.has_own_group ? 0 : parents_group);
         }
         // NOLINTEND(clang-analyzer-security.insecureAPI.vfork,clang-analyzer-unix.Vfork)
         command_ = started;

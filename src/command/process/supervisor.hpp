@@ -23,7 +23,8 @@ inline constexpr int terminate_tree = SIGUSR1;
 /// Asks a supervisor to kill its processes at once.
 inline constexpr int kill_tree = SIGUSR2;
 
-/// What a supervisor writes into its pipe before it ends.
+/// What a supervisor writes into its pipe before it ends. If its child cannot execute the command,
+/// the child writes one before that. Only the first report is read.
 struct supervisor_report {
     int status = 0;      ///< of the command, as `waitpid` gives it
     int start_error = 0; ///< the `errno` if the command could not be started
