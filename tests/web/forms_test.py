@@ -158,6 +158,19 @@ class Forms(OnEitherEngine):
         self.browser.click(".head button[value=redrive]")
         self.assertEqual([job["payload"] for job in self.jobs("q")], [2])
 
+    def test_a_payload_that_no_form_can_hold_names_the_command_for_it(self):
+        payload = "x" * 100_000
+        self.enqueue("q", json.dumps(payload), "2", attempts=1)
+        self.assertIn("payload", self.get("job?id=2").page.forms["change"])
+        page = self.get("job?id=1").page
+        self.assertNotIn("payload", page.forms["change"])
+        self.assertIn("skein change 1 --set-payload", page.text)
+        self.do("job?id=1", **page.forms["change"] | {"priority": "7"})
+        self.assertEqual([(job["payload"], job["priority"]) for job in self.jobs("q")],
+                         [(payload, 7), (2, 0)])
+        self.fail_all("q")
+        self.assertIn("skein dead redrive 1 --set-payload", self.get("job?id=1").page.text)
+
     def test_questions_name_what_they_concern(self):
         self.enqueue("q", "1", attempts=1)
         self.fail_all("q", "no such customer")

@@ -113,6 +113,14 @@ class OnCall(OnEitherEngine):
         self.assertEqual({job["payload"] % 5 for job in self.jobs("mail")}, {1, 2, 3, 4})
         self.assertEqual(self.browser.problems, [])
 
+    def test_the_errors_say_when_older_dead_letters_were_not_counted(self):
+        note = "Only the newest 5,000 dead letters were counted"
+        self.enqueue("mail", "5000", attempts=1)
+        self.fail_all("mail")
+        self.assertNotIn(note, self.get("errors?name=mail").page.text)
+        self.add_dead_letters()
+        self.assertIn(note, self.get("errors?name=mail").page.text)
+
     def test_jobs_that_are_being_retried_are_listed(self):
         self.enqueue("mail", '"first"', '"second"')
         self.skein("retry", self.skein("claim", "mail").split()[0], "--delay=1h", "--error=no route")
