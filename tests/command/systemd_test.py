@@ -33,8 +33,10 @@ class UnderSystemd(unittest.TestCase):
         write = self.container.write
         present = self.sh("ldconfig -p")
         for name, path in re.findall(r"(\S+) => (/\S+)", subprocess.check_output(["ldd", PROGRAM], text=True)):
-            if name not in present:
-                write(f"/usr/lib/{name}", pathlib.Path(path).read_bytes())
+            # A compiler that is newer than Debian's needs its own runtime, under the same names.
+            if name not in present or name.startswith(("libstdc++", "libgcc_s")):
+                write(f"/usr/local/lib/{name}", pathlib.Path(path).read_bytes())
+        self.sh("ldconfig")
         write("/package/usr/bin/skein", PROGRAM.read_bytes(), "755")
         write("/package/usr/lib/sysusers.d/skein.conf", (SERVICES / "sysusers.conf").read_bytes())
         for unit in SERVICES.glob("skein-*"):
