@@ -71,7 +71,12 @@ void cluster::cause_faults()
     if (world_.is_clock_set() && world_.lag() > 1min &&
         (plan_.is_winding_down || world_.one_in(200))) {
         step_clock(world_.lag());
-        excuse_hidden_jump();
+        // A process that has slept through both steps sees no jump, and grants no grace period. The
+        // holder learns of its loss as late as one that has just woken up.
+        for (process* const host : living()) {
+            host->excuse();
+            host->blind_until = world_.now();
+        }
     }
     if (!plan_.is_winding_down && plan_.surrounds_workflows) {
         aim_fault();
@@ -146,29 +151,13 @@ void cluster::step_clock(std::optional<instant> length)
             world_.reach("the clock steps twice within a second");
         }
         constexpr instant year = std::chrono::days{365};
-        const instant step =
-            length ? *length : world_.one_of<instant>({2s, 20s, 1h, -2s, -20s, -year});
-        world_.step_wall_clock(step);
-        if (step == -year) {
-            set_far_back_at_ = world_.now();
-        } else if (step > 0s && world_.now() <= set_far_back_at_ + 1s) {
-            excuse_hidden_jump();
-        }
+        world_.step_wall_clock(length ? *length
+                                      : world_.one_of<instant>({2s, 20s, 1h, -2s, -20s, -year}));
     } else {
         world_.set_wall_clock();
     }
     wall_steps_ += 1;
     disturbed_at_ = world_.now();
-}
-
-/// A process that has slept through a step back and a step ahead sees no jump, and grants no grace
-/// period. The holder learns of its loss as late as one that has just woken up.
-void cluster::excuse_hidden_jump()
-{
-    for (process* const host : living()) {
-        host->excuse();
-        host->blind_until = world_.now();
-    }
 }
 
 /// Deploys another rate to all processes at once, so none of them may be impaired.

@@ -36,7 +36,6 @@ private:
     void aim_fault();
     [[nodiscard]] bool is_time_to_leap() const;
     void step_clock(std::optional<instant> length = {});
-    void excuse_hidden_jump();
     void change_rate();
     void block_everyone(instant length);
     void kill(process& victim, instant length);
@@ -72,7 +71,6 @@ private:
     instant next_reboot_;
     instant next_switch_of_uplink_ = std::chrono::seconds{7};
     instant next_step_ = instant::max();
-    instant set_far_back_at_ = long_ago;
     instant disturbed_at_ = long_ago;
     int wall_steps_ = 0;
 
