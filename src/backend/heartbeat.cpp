@@ -280,6 +280,9 @@ bool heartbeat::was_clock_set_back() const
 
 bool heartbeat::is_overdue() const
 {
+    if (is_ticking_ && was_clock_set_back()) {
+        return true; // the next batch may claim, and the clock may return before the next tick
+    }
     if (!is_ticking_ || engine_->time_since(extended_at_) < 2 * interval_) {
         return false;
     }

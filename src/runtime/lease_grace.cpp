@@ -1,6 +1,7 @@
 #include "runtime/lease_grace.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace skein::runtime {
 
@@ -16,6 +17,9 @@ constexpr std::chrono::milliseconds min_obstacle{100};
 // NTP changes the rate of a clock by at most half of this.
 constexpr double max_clock_drift = 0.001;
 
+// A step back may hide a step forward of any length.
+constexpr duration look_back_after_step_back = std::chrono::years{1000};
+
 } // namespace
 
 lease_grace::lease_grace(const clock& time) noexcept
@@ -28,18 +32,19 @@ clock_reading lease_grace::read_clocks() const noexcept
     return {time_.steady_now(), time_.wall_now()};
 }
 
-/// Zero unless the wall clock has stepped forward since the last look.
+/// Zero unless the wall clock has stepped since the last look. A step back is negative.
 duration lease_grace::step_until(const clock_reading& now) const noexcept
 {
     const duration elapsed = now.steady - last_look_.steady;
     const duration gain = time_between(last_look_.wall, now.wall) - elapsed;
-    return gain >= min_harmful_delay + elapsed * max_clock_drift ? gain : duration::zero();
+    const bool is_step = std::chrono::abs(gain) >= min_harmful_delay + elapsed * max_clock_drift;
+    return is_step ? gain : duration::zero();
 }
 
 bool lease_grace::look() noexcept
 {
     clock_reading now = read_clocks();
-    if (step_until(now) > duration::zero()) {
+    if (step_until(now) != duration::zero()) {
         now = read_clocks(); // time may have passed between the readings of the two clocks
     }
     const duration step = step_until(now);
@@ -53,8 +58,17 @@ bool lease_grace::look() noexcept
         add({now.steady, now.steady, step});
         sum_of_steps_ += step;
     }
+    if (std::exchange(has_stepped_back_, false) || step < duration::zero()) {
+        add({.began_at = now.steady, .ended_at = now.steady, .has_step_back = true});
+    }
     add_obstacle_if_long(now.steady);
     return has_reason();
+}
+
+/// Adds no reason yet, since that could end before the next batch.
+void lease_grace::notice_step_back() noexcept
+{
+    has_stepped_back_ = has_stepped_back_ || step_until(read_clocks()) < duration::zero();
 }
 
 void lease_grace::add_obstacle_if_long(steady_time now) noexcept
@@ -67,10 +81,11 @@ void lease_grace::add_obstacle_if_long(steady_time now) noexcept
 
 void lease_grace::add(const reason& found) noexcept
 {
-    reason_ = !reason_
-                  ? found
-                  : reason{std::min(reason_->began_at, found.began_at),
-                           std::max(reason_->ended_at, found.ended_at), reason_->step + found.step};
+    reason_ = !reason_ ? found
+                       : reason{.began_at = std::min(reason_->began_at, found.began_at),
+                                .ended_at = std::max(reason_->ended_at, found.ended_at),
+                                .step = reason_->step + found.step,
+                                .has_step_back = reason_->has_step_back || found.has_step_back};
     ++reason_number_;
 }
 
@@ -100,8 +115,12 @@ std::optional<lease_renewal> lease_grace::renewal_for(const std::string& kind)
     if (!reason_ || last.reason_number == reason_number_) {
         return std::nullopt;
     }
-    return lease_renewal{.look_back = last_look_.steady - reason_->began_at + reason_->step,
-                         .step = std::min(reason_->step, sum_of_steps_ - last.sum_of_steps),
+    const duration since_start = last_look_.steady - reason_->began_at + reason_->step;
+    const duration look_back = reason_->has_step_back ? look_back_after_step_back : since_start;
+    const duration step = std::min(reason_->step, sum_of_steps_ - last.sum_of_steps);
+    return lease_renewal{.look_back = look_back,
+                         .step = step,
+                         .includes_locks = step > duration::zero() || reason_->has_step_back,
                          .sum_of_steps = sum_of_steps_,
                          .reason_number = reason_number_};
 }

@@ -21,17 +21,19 @@ namespace skein::runtime {
 /// lapse. If a step of the clock has cut a grace period short, its end moves by that step.
 struct lease_renewal {
     duration look_back{};
-    /// How far the clock has stepped since the last renewal. Named locks are renewed only after a
-    /// step; their holders notice any other lapse in time.
-    duration step{};
+    duration step{}; ///< how far the clock has stepped forward since the last renewal
+    /// Named locks are renewed only after a step; their holders notice any other lapse in time.
+    bool includes_locks = false;
     duration sum_of_steps{}; ///< of all that the engine has seen
     std::uint64_t reason_number = 0;
 };
 
 /// Notices reasons why healthy holders of leases may be late, so that the engine can give them a
-/// moment before it takes their leases. There are two:
+/// moment before it takes their leases. There are three:
 ///
 /// - The wall clock has stepped forward, or the machine was suspended.
+/// - The wall clock has stepped back. The engine sees only the sum of the steps between two looks,
+///   so the clock may have gone further back, dated a lease there, and stepped forward.
 /// - The database could not be written for a while. An idle engine meets such an obstacle late, so
 ///   the obstacle is assumed to have begun at the engine's last access.
 ///
@@ -47,6 +49,10 @@ public:
 
     /// Reads the clocks, and returns whether a recent reason exists. Call it before each batch.
     [[nodiscard]] bool look() noexcept;
+
+    /// Call it when another process has committed. It may have dated a lease by a clock that has
+    /// stepped back, and that is corrected before the next `look`.
+    void notice_step_back() noexcept;
 
     /// The result of the last `look`.
     [[nodiscard]] bool has_reason() const noexcept { return reason_.has_value(); }
@@ -76,6 +82,7 @@ private:
         steady_time began_at;
         steady_time ended_at;
         duration step{}; ///< what the wall clock has gained on the steady one meanwhile
+        bool has_step_back = false;
     };
 
     [[nodiscard]] clock_reading read_clocks() const noexcept;
@@ -85,6 +92,7 @@ private:
 
     const clock& time_;
     clock_reading last_look_;
+    bool has_stepped_back_ = false; ///< since the last look
     steady_time last_access_;
     std::optional<steady_time> obstacle_met_at_;
     std::optional<reason> reason_; ///< all recent ones, merged

@@ -91,6 +91,45 @@ TEST_F(LateHolder, GetsGraceInATransportFirstClaimedFromAfterTheClockStep)
     EXPECT_TRUE(db_.run(of_taker.try_claim()));
 }
 
+TEST_F(LateHolder, GetsOneGracePeriodAfterAJumpThatAStepBackHides)
+{
+    db_.clock().set_wall(support::at(1'800'000'000));
+    enqueue();
+    db_.run(db_.database().transport().publish("g", "1"));
+    const named_lock of_taker = db_.database().lock("l");
+    EXPECT_TRUE(db_.run(of_taker.try_acquire()));
+    db_.advance(3s);
+
+    db_.clock().set_wall(db_.now() - 61min);
+    const job held_job = claim_in_other_process();
+    const message held_message =
+        other_.run(other_.database().transport().claim({.visibility = 5s}));
+    const lock_guard guard = other_.run(other_.database().lock("l").acquire());
+    step_clock();
+    EXPECT_EQ(take_leases(db_), 0);
+    EXPECT_FALSE(db_.run(of_taker.try_acquire()));
+
+    db_.advance(5s);
+    db_.clock().set_wall(db_.now() - 1s);
+    EXPECT_EQ(take_leases(db_), 2);
+    EXPECT_TRUE(db_.run(of_taker.try_acquire()));
+}
+
+TEST_F(LateHolder, GetsGraceFromAWaitingProcessIfTheClockGoesBackAndReturns)
+{
+    db_.clock().set_wall(support::at(1'800'000'000));
+    enqueue();
+    const auto waiting = db_.launch(db_.database().queue("idle").claim());
+    db_.advance(3s);
+
+    db_.clock().set_wall(db_.now() - 1h);
+    job held = other_.run(other_.database().queue("q").claim({.visibility = 30s}));
+    db_.pass(10s, 1s);
+    step_clock();
+    EXPECT_TRUE(is_empty());
+    EXPECT_TRUE(other_.run(held.ack()));
+}
+
 TEST_F(LateHolder, ParkedMessageGetsNoGrace)
 {
     const transport orders = db_.database().transport();

@@ -109,7 +109,8 @@ call encode_lock_renewal(const schema_module& /*self*/, std::optional<double> cl
     return sql::lock::renew_lapsed.unprepared({.clock = clock,
                                                .look_back = renewal.look_back.count(),
                                                .length = renewal_seconds,
-                                               .step = renewal.step.count()});
+                                               .step = renewal.step.count(),
+                                               .includes_locks = renewal.includes_locks});
 }
 
 call encode_message_renewal(const schema_module& self, std::optional<double> clock,

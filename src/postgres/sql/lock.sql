@@ -32,7 +32,8 @@ SELECT r.number, _skein_wake('lock ' || r.name) FROM released r ORDER BY r.numbe
 SELECT owner, expires_at, fence FROM skein_locks
 WHERE name = :name AND expires_at > _skein_now(:clock);
 
--- name: renew_lapsed(clock: real?, look_back: real, length: real, step: real) -> one real
+-- name: renew_lapsed(clock: real?, look_back: real, length: real, step: real, includes_locks: bool)
+--     -> one real
 -- Gives the holders of locks `length` seconds to notice a step of the clock; see
 -- runtime/lease_grace.hpp. Returns the new end.
 WITH moment AS MATERIALIZED (
@@ -42,7 +43,8 @@ WITH moment AS MATERIALIZED (
         CASE WHEN l.grace_end = l.expires_at THEN l.lapsed_before_grace END,
         floor(m.now), ceil(m.now + :length), round(:step::float8)) AS ends_at
     FROM skein_locks l, moment m
-    WHERE :step > 0 AND l.expires_at > m.now - :look_back AND l.expires_at < m.now + :length
+    WHERE :includes_locks
+        AND l.expires_at > m.now - :look_back AND l.expires_at < m.now + :length
     FOR NO KEY UPDATE OF l SKIP LOCKED
 ), renewed AS (
     UPDATE skein_locks l SET expires_at = g.ends_at,

@@ -38,6 +38,7 @@ file_engine::open_file::open_file(file_engine& owner, std::unique_ptr<SQLite::Da
           [this, &owner] { return owner.make_hint(connection); },
           [this, &owner] {
               has_other_commits = true;
+              owner.grace().notice_step_back();
               waiters.notice_other_commit(tables);
               owner.work();
           }),

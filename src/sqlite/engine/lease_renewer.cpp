@@ -130,7 +130,7 @@ void lease_renewer::renew(const store::schema& target, const runtime::lease_rene
                               .step = renewal.step.count()};
     if (&target == &store::main_schema()) {
         renew_job_leases(file.to_write(target), in_whole_seconds(times));
-        if (times.step > 0) {
+        if (renewal.includes_locks) {
             renew_named_locks(file.to_write(target), in_whole_seconds(times));
         }
     } else {

@@ -249,6 +249,39 @@ TEST_F(Heartbeat, ExtendsWithinASecondOfAJump)
     EXPECT_EQ(other.run(other.database().find_job(id))->leased_until, db_.now() + 30s);
 }
 
+TEST_F(Heartbeat, ExtendsWithinASecondOfAJumpThatUndoesAStepBack)
+{
+    jump();
+    enqueue();
+    start_worker(queue_, {.concurrency = 2, .visibility = 30s});
+    db_.clock().set_wall(db_.now() - 1h);
+    const std::int64_t id = enqueue();
+    ASSERT_EQ(gate_.waiting(), 2);
+    jump();
+    db_.advance(1s);
+    auto other = db_.beside();
+    EXPECT_EQ(other.run(other.database().find_job(id))->leased_until, db_.now() + 30s);
+}
+
+TEST_F(Heartbeat, KeepsItsJobsFromAnIdleProcessWhileTheClockStepsToAndFro)
+{
+    db_.clock().set_wall(support::at(1'800'000'000));
+    auto idle = db_.beside();
+    enqueue();
+    start_worker(queue_, {.concurrency = 3, .visibility = 3s});
+    db_.clock().set_wall(db_.now() - std::chrono::days{365});
+    enqueue("null", {.max_attempts = 1});
+    db_.clock().set_wall(db_.now() + 20s);
+    enqueue();
+    db_.clock().set_wall(db_.now() - 20s);
+    db_.clock().set_wall(db_.now() + std::chrono::days{8});
+
+    EXPECT_FALSE(idle.run(idle.database().queue("q").try_claim()));
+    db_.pass(5s, 1s);
+    EXPECT_EQ(started_, 3);
+    EXPECT_EQ(gate_.waiting(), 3);
+}
+
 TEST_F(Heartbeat, CancelsTheHandlerIfAProcessThatStartedAfterAJumpTakesTheJob)
 {
     enqueue();
