@@ -37,13 +37,16 @@ struct timeout {
     return std::chrono::milliseconds{50} * std::min(attempts, 20);
 }
 
-/// Returns `end - start`, exactly where a plain difference would not overflow.
+/// Returns `end - start`, even where a plain difference would overflow.
 [[nodiscard]] inline duration time_between(clock::wall_time start, clock::wall_time end) noexcept
 {
     const auto start_second = std::chrono::time_point_cast<std::chrono::seconds>(start);
     const auto end_second = std::chrono::time_point_cast<std::chrono::seconds>(end);
     const duration rough = end_second - start_second;
-    return std::chrono::abs(rough) < std::chrono::years{100} ? duration(end - start) : rough;
+    if (std::chrono::abs(rough) < std::chrono::years{100}) {
+        return end - start;
+    }
+    return rough + ((end - end_second) - (start - start_second));
 }
 
 // The queue's tables store whole seconds since the epoch.

@@ -130,6 +130,14 @@ TEST_F(LateHolder, GetsGraceFromAWaitingProcessIfTheClockGoesBackAndReturns)
     EXPECT_TRUE(other_.run(held.ack()));
 }
 
+TEST_F(LateHolder, KeepsAShortLeaseAfterAStepOfMoreThanACentury)
+{
+    db_.run(db_.database().transport().publish("g", "1"));
+    const message held = other_.run(other_.database().transport().claim({.visibility = 500ms}));
+    db_.clock().set_wall(db_.now() + std::chrono::years{120} + 900ms);
+    EXPECT_EQ(take_leases(db_), 0);
+}
+
 TEST_F(LateHolder, ParkedMessageGetsNoGrace)
 {
     const transport orders = db_.database().transport();
