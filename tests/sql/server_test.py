@@ -91,6 +91,13 @@ class Server(Fixture):
                     first = self.value("first_at FROM _skein_read_cron(?, ?, ?)", prefix + case["expr"], after, not prefix)
                     self.assertEqual(first, expected, case)
 
+    def test_a_claim_works_in_a_session_that_reads_no_nulls_in_arrays(self):
+        self.db.execute("SET array_nulls = off")
+        self.enqueue(1)
+        self.enqueue(2, "concurrency_key => 'k'")
+        self.assertEqual(self.claim(), [1, 2])
+        self.assertEqual(self.claim(), [])
+
     def test_an_open_claim_stops_no_other_worker(self):
         self.db.execute("SET lock_timeout = '5s'")
         slow = self.connect()

@@ -133,7 +133,7 @@ DECLARE
     previous skein_search;
     unended skein_search[]; -- the searches that have more to do than to lease their jobs
     deadline TIMESTAMPTZ;
-    chosen_ids BIGINT[] := '{NULL}'; -- the job for each request
+    chosen_ids BIGINT[] := ARRAY[NULL::bigint]; -- the job for each request
     lapsed_ids BIGINT[];
     dead_ids BIGINT[];
     plain_until BIGINT;
@@ -158,7 +158,7 @@ BEGIN
         plain_until := least(plain_until, coalesce(search.plain_until, exact_now));
         IF search.has_chores THEN
             deadline := coalesce(deadline, clock_timestamp() + INTERVAL '50 ms');
-            search.follows_chosen_jobs := chosen_ids <> '{NULL}';
+            search.follows_chosen_jobs := chosen_ids <> ARRAY[NULL::bigint];
             search := _skein_prepare_search(search, clock, exact_now);
             dead_ids := dead_ids || search.dead_ids;
         END IF;
@@ -181,7 +181,7 @@ BEGIN
     END IF;
 
     -- Lease. The only possible plan goes through the requests in their order.
-    IF chosen_ids <> '{NULL}' THEN
+    IF chosen_ids <> ARRAY[NULL::bigint] THEN
         RETURN QUERY
         UPDATE skein_jobs j SET state = _skein_processing(), worker = request.worker,
             attempts = j.attempts + 1, lapses = j.lapses + num_nonnulls(j.worker),

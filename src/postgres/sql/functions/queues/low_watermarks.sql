@@ -35,7 +35,7 @@ $$;
 -- positions, and one that begins with NULL after them.
 CREATE OR REPLACE FUNCTION _skein_job_scans(ranges skein_ranges)
 RETURNS TABLE (low BIGINT[], high BIGINT[]) LANGUAGE sql IMMUTABLE AS $$
-    SELECT coalesce(lower(r), '{}'), coalesce(upper(r), '{NULL}')
+    SELECT coalesce(lower(r), '{}'), coalesce(upper(r), ARRAY[NULL::bigint])
     FROM (SELECT unnest(ranges) AS r) AS parts
 $$;
 
