@@ -253,6 +253,23 @@ TEST_P(TransferOfWorkflows, FailsTheJobsWhoseDependenciesFailBeforeOrAfterTheMov
     EXPECT_EQ(error_of(6), "dependency failed: job 3 was cancelled");
 }
 
+TEST_P(TransferOfWorkflows, KeepsTheScopeOfAUniqueKeyThatAnExpiredJobHasLost)
+{
+    const unique_options unique{.key = "k", .holds_while_running = true};
+    const database before = source();
+    sync_wait(before.queue("q").enqueue("1", {.expires_in = 1s, .unique = unique}));
+    workflow_clock_->advance(2s);
+    sync_wait(before.queue("q").enqueue("2", {.unique = unique}));
+
+    const database db = move_everything();
+    const queue jobs = db.queue("q");
+    EXPECT_THAT(finish_due_jobs(db), ElementsAre(2));
+    sync_wait(jobs.sweep_expired());
+    ASSERT_TRUE(sync_wait(jobs.dead_letters().redrive(1)));
+    const job running = sync_wait(jobs.claim());
+    EXPECT_EQ(sync_wait(jobs.enqueue("3", {.unique = unique})).id, 1);
+}
+
 TEST_P(TransferOfWorkflows, LetsDeadLettersGoOnWhereTheyFailed)
 {
     int runs = 0;

@@ -163,6 +163,18 @@ TEST_F(Moving, AUniqueKeyMovesWithItsJobUnlessItIsTaken)
     EXPECT_EQ(db_.run(slow_.enqueue("6", {.unique = {.key = "a"}})).id, free); // in its period
 }
 
+TEST_F(Moving, AUniqueKeyKeepsItsScopeAlthoughANewerJobHadTakenIt)
+{
+    const unique_options unique{.key = "a", .holds_while_running = true};
+    const std::int64_t id = enqueue("1", {.expires_in = 10s, .unique = unique});
+    db_.advance(20s);
+    EXPECT_NE(enqueue("2", {.unique = unique}), id);
+    db_.clock().set_wall(db_.now() - 20s); // the first job has not expired after all
+    EXPECT_TRUE(db_.run(queue_.change(id, {.queue = "slow"})));
+    const job running = db_.run(slow_.claim());
+    EXPECT_EQ(db_.run(slow_.enqueue("3", {.unique = unique})).id, id);
+}
+
 TEST_F(Moving, OtherChangesApplyWithTheMove)
 {
     const std::int64_t id = enqueue("1", {.concurrency = {.key = "a"}});

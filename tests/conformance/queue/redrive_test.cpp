@@ -252,6 +252,23 @@ TEST_F(RedrivenJobs, KeepTheScopeOfAKeyThatAnotherJobHadMeanwhile)
     EXPECT_FALSE(db_.run(queue_.enqueue("3", unique)).is_created());
 }
 
+TEST_F(RedrivenJobs, KeepTheScopeOfAKeyThatTheyLostBeforeTheirDeadLetterWasWritten)
+{
+    for (const bool holds_while_running : {true, false}) {
+        const unique_options unique{.key = "k", .holds_while_running = holds_while_running};
+        const std::int64_t id = enqueue("1", {.expires_in = 1s, .unique = unique});
+        db_.advance(2s);
+        EXPECT_TRUE(add({.key = "k", .holds_while_running = !holds_while_running}).is_created());
+        EXPECT_THAT(serve(), ::testing::SizeIs(1));
+        db_.run(queue_.sweep_expired());
+        redrive(id);
+        job running = claim();
+        EXPECT_EQ(add(unique).is_created(), !holds_while_running);
+        EXPECT_TRUE(db_.run(running.ack()));
+        serve();
+    }
+}
+
 TEST_F(RedrivenJobs, TakeANewPayloadAndKeepTheirStepsButNoCheckpoint)
 {
     for (const bool has_step : {false, true}) {

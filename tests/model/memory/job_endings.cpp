@@ -244,9 +244,10 @@ std::optional<std::int64_t> kept_jobs::rival_of(std::string_view queue, std::int
     if (letter == dead_.end() || letter->second.queue != queue || !letter->second.unique_key) {
         return std::nullopt;
     }
-    const auto other =
-        live_.find(holder({letter->second.queue, *letter->second.unique_key}, now).value_or(0));
-    return other != live_.end() && other->second.is_unique_while_running
+    const key which(letter->second.queue, *letter->second.unique_key);
+    const auto other = live_.find(holder(which, now).value_or(0));
+    return other != live_.end() && other->second.is_unique_while_running &&
+                   keys_.at(which).id == other->first
                ? std::optional(other->first)
                : std::nullopt;
 }

@@ -87,8 +87,9 @@ std::optional<std::int64_t> kept_jobs::holder(const key& which, std::int64_t now
     std::optional<std::int64_t> earlier;
     for (const auto& [id, job] : live_) {
         const bool waits = job.state != job_state::processing && job.is_wanted(now);
-        const bool holds = job.queue == which.first && job.unique_key == which.second &&
-                           (waits || (job.is_unique_while_running && !job.is_over(now)));
+        const bool runs = id == last->second.id && job.is_unique_while_running && !job.is_over(now);
+        const bool holds =
+            job.queue == which.first && job.unique_key == which.second && (waits || runs);
         if (holds && id == last->second.id) {
             return id;
         }
@@ -127,11 +128,7 @@ enqueued_job kept_jobs::change_holder(std::int64_t id, const backend::job_reques
 
 void kept_jobs::take_key(kept_job& job, std::optional<std::int64_t> ends_at)
 {
-    key_holder& last = keys_[{job.queue, *job.unique_key}];
-    if (kept_job* const earlier = find_live(job.queue, last.id)) {
-        earlier->is_unique_while_running = false;
-    }
-    last = {job.id, ends_at};
+    keys_[{job.queue, *job.unique_key}] = {job.id, ends_at};
 }
 
 /// For a redriven job, unless another job has the key by now.

@@ -11,7 +11,7 @@
 
 -- name: find_movable(id: int, queue: text, now: int)
 --     -> one (bytes: int, has_worker: bool, has_side_row: bool, state: text, run_at: int?,
---     unique_key: text?, concurrency_key: text?, slots: int)
+--     unique_key: text?, is_unique_running: bool, concurrency_key: text?, slots: int)
 -- A job that a claim could still take. `state` and `run_at` are those that it has once its queue no
 -- longer holds it; `run_at` is NULL if it stays. `slots` is the producer's limit of its key.
 SELECT length(CAST(job.payload AS BLOB)) AS bytes, job.state = 'processing' AS has_worker,
@@ -22,6 +22,8 @@ SELECT length(CAST(job.payload AS BLOB)) AS bytes, job.state = 'processing' AS h
         ELSE paused.run_at END AS run_at,
     coalesce((SELECT key FROM _skein_job_keys WHERE id = job.id), side.earlier_unique_key)
         AS unique_key,
+    coalesce((SELECT is_unique_running FROM _skein_job_keys WHERE id = job.id),
+        side.is_unique_running, 0) AS is_unique_running,
     limited.key AS concurrency_key,
     (SELECT coalesce(requested_limit, slot_count) FROM _skein_concurrency_keys
         WHERE queue = :queue AND key = limited.key) AS slots

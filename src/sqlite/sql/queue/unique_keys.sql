@@ -43,10 +43,11 @@ VALUES (:queue, :key, :id, :while_running, :now, :ends_at)
 ON CONFLICT (queue, key) DO NOTHING;
 
 -- name: remember_earlier_holder(queue: text, key: text)
-INSERT INTO _skein_jobs (id, queue, earlier_unique_key)
-SELECT id, queue, key FROM _skein_job_keys
+INSERT INTO _skein_jobs (id, queue, earlier_unique_key, is_unique_running)
+SELECT id, queue, key, is_unique_running FROM _skein_job_keys
 WHERE queue = :queue AND key = :key AND {{has_live_job}}
-ON CONFLICT (id) DO UPDATE SET queue = :queue, earlier_unique_key = :key;
+ON CONFLICT (id) DO UPDATE
+SET queue = :queue, earlier_unique_key = :key, is_unique_running = excluded.is_unique_running;
 
 -- name: take_over like add
 UPDATE _skein_job_keys

@@ -12,7 +12,8 @@
 -- created this one, and outlive those jobs. has_begun says whether the job has a step.
 --
 -- stopping_attempt is the claim whose worker was asked to stop. earlier_unique_key is a key that a
--- newer job has taken; see job_keys.sql. holds.sql explains the hold, and steps.sql wakes_at.
+-- newer job has taken, and is_unique_running then belongs to it; see job_keys.sql. holds.sql
+-- explains the hold, and steps.sql wakes_at.
 --
 -- due_at is the exact time of a scheduled job, in epoch microseconds. It counts only while
 -- due_run_at is the job's run_at, or the one that a hold has put aside, because other programs
@@ -131,8 +132,9 @@ BEGIN
     UPDATE _skein_jobs SET
         unique_key = coalesce(
             (SELECT key FROM _skein_job_keys WHERE id = NEW.id), earlier_unique_key),
-        is_unique_running = EXISTS (
-            SELECT 1 FROM _skein_job_keys WHERE id = NEW.id AND is_unique_running),
+        is_unique_running = coalesce(
+            (SELECT is_unique_running FROM _skein_job_keys WHERE id = NEW.id),
+            earlier_unique_key IS NOT NULL AND is_unique_running),
         (limit_key, requested_limit) = (
             SELECT key, coalesce(requested_limit, slot_count)
             FROM _skein_limited_jobs JOIN _skein_concurrency_keys USING (queue, key)

@@ -32,7 +32,8 @@ bool move_job(session& db, const job_move& route, std::int64_t id, std::int64_t 
         join_concurrency_key(db, target, id, {*job->concurrency_key, job->slots});
     }
     if (job->unique_key) {
-        move_unique_key(db, target, id, *job->unique_key, now);
+        move_unique_key(db, target, id,
+                        {.key = *job->unique_key, .while_running = job->is_unique_running}, now);
     }
     if (job->has_worker) {
         count_job_lapse(db, id);

@@ -65,14 +65,14 @@ void restore_unique_key(session& db, std::string_view queue, std::int64_t id, st
     }
 }
 
-void move_unique_key(session& db, std::string_view queue, std::int64_t id, std::string_view key,
-                     std::int64_t now)
+void move_unique_key(session& db, std::string_view queue, std::int64_t id,
+                     const core::unique_key& unique, std::int64_t now)
 {
-    unique_keys_sql::remember_earlier_holder(db, {.queue = queue, .key = key});
-    unique_keys_sql::remove(db, {.queue = queue, .key = key});
+    unique_keys_sql::remember_earlier_holder(db, {.queue = queue, .key = unique.key});
+    unique_keys_sql::remove(db, {.queue = queue, .key = unique.key});
     if (unique_keys_sql::set_queue(db, {.id = id, .queue = queue}) ==
         0) { // a newer job had taken it
-        acquire_unique_key(db, queue, id, {.key = key}, now);
+        acquire_unique_key(db, queue, id, unique, now);
     }
 }
 

@@ -26,8 +26,8 @@ void acquire_unique_key(session& db, std::string_view queue, std::int64_t id,
 void restore_unique_key(session& db, std::string_view queue, std::int64_t id, std::int64_t now);
 
 /// Gives a live job its key in another queue, where that key must be free. Its period goes on.
-void move_unique_key(session& db, std::string_view queue, std::int64_t id, std::string_view key,
-                     std::int64_t now);
+void move_unique_key(session& db, std::string_view queue, std::int64_t id,
+                     const core::unique_key& unique, std::int64_t now);
 
 /// Visits at most `limit` keys whose period has ended, and removes those without a live job.
 /// Returns how many it removed.

@@ -69,7 +69,7 @@ FROM (
             WHERE k.queue = j.queue AND k.key = j.unique_key AND k.id = j.id)
             THEN j.unique_key END AS earlier_unique_key,
         CASE WHEN is_dead THEN j.unique_key END AS unique_key,
-        (j.is_unique_running AND is_dead)::int AS is_unique_running,
+        j.is_unique_running::int AS is_unique_running,
         CASE WHEN is_dead THEN j.limit_key END AS limit_key,
         CASE WHEN is_dead AND j.limit_key IS NOT NULL THEN coalesce((
             SELECT slot_count FROM skein_job_limits l

@@ -42,7 +42,8 @@ FROM (
             AND (coalesce(paused.run_at, live.run_at) = live.created_at
                 OR (exact.id IS NOT NULL AND exact.due_at IS NULL)) AS has_no_delay,
         coalesce(latest.key, side.earlier_unique_key) AS unique_key,
-        coalesce(latest.is_unique_running, 0) AS is_unique_running,
+        coalesce(latest.is_unique_running,
+            side.earlier_unique_key IS NOT NULL AND side.is_unique_running) AS is_unique_running,
         min(coalesce(side.uncounted, 0), max(live.attempts, 0)) AS uncounted,
         coalesce(side.lapses, 0) AS lapses,
         headers, errors, checkpoint, side.progress, side.progress_text

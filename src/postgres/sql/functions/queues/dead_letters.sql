@@ -49,7 +49,7 @@ BEGIN
         IF _skein_key_holder(job.queue, job.unique_key, now) <> job.id THEN
             job.unique_key := NULL;
         ELSE -- the job's own period goes on
-            PERFORM _skein_pass_key(job.queue, k.key, job.id,
+            PERFORM _skein_give_key(job.queue, k.key, job.id,
                 CASE WHEN k.id = job.id THEN k.ends_at END, now)
             FROM skein_job_keys k WHERE k.queue = job.queue AND k.key = job.unique_key;
         END IF;
@@ -94,11 +94,10 @@ BEGIN
         RETURN;
     ELSIF letter.unique_key IS NOT NULL THEN
         rival_id := _skein_key_holder(queue_name, letter.unique_key, _skein_now(clock));
-        SELECT j.id INTO rival_id FROM skein_jobs j
-        WHERE j.id = rival_id AND (j.is_unique_running AND j.state < _skein_finished()) IS TRUE;
-        IF FOUND THEN
+        IF _skein_keeps_key_running(queue_name, letter.unique_key, rival_id) THEN
             RETURN;
         END IF;
+        rival_id := NULL;
     END IF;
     DELETE FROM skein_jobs j WHERE j.id = dead_id;
     IF new_payload IS NOT NULL THEN

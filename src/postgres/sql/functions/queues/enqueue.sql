@@ -103,7 +103,7 @@ BEGIN
     outcome := 'created';
 
     IF unique_name IS NOT NULL THEN
-        PERFORM _skein_pass_key(queue_name, unique_name, id, _skein_add(now, unique_period), now,
+        PERFORM _skein_give_key(queue_name, unique_name, id, _skein_add(now, unique_period), now,
             CASE WHEN max_wait IS NOT NULL THEN _skein_to_microseconds(instant) END);
     END IF;
 END $$;

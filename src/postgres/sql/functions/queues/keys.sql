@@ -81,7 +81,7 @@ BEGIN
         WHERE (j.state <> _skein_processing() AND j.worker IS NULL AND j.attempts < j.max_attempts
                     AND NOT _skein_has_expired(j.expires_at, now)
                     AND NOT j.has_begun AND NOT _skein_is_passed_over(j.id, now)
-                OR j.is_unique_running AND (j.state = _skein_processing()
+                OR j.id = key_row.id AND j.is_unique_running AND (j.state = _skein_processing()
                         AND _skein_is_leased(j.id, j.attempts, j.leased_until, now)
                     OR j.attempts < j.max_attempts
                         AND NOT _skein_has_expired(j.expires_at, now)))
@@ -95,12 +95,23 @@ BEGIN
     END LOOP;
 END $$;
 
+-- Whether a live job holds a locked key while it runs. Only the key's latest job does. An earlier
+-- one keeps `is_unique_running`, since a redrive or a move may make it the latest again.
+CREATE OR REPLACE FUNCTION _skein_keeps_key_running(queue_name TEXT, key_name TEXT, job_id BIGINT)
+RETURNS BOOLEAN LANGUAGE plpgsql STABLE AS $$
+BEGIN
+    RETURN EXISTS (SELECT FROM skein_jobs j WHERE j.id = job_id
+            AND (j.is_unique_running AND j.state < _skein_finished()) IS TRUE)
+        AND EXISTS (SELECT FROM _skein_find_unique_key(queue_name, key_name) AS k
+            WHERE k.id = job_id);
+END $$;
+
 -- Whether the job that holds a locked key would still hold it after its claim.
 CREATE OR REPLACE FUNCTION _skein_key_outlasts_claim(queue_name TEXT, key_name TEXT, job_id BIGINT,
     now BIGINT)
 RETURNS BOOLEAN LANGUAGE plpgsql STABLE AS $$
 BEGIN
-    RETURN EXISTS (SELECT FROM skein_jobs j WHERE j.id = job_id AND j.is_unique_running)
+    RETURN _skein_keeps_key_running(queue_name, key_name, job_id)
         OR EXISTS (SELECT FROM skein_job_keys k
             WHERE k.queue = queue_name AND k.key = key_name
                 AND _skein_is_in_period(k.taken_at, k.ends_at, now));
@@ -119,17 +130,6 @@ BEGIN
             SELECT j.id FROM _skein_jobs_of_unique_key(queue_name, key_name, k.first_id) AS j
             ORDER BY j.unique_key, j.id LIMIT 1)) END
     WHERE k.ctid = (SELECT tid FROM _skein_find_unique_key(queue_name, key_name));
-END $$;
-
--- Takes a locked key from its previous job, if it had one, and gives it to a new job.
-CREATE OR REPLACE FUNCTION _skein_pass_key(queue_name TEXT, key_name TEXT, job_id BIGINT,
-    period_end BIGINT, now BIGINT, first_request BIGINT = NULL)
-RETURNS VOID LANGUAGE plpgsql AS $$
-BEGIN
-    UPDATE skein_jobs j SET is_unique_running = false
-    WHERE j.is_unique_running AND j.state <> _skein_dead() AND j.id = (
-        SELECT k.id FROM _skein_find_unique_key(queue_name, key_name) AS k);
-    PERFORM _skein_give_key(queue_name, key_name, job_id, period_end, now, first_request);
 END $$;
 
 -- Removes the rows of keys that have no jobs, and returns the number of unique keys removed. Most

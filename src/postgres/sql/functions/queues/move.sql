@@ -16,7 +16,7 @@ BEGIN
         UPDATE skein_job_keys k SET id = 0, first_id = 0, ends_at = NULL, requested_at = NULL
         WHERE k.queue = source AND k.key = key_name;
     END IF;
-    PERFORM _skein_pass_key(target, key_name, job_id, old.ends_at, now, old.requested_at);
+    PERFORM _skein_give_key(target, key_name, job_id, old.ends_at, now, old.requested_at);
     -- A later job with the same key must find this one in the target.
     UPDATE skein_jobs j SET queue = target WHERE j.id = job_id;
 END $$;
