@@ -3,6 +3,8 @@
 #include <skein/json.hpp>
 #include <skein/testing/drain.hpp>
 
+#include <SQLiteCpp/Database.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -403,6 +405,24 @@ TEST_F(Throttle, GoesOnAfterTheClockIsSetBack)
     auto run = start(handler);
     db_.pass(4s, 1s);
     EXPECT_THAT(hosts_["a"].times, ElementsAre(3'600'000, 2000, 4000));
+    stop(run);
+}
+
+TEST_F(Throttle, JobThatHasFallenDueGoesOnAfterTheClockIsSetBack)
+{
+    add("a", 2, {.due = 1h});
+    if (db_.database().engine() == engine_kind::sqlite) {
+        // A full disk leaves a delay without its exact time, and so do other programs.
+        SQLite::Database file(db_.path().string(), SQLite::OPEN_READWRITE);
+        file.exec("DELETE FROM _skein_jobs");
+    }
+    db_.advance(1h);
+    const auto handler = limited(paced(1, 2s));
+    db_.run(drain(queue_, handler));
+    db_.clock().set_wall(support::at(100));
+    auto run = start(handler);
+    db_.pass(4s, 1s);
+    EXPECT_THAT(hosts_["a"].times, ElementsAre(3'600'000, 2000));
     stop(run);
 }
 

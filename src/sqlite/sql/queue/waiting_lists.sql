@@ -33,12 +33,12 @@ WHERE :until_permit IS NOT NULL;
 
 -- name: add_job(queue: text, list: text, id: int, time: int)
 -- A place is never below the current time, so a new job also goes behind released ones that may
--- return.
-INSERT INTO _skein_jobs (
-    id, queue, is_on_hold, hold_reason, hold_subject, hold_place, hold_run_at, hold_attempt)
+-- return. The job has fallen due, which a full disk or another program may not have recorded.
+INSERT INTO _skein_jobs (id, queue, is_on_hold, hold_reason, hold_subject, hold_place, hold_run_at,
+    hold_attempt, due_run_at)
 SELECT id, :queue, 1, 'rate_limit', :list,
     max(:time, coalesce((SELECT max(hold_place) + 1 FROM {{jobs_of_list}}), :time)),
-    run_at, attempts
+    run_at, attempts, run_at
 FROM _honker_live WHERE id = :id
 ON CONFLICT (id) DO UPDATE
 SET hold_place = iif(
@@ -46,7 +46,8 @@ SET hold_place = iif(
             AND hold_attempt + 1 = excluded.hold_attempt,
         hold_place, excluded.hold_place),
     queue = :queue, is_on_hold = 1, hold_reason = 'rate_limit', hold_subject = :list,
-    hold_run_at = excluded.hold_run_at, hold_attempt = excluded.hold_attempt;
+    hold_run_at = excluded.hold_run_at, hold_attempt = excluded.hold_attempt,
+    due_run_at = excluded.due_run_at, due_at = NULL;
 
 -- ---- Serving the lists -------------------------------------------------------------------------
 
