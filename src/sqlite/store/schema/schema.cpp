@@ -154,7 +154,7 @@ script script_of(optional_triggers triggers, std::string_view table_prefix)
 {
     switch (triggers) {
     case optional_triggers::side_rows:
-        return {"side_rows", table_sql::side_rows::statements, version_row{"side_rows"}};
+        return {"side_rows", table_sql::side_rows::statements, version_row{"side_rows"}, 1};
     case optional_triggers::held_jobs:
         return {"held_jobs", held_jobs_statements, version_row{"held_jobs", 3}};
     case optional_triggers::holds:
