@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25...4.4)
+cmake_minimum_required(VERSION 4.4)
 
 project(
     skein
@@ -6,18 +6,23 @@ project(
     DESCRIPTION "Durable queues in a SQLite file, awaited by coroutines"
     LANGUAGES CXX
 )
-set(skein_full_version ${PROJECT_VERSION}-rc.3) # a final release has no suffix
+set(skein_full_version ${PROJECT_VERSION}-rc.4-dev) # a final release has no suffix
 # For Debian and pkg-config, a release candidate sorts before its release only with a tilde.
 string(REPLACE "-" "~" skein_package_version ${skein_full_version})
 
-if((CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 12)
-   OR (CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+try_compile(
+    skein_has_recent_compiler
+    SOURCE_FROM_CONTENT compiler.cpp
+        "#include \"${PROJECT_SOURCE_DIR}/include/skein/detail/old_compiler.hpp\"\nint main() {}\n"
+    NO_CACHE
 )
+if(NOT skein_has_recent_compiler)
     message(
         FATAL_ERROR
-        "${CMAKE_CXX_COMPILER} is version ${CMAKE_CXX_COMPILER_VERSION}, which is too old for "
-        "skein. Install g++ 12, clang 19 or newer from your distribution or from conda-forge "
-        "(gxx), name it in the environment variable CXX, and use a new build folder."
+        "skein needs GCC 16 or newer, or clang 22 or newer with the libstdc++ of GCC 16. "
+        "${CMAKE_CXX_COMPILER} is version ${CMAKE_CXX_COMPILER_VERSION}, and either it or its "
+        "standard library is not one of them. Get a newer compiler as skein's README.md shows, name "
+        "it in the environment variable CXX, and use a new build folder."
     )
 endif()
 
@@ -56,6 +61,11 @@ endif()
 if(NOT PROJECT_IS_TOP_LEVEL)
     include(cmake/declared_by_parent.cmake) # before skein's own settings, which must not reach them
 endif()
+
+# The public headers need only C++20, so the targets ask no more of the programs that link them.
+set(CMAKE_CXX_STANDARD 23)
+set(CMAKE_CXX_STANDARD_REQUIRED ON)
+set(CMAKE_CXX_EXTENSIONS OFF)
 
 # skein has no modules. A project around it may have turned on the search for them, which is slow.
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
@@ -103,7 +113,11 @@ set(private_includes ${PROJECT_SOURCE_DIR}/src ${PROJECT_BINARY_DIR}/embedded)
 add_library(skein)
 add_library(skein::skein ALIAS skein)
 
-generate_export_header(skein EXPORT_FILE_NAME generated/skein/export.hpp)
+# Nearly every public header includes this one, so it brings the check of the compiler.
+set(compiler_check "\n#include <skein/detail/old_compiler.hpp>\n")
+generate_export_header(
+    skein EXPORT_FILE_NAME generated/skein/export.hpp CUSTOM_CONTENT_FROM_VARIABLE compiler_check
+)
 include(cmake/built_asio.cmake)
 # From the folder, so that no header can be left out of the package.
 file(GLOB_RECURSE public_headers CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/include/skein/*.hpp)
@@ -137,18 +151,6 @@ if(SKEIN_USE_BOOST_ASIO)
 endif()
 
 target_compile_features(skein PUBLIC cxx_std_20)
-# Before version 20, libc++ has std::stop_token only with a flag, which users of skein need too.
-include(CheckCXXSourceCompiles)
-block()
-    set(CMAKE_REQUIRED_QUIET ON) # "Failed" is the usual answer, and would look like an error
-    check_cxx_source_compiles(
-        "#include <version>\n int main() { static_assert(_LIBCPP_VERSION < 200000); }"
-        SKEIN_HAS_OLD_LIBCXX
-    )
-endblock()
-if(SKEIN_HAS_OLD_LIBCXX)
-    target_compile_options(skein PUBLIC -fexperimental-library)
-endif()
 target_include_directories(skein PRIVATE ${private_includes})
 # One compiler builds without it, so that a source that forgets an include is noticed.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
@@ -166,7 +168,6 @@ endif()
 set_target_properties(
     skein
     PROPERTIES
-        CXX_EXTENSIONS OFF
         CXX_VISIBILITY_PRESET hidden
         VISIBILITY_INLINES_HIDDEN ON
         # A static skein may end up in somebody's shared library.
@@ -213,11 +214,6 @@ if(PROJECT_IS_TOP_LEVEL)
     if(NOT version_line MATCHES "\"${skein_full_version}\"")
         message(FATAL_ERROR "include/skein/version.hpp and CMakeLists.txt disagree")
     endif()
-    file(READ vcpkg.json manifest)
-    string(JSON manifest_version GET "${manifest}" version)
-    if(NOT manifest_version STREQUAL skein_full_version)
-        message(FATAL_ERROR "vcpkg.json and CMakeLists.txt disagree")
-    endif()
 
     option(SKEIN_BUILD_TESTS "Build the tests (GoogleTest)" OFF)
     option(SKEIN_BUILD_EXAMPLES "Build the examples" OFF)
@@ -229,10 +225,6 @@ if(PROJECT_IS_TOP_LEVEL)
     add_dependencies(skein_interface skein_built_asio)
     target_compile_definitions(
         skein_interface INTERFACE $<TARGET_PROPERTY:skein,INTERFACE_COMPILE_DEFINITIONS>
-    )
-    target_compile_features(skein_interface INTERFACE cxx_std_20)
-    target_compile_options(
-        skein_interface INTERFACE $<TARGET_PROPERTY:skein,INTERFACE_COMPILE_OPTIONS>
     )
     target_include_directories(
         skein_interface INTERFACE $<TARGET_PROPERTY:skein,INTERFACE_INCLUDE_DIRECTORIES>

@@ -17,7 +17,7 @@ function(skein_benchmark name)
     add_executable(${name} ${sources})
     target_link_libraries(${name} PRIVATE benchmark::benchmark_main skein::skein)
     set_target_properties(
-        ${name} PROPERTIES CXX_EXTENSIONS OFF RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}
+        ${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}
     )
     add_dependencies(skein_benchmarks ${name})
 endfunction()
@@ -27,7 +27,7 @@ function(skein_client path library)
     cmake_path(GET path FILENAME name)
     add_executable(${name} ${path}.cpp)
     target_link_libraries(${name} PRIVATE ${library})
-    set_target_properties(${name} PROPERTIES CXX_EXTENSIONS OFF RUNTIME_OUTPUT_DIRECTORY clients)
+    set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY clients)
 endfunction()
 
 skein_client(smallest_program skein::skein)

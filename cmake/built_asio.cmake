@@ -28,7 +28,6 @@ const char skein_asio_probe[] = "skein_asio<" SKEIN_DETAIL_ASIO_CONFIGURATION ">
 ]]
 )
 add_library(skein_asio_probe OBJECT ${CMAKE_CURRENT_BINARY_DIR}/asio_probe.cpp)
-target_compile_features(skein_asio_probe PRIVATE cxx_std_20)
 target_link_libraries(skein_asio_probe PRIVATE $<TARGET_PROPERTY:skein,LINK_LIBRARIES>)
 target_include_directories(skein_asio_probe PRIVATE $<TARGET_PROPERTY:skein,INCLUDE_DIRECTORIES>)
 target_compile_definitions(skein_asio_probe PRIVATE $<TARGET_PROPERTY:skein,COMPILE_DEFINITIONS>)
@@ -38,9 +37,7 @@ target_compile_options(
     PRIVATE $<TARGET_PROPERTY:skein,COMPILE_OPTIONS> $<IF:$<BOOL:${MSVC}>,/GL-,-fno-lto>
 )
 # The probe needs only the headers of those libraries, so skein's sources need not wait for theirs.
-set_target_properties(
-    skein_asio_probe PROPERTIES CXX_EXTENSIONS OFF OPTIMIZE_DEPENDENCIES ON UNITY_BUILD OFF
-)
+set_target_properties(skein_asio_probe PROPERTIES OPTIMIZE_DEPENDENCIES ON UNITY_BUILD OFF)
 
 add_custom_command(
     OUTPUT ${skein_built_asio_header}

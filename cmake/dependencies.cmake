@@ -100,9 +100,6 @@ if(NOT SKEIN_USE_BOOST_ASIO)
 elseif(TARGET Boost::asio) # the parent project builds Boost
     set(skein_asio Boost::asio)
 else()
-    if(POLICY CMP0167)
-        cmake_policy(SET CMP0167 NEW) # Boost's own package
-    endif()
     skein_find_package(Boost 1.81)
     set(skein_asio Boost::headers Threads::Threads)
     if(WIN32)
@@ -143,9 +140,9 @@ if(SKEIN_BUILD_COMMAND AND NOT TARGET CLI11::CLI11)
     skein_find_package(CLI11 2.1)
 endif()
 
-# Sets `skein_web_lacks` to what keeps skein::web from being built, or else `skein_restinio_includes`
-# and `skein_restinio_libraries`. RESTinio's own target is not used: it may bring another Asio, or
-# define macros that change the Asio which skein was built with.
+# Sets `skein_web_lacks` to what keeps skein::web from being built, or else `skein_restinio_includes`,
+# `skein_restinio_definitions` and `skein_restinio_libraries`. RESTinio's own target is not used: it
+# may bring another Asio, or define macros that change the Asio which skein was built with.
 function(skein_find_restinio)
     find_path(SKEIN_RESTINIO_INCLUDE_DIR restinio/version.hpp)
     find_package(fmt QUIET)
@@ -168,6 +165,8 @@ function(skein_find_restinio)
     elseif(version MATCHES "VERSION_MAJOR 0u.*VERSION_MINOR 6u")
         find_library(SKEIN_HTTP_PARSER http_parser)
         set(skein_restinio_libraries fmt::fmt ${SKEIN_HTTP_PARSER})
+        # In C++23 it would take std::expected, with which it does not compile.
+        set(skein_restinio_definitions nsel_CONFIG_SELECT_EXPECTED=nsel_EXPECTED_NONSTD)
         if(NOT (SKEIN_HTTP_PARSER AND fmt_FOUND))
             set(skein_web_lacks "http-parser and fmt (Debian: libhttp-parser-dev libfmt-dev)")
         elseif(Asio_VERSION VERSION_GREATER_EQUAL 1.33)
@@ -176,7 +175,10 @@ function(skein_find_restinio)
     else()
         set(skein_web_lacks "RESTinio 0.6 or 0.7 (Debian: librestinio-dev)")
     endif()
-    return(PROPAGATE skein_web_lacks skein_restinio_includes skein_restinio_libraries)
+    return(
+        PROPAGATE
+        skein_web_lacks skein_restinio_includes skein_restinio_definitions skein_restinio_libraries
+    )
 endfunction()
 
 set(skein_can_build_web OFF)

@@ -1,7 +1,6 @@
 # An example whose library is missing is left out. README.md says what each one needs.
 
 add_compile_options("${skein_quick_option}")
-set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
 link_libraries(skein::skein)
 

@@ -16,9 +16,7 @@ function(skein_test_program program sources)
     target_include_directories(
         ${program} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}
     )
-    target_compile_features(${program} PRIVATE cxx_std_20)
     target_link_libraries(${program} PRIVATE ${ARGN})
-    set_target_properties(${program} PROPERTIES CXX_EXTENSIONS OFF)
 endfunction()
 
 # Counts the instructions of some operations, and so keeps the optimization of the preset.
@@ -38,7 +36,6 @@ target_include_directories(
 )
 target_link_libraries(skein_test_support PUBLIC skein_interface skein_test_platform GTest::gmock)
 target_precompile_headers(skein_test_support PRIVATE <support/precompiled.hpp>)
-set_target_properties(skein_test_support PROPERTIES CXX_EXTENSIONS OFF)
 # One suite links the first group without the library that the second group needs.
 set_target_properties(skein_test_support PROPERTIES UNITY_BUILD_MODE GROUP)
 set_source_files_properties(${support_sources} PROPERTIES UNITY_GROUP without_library)
@@ -152,7 +149,6 @@ function(skein_suite suite)
         endif()
     endif()
     target_precompile_headers(${target} REUSE_FROM skein_test_support)
-    set_target_properties(${target} PROPERTIES CXX_EXTENSIONS OFF)
 endfunction()
 
 # ctest runs this script when it starts, so the programs list their tests only after their build.
@@ -223,7 +219,6 @@ foreach(suite api extension platform sqlite_file sqlite_operations)
 endforeach()
 # Like manual_database, a simulated process asks its engine whether a server still owes an answer.
 target_include_directories(simulation_tests PRIVATE ${PROJECT_SOURCE_DIR}/src)
-target_compile_definitions(extension_tests PRIVATE SKEIN_TESTS_HAVE_INOTIFY=$<BOOL:${on_linux}>)
 if(on_linux)
     skein_test_program(skein_unloaded_watcher extension/unloaded_watcher_main.cpp ${CMAKE_DL_LIBS})
     add_dependencies(extension_tests skein_unloaded_watcher)
@@ -345,7 +340,6 @@ endif()
 if(TARGET faults_tests)
     # A server loads this library, and has no runtime for sanitizers.
     add_library(server_clock MODULE faults/server_clock_main.cpp)
-    target_compile_features(server_clock PRIVATE cxx_std_20)
     target_compile_options(server_clock PRIVATE -fno-sanitize=all)
     target_link_options(server_clock PRIVATE -fno-sanitize=all)
     add_dependencies(faults_tests server_clock)

@@ -140,8 +140,13 @@ class Dev(unittest.TestCase):
         self.assertIn("Makefiles", self.words_of("cmake"))
 
     def test_names_the_build_tools_that_are_missing_or_too_old(self):
-        self.program("bin/cmake", "echo cmake version 3.22.1")
-        self.assertRegex(self.dev("demo", CXX="absent++", status=1), "CMake 3.25.*compiler absent")
+        self.program("bin/cmake", "echo cmake version 4.3.9")
+        self.assertRegex(self.dev("demo", CXX="absent++", status=1), "CMake 4.4.*GCC 16.*absent")
+        self.program("bin/cmake", "echo cmake version 4.10.0")
+        self.dev("demo")
+        self.program("bin/g++", "exit 1")
+        for arguments in ["demo"], ["test"], ["test", "asan", "core"]:
+            self.assertRegex(self.dev(*arguments, status=1), "Not found: GCC 16.*\nREADME.*\n$")
 
     def test_empties_the_build_folder_only_when_the_compiler_changes(self):
         built = self.root / "build/dev/examples/package_log"

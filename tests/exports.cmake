@@ -4,7 +4,7 @@
 # Asio's and the standard library's templates are exported too. That is intended: a program and its
 # libraries share one of each, such as the list of what a thread is running.
 
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 execute_process(
     COMMAND ${CMAKE_COMMAND} --build ${BUILD} --target ${TARGET} COMMAND_ERROR_IS_FATAL ANY

@@ -2,7 +2,7 @@
 # without that list, so an omission would otherwise break only the shared libraries.
 # cmake -DLIBRARY= -DNM= -P imports.cmake
 
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 execute_process(
     COMMAND ${NM} --undefined-only --demangle ${LIBRARY}

@@ -4,7 +4,7 @@
 #
 # Inside src/ a quoted include names its folder ("runtime/engine.hpp"); <skein/...> is public.
 
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 # The layers are folders of src/. Each may include itself, and the layers and single headers that
 # are listed here.

@@ -1,6 +1,6 @@
 # Tests that layers.cmake finds the violations it is written for, and nothing else.
 
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 include(${CMAKE_CURRENT_LIST_DIR}/layers.cmake)
 

@@ -3,8 +3,6 @@
 # The system calls of the tests and of the programs that they start.
 add_library(skein_test_platform STATIC)
 target_include_directories(skein_test_platform PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
-target_compile_features(skein_test_platform PUBLIC cxx_std_20)
-set_target_properties(skein_test_platform PROPERTIES CXX_EXTENSIONS OFF)
 if(WIN32)
     add_compile_definitions(_WIN32_WINNT=0x0A00) # Asio warns if it is included first without this
     set(folder support/platform/windows)

@@ -11,7 +11,8 @@
 /// A program must also use the same version of Asio as the library, and the same macros that change
 /// Asio's types, such as `ASIO_ENABLE_HANDLER_TRACKING`. Otherwise it does not compile.
 
-// clang-format off: this check must come before any header of Asio
+// clang-format off: these checks must come before any header of Asio
+#include <skein/detail/old_compiler.hpp>
 #include <skein/detail/wrong_asio.hpp>
 // clang-format on
 

@@ -21,7 +21,6 @@ set_target_properties(
     skein_command
     PROPERTIES
         OUTPUT_NAME skein
-        CXX_EXTENSIONS OFF
         UNITY_BUILD_BATCH_SIZE 0 # all in one
         INSTALL_RPATH $ORIGIN/../${CMAKE_INSTALL_LIBDIR} # for a shared skein of the same prefix
 )

@@ -8,7 +8,6 @@ add_library(skein::extension ALIAS skein_extension)
 group_by_folder(skein_extension ${store_sources} ${sources})
 
 target_compile_definitions(skein_extension PRIVATE SKEIN_LOADABLE skein=skein_loadable)
-target_compile_features(skein_extension PRIVATE cxx_std_20)
 target_include_directories(skein_extension PRIVATE ${private_includes})
 # Only for the public headers that need no Asio; tests/layers.cmake lists them.
 target_include_directories(skein_extension PRIVATE ${PROJECT_SOURCE_DIR}/include)
@@ -45,7 +44,6 @@ set_target_properties(
         PREFIX ""
         OUTPUT_NAME skein # SQLite derives the name of the entry point from it
         EXPORT_NAME extension
-        CXX_EXTENSIONS OFF
         CXX_VISIBILITY_PRESET hidden
         VISIBILITY_INLINES_HIDDEN ON
 )

@@ -19,7 +19,6 @@ target_compile_definitions(skein_postgres INTERFACE SKEIN_WITH_POSTGRES) # for s
 set_target_properties(
     skein_postgres
     PROPERTIES
-        CXX_EXTENSIONS OFF
         CXX_VISIBILITY_PRESET hidden
         VISIBILITY_INLINES_HIDDEN ON
         POSITION_INDEPENDENT_CODE ON

@@ -26,11 +26,11 @@ target_include_directories(
     PRIVATE ${PROJECT_SOURCE_DIR}/src ${CMAKE_CURRENT_BINARY_DIR}/generated
 )
 target_include_directories(skein_web SYSTEM PRIVATE ${skein_restinio_includes})
+target_compile_definitions(skein_web PRIVATE ${skein_restinio_definitions})
 target_link_libraries(skein_web PUBLIC skein PRIVATE ${skein_restinio_libraries})
 set_target_properties(
     skein_web
     PROPERTIES
-        CXX_EXTENSIONS OFF
         UNITY_BUILD_BATCH_SIZE 0 # all in one
         CXX_VISIBILITY_PRESET hidden
         VISIBILITY_INLINES_HIDDEN ON

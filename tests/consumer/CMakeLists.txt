@@ -1,7 +1,7 @@
 # The project of a user of skein. It knows nothing of this repository, except the folder that
 # SKEIN_SOURCE_DIR may name.
 
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(consumer LANGUAGES CXX)
 
 if(DEFINED SKEIN_SOURCE_DIR)

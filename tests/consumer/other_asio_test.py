@@ -65,7 +65,7 @@ class OtherAsio(unittest.TestCase):
 
     def build(self, get_skein, prefixes, includes=""):
         (self.folder / "CMakeLists.txt").write_text(f"""
-            cmake_minimum_required(VERSION 3.25)
+            cmake_minimum_required(VERSION 4.4)
             project(program LANGUAGES CXX)
             {get_skein}
             add_library(program OBJECT main.cpp)

@@ -1,7 +1,6 @@
 # The tests of the examples. An example that was left out of the build has no test.
 
 add_compile_options("${skein_quick_option}")
-set(CMAKE_CXX_EXTENSIONS OFF)
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 set(server_file ${PROJECT_BINARY_DIR}/tests/postgres_server) # has the address of ctest's server
 

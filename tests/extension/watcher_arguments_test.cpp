@@ -23,10 +23,6 @@ TEST_F(WatcherArguments, AcceptTheKnownWatchMethods)
 {
     for (const char* const name :
          {"NULL", "''", "'polling'", "'poll'", "'kernel'", "'kernel-watcher'"}) {
-        if (!has_kernel_backend && std::string_view(name).starts_with("'kernel")) {
-            EXPECT_THAT(refusal_of_more(name), HasSubstr("backend 'kernel' requires the "));
-            continue;
-        }
         const std::string id = open(path_, name);
         commit();
         EXPECT_EQ(wait(id), "1") << name;
@@ -78,10 +74,8 @@ TEST_F(WatcherArguments, NeedAFile)
     EXPECT_THAT(refusal_of("char(97, 0, 98), NULL"), HasSubstr("NUL"));
     EXPECT_THAT(refusal_of("'" + directory_.path().string() + "', NULL"),
                 HasSubstr("unable to open database file"));
-    if (has_kernel_backend) {
-        EXPECT_THAT(refusal_of("'" + (directory_ / "none/test.db").string() + "', 'kernel'"),
-                    HasSubstr("No such file or directory"));
-    }
+    EXPECT_THAT(refusal_of("'" + (directory_ / "none/test.db").string() + "', 'kernel'"),
+                HasSubstr("No such file or directory"));
 }
 
 TEST_F(WatcherArguments, HaveTheRightTypes)

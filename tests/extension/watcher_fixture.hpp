@@ -11,9 +11,6 @@ namespace skein::support {
 /// Watchers, opened by one connection of a file that others write to.
 class watcher_fixture : public extension_fixture {
 protected:
-    /// Only Linux has the backend 'kernel', which uses inotify.
-    static constexpr bool has_kernel_backend = SKEIN_TESTS_HAVE_INOTIFY;
-
     watcher_fixture() { writer_.sql("PRAGMA journal_mode = wal; CREATE TABLE t (v)"); }
 
     ~watcher_fixture() override

@@ -19,9 +19,6 @@ class Watcher : public watcher_fixture,
 protected:
     void SetUp() override
     {
-        if (!has_kernel_backend && std::string_view(std::get<1>(GetParam())) == "'kernel'") {
-            GTEST_SKIP() << "the platform has no inotify";
-        }
         writer_.sql("PRAGMA journal_mode = " + std::string(std::get<0>(GetParam())));
         id_ = open(path_, std::get<1>(GetParam()));
     }

@@ -1,6 +1,6 @@
 # A user of a skein that was built on Boost.Asio. The package knows that; this project does not.
 
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(consumer LANGUAGES CXX)
 
 find_package(skein CONFIG REQUIRED)

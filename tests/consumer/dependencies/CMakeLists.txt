@@ -1,7 +1,7 @@
 # A project around skein that has some libraries of its own. It is only configured, and writes down
 # the include folders that skein is compiled with.
 
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(parent LANGUAGES CXX)
 
 foreach(name IN LISTS OWN_TARGETS)

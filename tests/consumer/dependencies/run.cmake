@@ -3,7 +3,7 @@
 # Nothing is compiled, so skeletons stand in for the downloads. `./cmake/dev cross fetch` builds with
 # the real sources.
 
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 set(ENV{CXX} "${COMPILER}")
 set(packages Asio SQLite3 SQLiteCpp nlohmann_json absl)

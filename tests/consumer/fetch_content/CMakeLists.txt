@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(first LANGUAGES CXX)
 
 set(SKEIN_BUILD_POSTGRES OFF) # ON adds the target skein::postgres, and needs libpq

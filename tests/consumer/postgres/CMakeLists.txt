@@ -1,6 +1,6 @@
 # The project of a user whose queues are on a PostgreSQL server.
 
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(consumer LANGUAGES CXX)
 
 find_package(skein CONFIG REQUIRED COMPONENTS postgres)

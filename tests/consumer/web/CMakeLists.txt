@@ -1,6 +1,6 @@
 # The project of a user whose service has a dashboard.
 
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(consumer LANGUAGES CXX)
 
 find_package(skein CONFIG REQUIRED COMPONENTS web)

@@ -4,7 +4,6 @@
 add_executable(skein_interop ../interop_main.cpp)
 target_include_directories(skein_interop PRIVATE ../..)
 target_link_libraries(skein_interop PRIVATE skein::skein)
-set_target_properties(skein_interop PROPERTIES CXX_EXTENSIONS OFF)
 add_dependencies(extension_tests skein_interop)
 
 # A sanitizer must be in a process from its start, which a foreign program does not ensure, and it

@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 # Which symbols the extension imports from its host and which it exports. It uses the SQLite that
 # loads it, so it may not ask the linker for any.
