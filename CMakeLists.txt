@@ -100,6 +100,7 @@ include(GenerateExportHeader)
 include(GNUInstallDirs)
 include(cmake/dependencies.cmake)
 include(cmake/embed_sql.cmake)
+include(cmake/static_runtime.cmake)
 
 # The Abseil of Debian 12 includes <ciso646>, which has a #warning since g++ 15.
 if(absl_VERSION VERSION_LESS 20240722)

@@ -3,7 +3,7 @@ include(CMakePackageConfigHelpers)
 set(skein_package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/skein)
 
 # A program's search path does not apply to what its libraries need, so they must find each other.
-if(skein_type STREQUAL SHARED_LIBRARY AND NOT APPLE AND NOT SKEIN_DEBIAN_PACKAGES)
+if(skein_type STREQUAL SHARED_LIBRARY)
     foreach(library skein skein_postgres skein_web)
         if(TARGET ${library})
             set_property(TARGET ${library} APPEND PROPERTY INSTALL_RPATH $ORIGIN)

@@ -17,6 +17,9 @@ if(TARGET skein_web)
     target_link_libraries(skein_command PRIVATE skein_web)
     target_compile_definitions(skein_command PRIVATE SKEIN_COMMAND_HAS_WEB)
 endif()
+if(SKEIN_DEBIAN_PACKAGES)
+    skein_link_runtime_statically(skein_command)
+endif()
 set_target_properties(
     skein_command
     PROPERTIES

@@ -19,6 +19,7 @@ target_include_directories(
 target_link_libraries(
     skein_extension PRIVATE nlohmann_json::nlohmann_json absl::strings absl::time
 )
+skein_link_runtime_statically(skein_extension)
 if(PROJECT_IS_TOP_LEVEL AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     target_precompile_headers(
         skein_extension

@@ -74,6 +74,16 @@ skein_test(
     extension.symbols
     COMMAND ${CMAKE_COMMAND} -DNM=${CMAKE_NM} -DEXTENSION=${library} -P ${here}/symbols.cmake
 )
+if(NOT sanitized)
+    skein_test(
+        extension.runtime NEEDS static_abseil
+        COMMAND ${CMAKE_COMMAND} -DREADELF=${CMAKE_READELF} -DFILE=${library} -P ${here}/runtime.cmake
+    )
+    skein_test(
+        extension.python.out_of_memory NEEDS python
+        COMMAND ${SKEIN_PYTHON} ${here}/out_of_memory.py ${library}
+    )
+endif()
 
 skein_host_test(
     python.with_sqlite3 python
