@@ -59,7 +59,12 @@ if(SQLite3 IN_LIST skein_fetched AND NOT TARGET SQLite::SQLite3)
     # It is shared if skein is. Two copies of SQLite in one process break each other's file locks.
     add_library(skein_sqlite3 ${sqlite3_SOURCE_DIR}/sqlite3.c)
     add_library(SQLite::SQLite3 ALIAS skein_sqlite3)
-    target_include_directories(skein_sqlite3 SYSTEM INTERFACE $<BUILD_INTERFACE:${sqlite3_SOURCE_DIR}>)
+    # Where file names ignore case, the archive's file VERSION would hide <version>.
+    set(headers ${CMAKE_CURRENT_BINARY_DIR}/sqlite3)
+    foreach(header sqlite3.h sqlite3ext.h)
+        configure_file(${sqlite3_SOURCE_DIR}/${header} ${headers}/${header} COPYONLY)
+    endforeach()
+    target_include_directories(skein_sqlite3 SYSTEM INTERFACE $<BUILD_INTERFACE:${headers}>)
     target_compile_definitions(
         skein_sqlite3 PRIVATE SQLITE_ENABLE_COLUMN_METADATA SQLITE_ENABLE_DBSTAT_VTAB
     )
