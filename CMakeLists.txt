@@ -10,6 +10,9 @@ set(skein_full_version ${PROJECT_VERSION}-rc.4-dev) # a final release has no suf
 # For Debian and pkg-config, a release candidate sorts before its release only with a tilde.
 string(REPLACE "-" "~" skein_package_version ${skein_full_version})
 
+if(NOT LINUX)
+    message(FATAL_ERROR "skein is for Linux, and cannot be built for ${CMAKE_SYSTEM_NAME}.")
+endif()
 try_compile(
     skein_has_recent_compiler
     SOURCE_FROM_CONTENT compiler.cpp
@@ -41,19 +44,13 @@ option(SKEIN_BUILD_POSTGRES "Build skein::postgres, which needs libpq" ${has_lib
 option(SKEIN_BUILD_COMMAND "Build the program skein, which needs CLI11" ${CLI11_FOUND})
 # The default of SKEIN_BUILD_WEB depends on Asio, so cmake/dependencies.cmake declares it.
 
-if(WIN32 AND (SKEIN_BUILD_POSTGRES OR PROJECT_IS_TOP_LEVEL))
-    message(STATUS "skein::postgres is left out. It needs Linux or macOS.")
-    set(SKEIN_BUILD_POSTGRES OFF)
-elseif(PROJECT_IS_TOP_LEVEL AND NOT SKEIN_BUILD_POSTGRES AND NOT has_libpq)
+if(PROJECT_IS_TOP_LEVEL AND NOT SKEIN_BUILD_POSTGRES AND NOT has_libpq)
     message(STATUS "skein::postgres is left out. It needs libpq (libpq-dev).")
 endif()
 if(SKEIN_USE_BOOST_ASIO AND (SKEIN_BUILD_COMMAND OR SKEIN_BUILD_WEB))
     message(STATUS "The program skein and skein::web are left out. They need standalone Asio.")
     set(SKEIN_BUILD_COMMAND OFF)
     set(SKEIN_BUILD_WEB OFF)
-elseif(NOT LINUX AND (SKEIN_BUILD_COMMAND OR PROJECT_IS_TOP_LEVEL))
-    message(STATUS "The program skein is left out. It needs Linux.")
-    set(SKEIN_BUILD_COMMAND OFF)
 elseif(PROJECT_IS_TOP_LEVEL AND NOT SKEIN_BUILD_COMMAND AND NOT CLI11_FOUND)
     message(STATUS "The program skein is left out. It needs CLI11 2.1 or newer (libcli11-dev).")
 endif()
@@ -77,22 +74,15 @@ if(NOT DEFINED CMAKE_UNITY_BUILD)
     add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
 endif()
 
-# When g++ 12 optimizes at link time, it reports faults that do not exist: in std::string and
+# When g++ optimizes at link time, it may report faults that do not exist: in std::string and
 # std::optional, and for a coroutine in a header, whose frame has other names in each source.
 if(CMAKE_INTERPROCEDURAL_OPTIMIZATION)
     add_link_options($<$<CXX_COMPILER_ID:GNU>:-Wno-error>)
 endif()
 
-# Asio's templates need more sections than a plain object file of Windows can have.
-if(MSVC)
-    add_compile_options(/bigobj /utf-8)
-elseif(MINGW)
-    add_compile_options(-Wa,-mbig-obj)
-endif()
-
 # Without this, `stat` and `open` fail on a 32-bit system for files over 2 GiB and for large inode
 # numbers. No type in skein's headers depends on it.
-if(UNIX AND CMAKE_SIZEOF_VOID_P EQUAL 4)
+if(CMAKE_SIZEOF_VOID_P EQUAL 4)
     add_compile_definitions(_FILE_OFFSET_BITS=64)
 endif()
 
@@ -104,7 +94,7 @@ include(cmake/static_runtime.cmake)
 
 # The Abseil of Debian 12 includes <ciso646>, which has a #warning since g++ 15.
 if(absl_VERSION VERSION_LESS 20240722)
-    add_compile_options($<$<CXX_COMPILER_ID:GNU,Clang>:-Wno-cpp>)
+    add_compile_options(-Wno-cpp)
 endif()
 
 # Where the sources find each other's headers, and those that are made from .sql files.
@@ -162,10 +152,8 @@ target_link_libraries(
     PUBLIC ${skein_asio} SQLiteCpp SQLite::SQLite3 nlohmann_json::nlohmann_json
     PRIVATE absl::inlined_vector absl::strings absl::time
 )
-if(UNIX AND NOT APPLE)
-    # A program that uses SQLiteCpp itself has its own: a shared skein hides the static one in it.
-    target_link_options(skein PRIVATE LINKER:--exclude-libs,ALL)
-endif()
+# A program that uses SQLiteCpp itself has its own: a shared skein hides the static one in it.
+target_link_options(skein PRIVATE LINKER:--exclude-libs,ALL)
 set_target_properties(
     skein
     PROPERTIES
@@ -186,11 +174,9 @@ if(SKEIN_BUILD_POSTGRES)
         target_compile_options(
             skein PRIVATE $<$<CXX_COMPILER_ID:GNU>:-fno-semantic-interposition>
         )
-        if(UNIX AND NOT APPLE)
-            set(exports ${PROJECT_SOURCE_DIR}/src/exports.map)
-            target_link_options(skein PRIVATE LINKER:--version-script=${exports})
-            set_target_properties(skein PROPERTIES LINK_DEPENDS ${exports})
-        endif()
+        set(exports ${PROJECT_SOURCE_DIR}/src/exports.map)
+        target_link_options(skein PRIVATE LINKER:--version-script=${exports})
+        set_target_properties(skein PROPERTIES LINK_DEPENDS ${exports})
     endif()
     add_subdirectory(src/postgres)
 endif()

@@ -52,9 +52,6 @@ if(Asio_FOUND AND NOT TARGET Asio::asio)
     add_library(Asio::asio INTERFACE IMPORTED)
     target_compile_definitions(Asio::asio INTERFACE ASIO_STANDALONE)
     target_link_libraries(Asio::asio INTERFACE Threads::Threads)
-    if(WIN32)
-        target_link_libraries(Asio::asio INTERFACE ws2_32 mswsock)
-    endif()
     if(_Asio_target)
         target_link_libraries(Asio::asio INTERFACE ${_Asio_target})
     else()
@@ -66,14 +63,12 @@ if(Asio_FOUND AND NOT TARGET Asio::asio)
     if(NOT Asio_VERSION VERSION_GREATER_EQUAL 1.26)
         target_compile_definitions(
             Asio::asio
-            INTERFACE $<$<CXX_COMPILER_ID:Clang,AppleClang>:ASIO_HAS_CO_AWAIT=1>
+            INTERFACE $<$<CXX_COMPILER_ID:Clang>:ASIO_HAS_CO_AWAIT=1>
         )
     endif()
 
     # By itself, Asio allocates with std::aligned_alloc only in a source that includes a header of
     # libstdc++ before it, and with operator new in all others. One program then frees with one what
     # it allocated with the other.
-    if(NOT WIN32)
-        target_compile_definitions(Asio::asio INTERFACE ASIO_HAS_STD_ALIGNED_ALLOC=1)
-    endif()
+    target_compile_definitions(Asio::asio INTERFACE ASIO_HAS_STD_ALIGNED_ALLOC=1)
 endif()

@@ -32,10 +32,7 @@ target_link_libraries(skein_asio_probe PRIVATE $<TARGET_PROPERTY:skein,LINK_LIBR
 target_include_directories(skein_asio_probe PRIVATE $<TARGET_PROPERTY:skein,INCLUDE_DIRECTORIES>)
 target_compile_definitions(skein_asio_probe PRIVATE $<TARGET_PROPERTY:skein,COMPILE_DEFINITIONS>)
 # An object for link-time optimization does not contain the string as it is.
-target_compile_options(
-    skein_asio_probe
-    PRIVATE $<TARGET_PROPERTY:skein,COMPILE_OPTIONS> $<IF:$<BOOL:${MSVC}>,/GL-,-fno-lto>
-)
+target_compile_options(skein_asio_probe PRIVATE $<TARGET_PROPERTY:skein,COMPILE_OPTIONS> -fno-lto)
 # The probe needs only the headers of those libraries, so skein's sources need not wait for theirs.
 set_target_properties(skein_asio_probe PROPERTIES OPTIMIZE_DEPENDENCIES ON UNITY_BUILD OFF)
 

@@ -102,23 +102,10 @@ elseif(TARGET Boost::asio) # the parent project builds Boost
 else()
     skein_find_package(Boost 1.81)
     set(skein_asio Boost::headers Threads::Threads)
-    if(WIN32)
-        list(APPEND skein_asio ws2_32 mswsock)
-    endif()
 endif()
 
 skein_adopt_sqlite()
-set(skein_ignored_path ${CMAKE_IGNORE_PATH})
-if(APPLE)
-    # Apple's SQLite cannot load an extension, and its `fullfsync` only orders the writes, so a power
-    # cut could lose an acknowledged commit.
-    find_path(skein_sqlite_folder sqlite3.h NO_CACHE)
-    if(skein_sqlite_folder MATCHES "\\.sdk/")
-        list(APPEND CMAKE_IGNORE_PATH ${skein_sqlite_folder})
-    endif()
-endif()
 skein_provide(SQLite3 3.40 SQLite::SQLite3)
-set(CMAKE_IGNORE_PATH ${skein_ignored_path})
 include(${CMAKE_CURRENT_LIST_DIR}/sqlite_target.cmake)
 if((parent_builds_sqlite OR SQLite3 IN_LIST skein_fetched)
    AND SKEIN_FETCH_DEPENDENCIES

@@ -16,7 +16,6 @@ endif()
 install(
     TARGETS skein
     EXPORT skeinTargets
-    RUNTIME COMPONENT skein_runtime
     LIBRARY COMPONENT skein_runtime NAMELINK_COMPONENT skein_development
     ARCHIVE COMPONENT skein_development
     FILE_SET HEADERS COMPONENT skein_development
@@ -56,7 +55,6 @@ if(SKEIN_BUILD_POSTGRES)
     install(
         TARGETS skein_postgres
         EXPORT skeinPostgresTargets
-        RUNTIME COMPONENT skein_postgres
         LIBRARY COMPONENT skein_postgres NAMELINK_COMPONENT skein_postgres_development
         ARCHIVE COMPONENT skein_postgres_development
     )
@@ -72,7 +70,6 @@ if(SKEIN_BUILD_WEB)
     install(
         TARGETS skein_web
         EXPORT skeinWebTargets
-        RUNTIME COMPONENT skein_web
         LIBRARY COMPONENT skein_web NAMELINK_COMPONENT skein_web_development
         ARCHIVE COMPONENT skein_web_development
         FILE_SET HEADERS COMPONENT skein_web_development
@@ -138,10 +135,7 @@ elseif(skein_bundled)
 endif()
 
 # pkg-config knows nothing of CMake's targets, so what they would add is written out.
-set(skein_pc_cflags -DASIO_STANDALONE)
-if(NOT WIN32)
-    list(APPEND skein_pc_cflags -DASIO_HAS_STD_ALIGNED_ALLOC=1)
-endif()
+set(skein_pc_cflags -DASIO_STANDALONE -DASIO_HAS_STD_ALIGNED_ALLOC=1)
 if(Asio_VERSION VERSION_LESS 1.26)
     # FindAsio.cmake sets this for clang alone; g++ finds the same by itself.
     list(APPEND skein_pc_cflags -DASIO_HAS_CO_AWAIT=1)
@@ -167,9 +161,6 @@ if(SKEIN_USE_BOOST_ASIO) # needs none of the above
     list(REMOVE_ITEM boost_includes ${CMAKE_CXX_IMPLICIT_INCLUDE_DIRECTORIES})
     list(TRANSFORM boost_includes PREPEND -isystem)
     list(APPEND skein_pc_cflags ${boost_includes})
-endif()
-if(WIN32)
-    list(APPEND skein_pc_libs -lws2_32 -lmswsock)
 endif()
 list(JOIN skein_pc_cflags " " skein_pc_cflags)
 list(JOIN skein_pc_libs " " skein_pc_libs)

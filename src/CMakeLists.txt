@@ -15,21 +15,10 @@ file(
 )
 
 # The system calls. Those that wait on an executor need Asio, which the extension does not have.
-if(WIN32)
-    set(system_calls windows.cpp file_events/none.cpp)
-    set(wal_hint no_hint.cpp)
-elseif(APPLE)
-    set(system_calls posix.cpp macos.cpp file_events/none.cpp)
-    set(wal_hint no_hint.cpp)
-elseif(CMAKE_SYSTEM_NAME MATCHES "^(Linux|Android)$")
-    set(system_calls posix.cpp linux.cpp file_events/inotify.cpp)
-    set(wal_hint inotify_hint.cpp)
-else()
-    message(FATAL_ERROR "skein has no file for ${CMAKE_SYSTEM_NAME} in src/platform")
-endif()
+set(system_calls posix.cpp linux.cpp file_events/inotify.cpp)
 list(TRANSFORM system_calls PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/platform/)
 list(APPEND store_sources ${system_calls})
-list(APPEND library_sources ${CMAKE_CURRENT_SOURCE_DIR}/platform/file_events/${wal_hint})
+list(APPEND library_sources ${CMAKE_CURRENT_SOURCE_DIR}/platform/file_events/inotify_hint.cpp)
 
 target_sources(skein PRIVATE ${store_sources} ${library_sources})
 
@@ -39,14 +28,6 @@ function(group_by_folder target)
         cmake_path(RELATIVE_PATH source BASE_DIRECTORY ${PROJECT_SOURCE_DIR}/src OUTPUT_VARIABLE path)
         cmake_path(GET path PARENT_PATH folder)
         string(MAKE_C_IDENTIFIER ${folder} group)
-        # MinGW's assembler takes only 10 MB of section names, which a large folder exceeds in a
-        # debug build. So a unit gets at most 16 sources there.
-        if(MINGW)
-            list(LENGTH sources_of_${group} position)
-            list(APPEND sources_of_${group} ${source})
-            math(EXPR part "${position} / 16")
-            string(APPEND group _${part})
-        endif()
         set_source_files_properties(
             ${source} TARGET_DIRECTORY ${target} PROPERTIES UNITY_GROUP ${group}
         )

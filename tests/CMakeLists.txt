@@ -1,9 +1,6 @@
 # Each compiled source instantiates the templates of Asio and GoogleTest again, so few large ones
 # are quicker to build than many small ones.
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 45)
-if(MINGW) # its assembler takes only 10 MB of section names
-    set(CMAKE_UNITY_BUILD_BATCH_SIZE 9)
-endif()
 
 # For the tests that compile something themselves. CXX may have several words, as "ccache g++" has.
 string(STRIP "${CMAKE_CXX_COMPILER} ${CMAKE_CXX_COMPILER_ARG1}" skein_compiler_command)
@@ -24,7 +21,10 @@ skein_test_program(instructions ${PROJECT_SOURCE_DIR}/benchmarks/instructions.cp
 target_include_directories(instructions PRIVATE ${PROJECT_SOURCE_DIR}/benchmarks)
 
 add_compile_options("${skein_quick_option}")
-include(platform.cmake)
+
+# The system calls of the tests and of the programs that they start.
+add_library(skein_test_platform STATIC support/platform/process.cpp support/platform/system.cpp)
+target_include_directories(skein_test_platform PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 
 # What the suites share, and the headers that nearly all of them include, compiled once. Each suite
 # chooses how it links skein.
@@ -120,7 +120,7 @@ function(skein_suite suite)
     string(REGEX REPLACE "^sqlite_" "sqlite/" folder ${suite})
     file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/*.cpp)
     list(FILTER sources EXCLUDE REGEX "_main\\.cpp$|/support/(engines|platform|postgres)/")
-    list(REMOVE_ITEM sources ${support_sources} ${unavailable_sources})
+    list(REMOVE_ITEM sources ${support_sources})
 
     add_executable(${target} ${sources})
     target_link_libraries(${target} PRIVATE skein_test_support)
@@ -187,7 +187,7 @@ function(skein_register suite)
     endif()
     string(
         APPEND registrations
-        "discover(${grouping} PREFIX ${prefix} FILTER [[${filter}]] EMULATOR [[${CMAKE_CROSSCOMPILING_EMULATOR}]]"
+        "discover(${grouping} PREFIX ${prefix} FILTER [[${filter}]]"
         " PROGRAM [[$<TARGET_FILE:${suite}_tests>]] OPTIONS ${option}"
         " PROPERTIES ${properties} ${tests_PROPERTIES})\n"
     )
@@ -207,23 +207,18 @@ endif()
 if(NOT TARGET skein_command)
     list(REMOVE_ITEM suites command crash)
 endif()
-list(REMOVE_ITEM suites ${unavailable_suites})
 foreach(suite IN LISTS suites)
     skein_suite(${suite})
 endforeach()
 
 foreach(suite api extension platform sqlite_file sqlite_operations)
-    if(TARGET ${suite}_tests)
-        add_dependencies(${suite}_tests skein_extension)
-    endif()
+    add_dependencies(${suite}_tests skein_extension)
 endforeach()
 # Like manual_database, a simulated process asks its engine whether a server still owes an answer.
 target_include_directories(simulation_tests PRIVATE ${PROJECT_SOURCE_DIR}/src)
-if(on_linux)
-    skein_test_program(skein_unloaded_watcher extension/unloaded_watcher_main.cpp ${CMAKE_DL_LIBS})
-    add_dependencies(extension_tests skein_unloaded_watcher)
-endif()
-if(on_linux AND skein_has_static_sqlite) # a program whose only SQLite is the one linked into it
+skein_test_program(skein_unloaded_watcher extension/unloaded_watcher_main.cpp ${CMAKE_DL_LIBS})
+add_dependencies(extension_tests skein_unloaded_watcher)
+if(skein_has_static_sqlite) # a program whose only SQLite is the one linked into it
     skein_test_program(
         private_sqlite_process support/other_process_main.cpp
         skein_test_platform ${SKEIN_STATIC_SQLITE} ${CMAKE_DL_LIBS} m
@@ -371,7 +366,7 @@ if(TARGET postgres_tests AND TARGET skein_command AND NOT sanitized)
             $<TARGET_FILE:skein_command>
     )
 endif()
-if(on_linux AND TARGET skein_command AND NOT sanitized)
+if(TARGET skein_command AND NOT sanitized)
     include(sql/sql.cmake)
 endif()
 
@@ -435,12 +430,10 @@ endif()
 if(TARGET skein_web AND TARGET skein_command)
     add_subdirectory(web)
 endif()
-if(on_linux)
-    add_subdirectory(extension/hosts)
-endif()
+add_subdirectory(extension/hosts)
 
 # These run none of skein's code, or build it again: under a sanitizer they would add nothing.
-if(on_linux AND NOT sanitized)
+if(NOT sanitized)
     include(checks.cmake)
     include(consumer.cmake)
     if(NOT SKEIN_USE_BOOST_ASIO)

@@ -16,7 +16,7 @@ import unittest
 DEV = pathlib.Path(sys.argv.pop(1))
 RECORDED = "apt-get service update-rc.d cmake ninja make g++ ctest".split()
 REAL = ("awk cat chmod cut date df dirname echo env find grep ls mkdir mktemp rm sed seq sh sort "
-        "tail tr uname wc").split()
+        "tail tr wc").split()
 
 
 class Dev(unittest.TestCase):
@@ -127,12 +127,6 @@ class Dev(unittest.TestCase):
         self.program("bin/ctest", "exit 8")
         self.assertRegex(self.dev("test", status=8), "has failed.*\n$")
 
-    def test_refuses_the_demo_outside_linux_before_it_builds(self):
-        (self.root / "bin/uname").unlink()
-        self.program("bin/uname", "echo Darwin")
-        self.assertIn("needs Linux", self.dev("demo", status=1))
-        self.assertFalse(self.words_of("cmake"))
-
     def test_builds_with_make_and_without_debian(self):
         for name in "ninja", "dpkg-query", "apt-get":
             (self.root / "bin" / name).unlink()
@@ -195,7 +189,7 @@ class Dev(unittest.TestCase):
 
     def test_goes_on_with_the_checks_before_a_release_when_one_has_failed(self):
         commands = self.dev("prerelease", "--list").splitlines()
-        self.assertLessEqual({"cross boost", "cross windows", "test ubsan"}, set(commands))
+        self.assertLessEqual({"cross boost", "cross fetch", "test ubsan"}, set(commands))
         script = self.root / "cmake/dev"
         script.write_text(script.read_text().replace(" cmake/dev $words", " check_one $words"))
         self.program("bin/check_one", f'echo "$*" >> {self.root}/calls; [ "$*" != "cross boost" ]')

@@ -4,7 +4,7 @@
 # and ctest calls it <suite>.<fixture>. With EACH_TEST, or if the environment has SKEIN_EACH_TEST,
 # every test has a process of its own instead, and the name <suite>.<fixture>.<test>.
 
-cmake_policy(VERSION 3.25)
+cmake_policy(VERSION 4.4)
 
 # add_process(<name> <GoogleTest's filter>)
 function(add_process name filter)
@@ -37,13 +37,11 @@ function(add_fixture fixture)
     endif()
 endfunction()
 
-# discover([EACH_TEST] PREFIX <text> FILTER <GoogleTest's filter> EMULATOR <words>...
+# discover([EACH_TEST] PREFIX <text> FILTER <GoogleTest's filter>
 #          PROGRAM <path> OPTIONS <words>... PROPERTIES <name> <value>...)
 function(discover)
-    cmake_parse_arguments(
-        tests EACH_TEST "PREFIX;FILTER;PROGRAM" "EMULATOR;OPTIONS;PROPERTIES" ${ARGN}
-    )
-    set(command ${tests_EMULATOR} ${tests_PROGRAM} ${tests_OPTIONS})
+    cmake_parse_arguments(tests EACH_TEST "PREFIX;FILTER;PROGRAM" "OPTIONS;PROPERTIES" ${ARGN})
+    set(command ${tests_PROGRAM} ${tests_OPTIONS})
     execute_process(
         COMMAND ${command} --gtest_list_tests --gtest_filter=${tests_FILTER}
         OUTPUT_VARIABLE listing
@@ -57,7 +55,7 @@ function(discover)
     endif()
 
     # The remarks have types, and bytes of parameters.
-    string(REGEX REPLACE " *#[^\n]*|\r" "" listing "${listing}")
+    string(REGEX REPLACE " *#[^\n]*" "" listing "${listing}")
     string(REGEX MATCHALL "[^\n]+\\.(\n  [^\n]+)+" fixtures "${listing}")
     foreach(lines IN LISTS fixtures)
         string(REPLACE "\n  " ";" tests "${lines}")

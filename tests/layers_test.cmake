@@ -23,7 +23,7 @@ function(expect verdict file header)
     expect_line(${verdict} ${file} "#include ${header}")
 endfunction()
 
-expect(allowed   src/platform/a.cpp <windows.h>)
+expect(allowed   src/platform/a.cpp <sys/inotify.h>)
 expect(allowed   src/command/process/a.cpp <unistd.h>)
 expect(allowed   src/sqlite/c_api/a.cpp "\"platform/b.hpp\"")
 expect(forbidden src/platform/a.cpp "\"core/b.hpp\"")

@@ -69,9 +69,7 @@ if(SQLite3 IN_LIST skein_fetched AND NOT TARGET SQLite::SQLite3)
         skein_sqlite3 PRIVATE SQLITE_ENABLE_COLUMN_METADATA SQLITE_ENABLE_DBSTAT_VTAB
     )
     target_link_libraries(skein_sqlite3 PRIVATE Threads::Threads ${CMAKE_DL_LIBS})
-    set_target_properties(
-        skein_sqlite3 PROPERTIES C_VISIBILITY_PRESET default WINDOWS_EXPORT_ALL_SYMBOLS ON
-    )
+    set_target_properties(skein_sqlite3 PROPERTIES C_VISIBILITY_PRESET default)
 endif()
 
 set(BUILD_SHARED_LIBS OFF)
@@ -139,7 +137,6 @@ endif()
 
 if(GTest IN_LIST skein_fetched)
     set(INSTALL_GTEST OFF)
-    set(gtest_force_shared_crt ON)
     skein_download(
         googletest https://github.com/google/googletest/archive/v1.18.0.tar.gz
         ba0f5769ccf34acf1bc72d1f7e9ffb8202176d02b64f6f3d9047accfc0cf9026ff5a653d24935e2705fff8709566676452616c93ca0ca6277f1e21d79b58a10a

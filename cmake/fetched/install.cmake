@@ -28,7 +28,6 @@ function(skein_install_libraries)
     install(
         TARGETS ${ARGN}
         EXPORT skeinTargets
-        RUNTIME COMPONENT skein_runtime
         LIBRARY COMPONENT skein_runtime
         ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR}/skein COMPONENT skein_development
         INCLUDES DESTINATION ${skein_bundled_headers}

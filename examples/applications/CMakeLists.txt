@@ -1,10 +1,7 @@
-# The demo starts itself through /proc, and runs dpkg-query.
-if(LINUX)
-    file(GLOB sources CONFIGURE_DEPENDS package_log/*.cpp)
-    add_executable(package_log ${sources})
-    target_link_libraries(package_log PRIVATE $<TARGET_NAME_IF_EXISTS:skein::postgres>)
-    set_target_properties(package_log PROPERTIES UNITY_BUILD_BATCH_SIZE 0) # all sources at once
-endif()
+file(GLOB sources CONFIGURE_DEPENDS package_log/*.cpp)
+add_executable(package_log ${sources})
+target_link_libraries(package_log PRIVATE $<TARGET_NAME_IF_EXISTS:skein::postgres>)
+set_target_properties(package_log PROPERTIES UNITY_BUILD_BATCH_SIZE 0) # all sources at once
 
 if(TARGET skein::web AND SKEIN_PROMETHEUS_CPP)
     file(GLOB sources CONFIGURE_DEPENDS server/*.cpp)
@@ -17,11 +14,11 @@ else()
 endif()
 
 find_library(SKEIN_LIBMOSQUITTO mosquitto)
-if(LINUX AND SKEIN_LIBMOSQUITTO)
+if(SKEIN_LIBMOSQUITTO)
     add_library(forwarding_agent STATIC store_and_forward/agent.cpp store_and_forward/broker.cpp)
     target_link_libraries(forwarding_agent PUBLIC skein::skein PRIVATE ${SKEIN_LIBMOSQUITTO})
     add_executable(store_and_forward store_and_forward/main.cpp)
     target_link_libraries(store_and_forward PRIVATE forwarding_agent)
 else()
-    message(STATUS "The example store_and_forward is left out. It needs Linux and libmosquitto-dev.")
+    message(STATUS "The example store_and_forward is left out. It needs libmosquitto-dev.")
 endif()

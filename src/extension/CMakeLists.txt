@@ -30,18 +30,12 @@ endif()
 generate_export_header(
     skein_extension EXPORT_FILE_NAME ${PROJECT_BINARY_DIR}/embedded/extension/export.hpp
 )
-if(APPLE)
-    set_target_properties(skein_extension PROPERTIES SUFFIX .dylib) # what SQLite appends there
-elseif(UNIX)
-    set(exports ${CMAKE_CURRENT_SOURCE_DIR}/exports.map)
-    target_link_options(
-        skein_extension PRIVATE LINKER:--version-script=${exports} LINKER:-z,nodelete
-    )
-    set_target_properties(skein_extension PROPERTIES LINK_DEPENDS ${exports})
-endif()
+set(exports ${CMAKE_CURRENT_SOURCE_DIR}/exports.map)
+target_link_options(skein_extension PRIVATE LINKER:--version-script=${exports} LINKER:-z,nodelete)
 set_target_properties(
     skein_extension
     PROPERTIES
+        LINK_DEPENDS ${exports}
         PREFIX ""
         OUTPUT_NAME skein # SQLite derives the name of the entry point from it
         EXPORT_NAME extension
@@ -50,18 +44,12 @@ set_target_properties(
 )
 
 # The names by which programs written for honker load it.
-if(WIN32)
-    set(aliases honker_ext.dll honker.dll)
-    set(make_alias copy $<TARGET_FILE:skein_extension>) # a symbolic link needs a privilege
-else()
-    set(aliases libhonker_ext${CMAKE_SHARED_LIBRARY_SUFFIX} honker${CMAKE_SHARED_LIBRARY_SUFFIX})
-    set(make_alias create_symlink $<TARGET_FILE_NAME:skein_extension>)
-endif()
+set(aliases libhonker_ext.so honker.so)
 list(TRANSFORM aliases PREPEND $<TARGET_FILE_DIR:skein_extension>/)
 foreach(alias IN LISTS aliases)
     add_custom_command(
         TARGET skein_extension POST_BUILD
-        COMMAND ${CMAKE_COMMAND} -E ${make_alias} ${alias}
+        COMMAND ${CMAKE_COMMAND} -E create_symlink $<TARGET_FILE_NAME:skein_extension> ${alias}
         VERBATIM
     )
 endforeach()

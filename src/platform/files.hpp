@@ -13,7 +13,7 @@ namespace skein::platform {
 /// Identifies a file, whatever its name.
 struct file_id {
     std::uint64_t device = 0;
-    std::uint64_t index = 0; ///< the inode; on Windows, the file index
+    std::uint64_t index = 0; ///< the inode
 
     friend bool operator==(const file_id&, const file_id&) = default;
 };
@@ -27,7 +27,7 @@ struct file_lookup {
 /// Looks up a file without releasing the locks that this process holds on it.
 [[nodiscard]] file_lookup look_up_file(const std::string& name) noexcept;
 
-/// Whether the file that is mapped at this address has been deleted. Only Linux reports this.
+/// Whether the file that is mapped at this address has been deleted.
 [[nodiscard]] bool is_mapped_file_deleted(const volatile void* address);
 
 struct remote_file_system {
@@ -39,8 +39,8 @@ struct remote_file_system {
 /// The network file system that holds a file or a folder; empty if it is local or unknown.
 [[nodiscard]] std::optional<remote_file_system> network_file_system_of(const std::string& name);
 
-/// Whether the file is a mount point, as after `docker run -v app.db:/app.db`. Only Linux reports
-/// this, since version 5.8.
+/// Whether the file is a mount point, as after `docker run -v app.db:/app.db`. Linux reports this
+/// since version 5.8.
 [[nodiscard]] bool is_mounted_alone(const std::string& name) noexcept;
 
 /// Whether this process may use the blocks that a file system keeps back for its administrator.
@@ -51,7 +51,7 @@ struct remote_file_system {
 [[nodiscard]] bool can_create_files_for_owner_of(const std::string& name);
 
 /// Creates an empty file that only its owner and its group may read, unless it exists. Reports no
-/// failure, since opening the file will. On Windows, a file gets the permissions of its folder.
+/// failure, since opening the file will.
 void create_private_file(const std::string& name) noexcept;
 
 /// Makes a rename survive a power failure, if the file system supports that.
@@ -81,7 +81,7 @@ public:
 
 private:
     std::string name_;
-    std::intptr_t handle_ = -1; ///< a descriptor, or a HANDLE
+    int handle_ = -1;
 };
 
 } // namespace skein::platform

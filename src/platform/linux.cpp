@@ -2,18 +2,17 @@
 
 #include "platform/files.hpp"
 #include "platform/linux_magic.hpp"
-#include "platform/posix.hpp"
 #include "platform/process.hpp"
 #include "platform/sockets.hpp"
 
 #include <fcntl.h>
 #include <poll.h>
-#include <pthread.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <cinttypes>
 #include <cstdio>
 #include <fstream>
@@ -32,7 +31,11 @@ file_lookup look_up_file(const std::string& name) noexcept
     }
 #endif
     // The C library may lack statx, and a sandbox may forbid it.
-    return posix::stat_file(name);
+    struct stat plain = {};
+    if (::stat(name.c_str(), &plain) != 0) {
+        return {std::nullopt, errno == ENOENT || errno == ENOTDIR};
+    }
+    return {file_id{static_cast<std::uint64_t>(plain.st_dev), plain.st_ino}, false};
 }
 
 bool is_mapped_file_deleted(const volatile void* address)
@@ -75,16 +78,6 @@ bool is_mounted_alone([[maybe_unused]] const std::string& name) noexcept
 #else
     return false;
 #endif
-}
-
-bool posix::flush_to_disk(int descriptor) noexcept
-{
-    return ::fsync(descriptor) == 0;
-}
-
-void posix::name_thread(std::thread& thread, const char* name) noexcept
-{
-    pthread_setname_np(thread.native_handle(), name);
 }
 
 /// The linker flag `-z nodelete` already keeps the library loaded.

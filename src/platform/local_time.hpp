@@ -6,7 +6,7 @@
 
 namespace skein::platform {
 
-/// Reads the variable TZ again. Returns its value if `local_offset_at` ignores it, as on Windows;
+/// Reads the variable TZ again. Returns its value if `local_offset_at` ignores it;
 /// the caller then looks that zone up. Otherwise returns an empty text.
 [[nodiscard]] std::string reload_local_zone();
 

@@ -1,5 +1,4 @@
-// SQLite's file names and all messages are UTF-8. On Windows, `path.string()` and `path(string)`
-// use the program's code page instead. Elsewhere, these functions leave the bytes as they are.
+// SQLite's file names and all messages are UTF-8. These functions leave the bytes as they are.
 
 #pragma once
 
@@ -9,17 +8,14 @@
 
 namespace skein::platform {
 
-/// On Windows, throws `std::system_error` if the path is not valid UTF-16.
 [[nodiscard]] inline std::string to_utf8(const std::filesystem::path& path)
 {
-    const std::u8string name = path.u8string();
-    return {name.begin(), name.end()};
+    return path.string();
 }
 
-/// On Windows, throws `std::system_error` if the name is not valid UTF-8.
 [[nodiscard]] inline std::filesystem::path from_utf8(std::string_view name)
 {
-    return std::u8string(name.begin(), name.end());
+    return name;
 }
 
 } // namespace skein::platform

@@ -1,6 +1,4 @@
-// What Linux and macOS have in common.
-
-#include "platform/posix.hpp"
+// The calls that POSIX has. linux.cpp has the others.
 
 #include "platform/files.hpp"
 #include "platform/local_time.hpp"
@@ -51,15 +49,6 @@ private:
 
 } // namespace
 
-file_lookup posix::stat_file(const std::string& name) noexcept
-{
-    struct stat status = {};
-    if (::stat(name.c_str(), &status) != 0) {
-        return {std::nullopt, errno == ENOENT || errno == ENOTDIR};
-    }
-    return {file_id{static_cast<std::uint64_t>(status.st_dev), status.st_ino}, false};
-}
-
 bool may_use_reserved_blocks() noexcept
 {
     return ::geteuid() == 0;
@@ -83,7 +72,7 @@ void sync_folder_of(const std::filesystem::path& file)
 {
     const std::filesystem::path folder = std::filesystem::absolute(file).parent_path();
     if (const int descriptor = ::open(folder.c_str(), O_RDONLY | O_CLOEXEC); descriptor >= 0) {
-        posix::flush_to_disk(descriptor);
+        ::fsync(descriptor);
         ::close(descriptor);
     }
 }
@@ -94,19 +83,18 @@ temporary_file::temporary_file(const std::string& prefix)
     if (handle_ < 0) {
         throw std::system_error(errno, std::generic_category());
     }
-    ::flock(static_cast<int>(handle_), LOCK_EX);
+    ::flock(handle_, LOCK_EX);
 }
 
 temporary_file::~temporary_file()
 {
     ::unlink(name_.c_str());
-    ::close(static_cast<int>(handle_));
+    ::close(handle_);
 }
 
 void temporary_file::rename_to(const std::filesystem::path& target) const
 {
-    if (!posix::flush_to_disk(static_cast<int>(handle_)) ||
-        ::rename(name_.c_str(), target.c_str()) != 0) {
+    if (::fsync(handle_) != 0 || ::rename(name_.c_str(), target.c_str()) != 0) {
         throw std::system_error(errno, std::generic_category());
     }
     sync_folder_of(target);
@@ -174,7 +162,7 @@ std::thread start_background_thread(const char* name, std::function<void()> work
 {
     const signals_blocked blocked;
     std::thread thread(std::move(work));
-    posix::name_thread(thread, name);
+    pthread_setname_np(thread.native_handle(), name);
     return thread;
 }
 

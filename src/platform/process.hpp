@@ -20,12 +20,10 @@ struct fork_handlers {
     void (*in_child)() = nullptr;
 };
 
-/// Registers the handlers for the life of the process. Windows has no fork, so they never run
-/// there. Throws `std::system_error`.
+/// Registers the handlers for the life of the process. Throws `std::system_error`.
 void add_fork_handlers(const fork_handlers& handlers);
 
-/// Starts a thread that handles none of the program's signals. Only Linux shows its name. Throws
-/// `std::system_error`.
+/// Starts a thread that handles none of the program's signals. Throws `std::system_error`.
 [[nodiscard]] std::thread start_background_thread(const char* name, std::function<void()> work);
 
 /// Keeps the shared library that contains this code loaded until the process ends.

@@ -1,6 +1,6 @@
 #pragma once
 
-// These serve the PostgreSQL engine, so Windows does not define them. None of them blocks.
+// These serve the PostgreSQL engine. None of them blocks.
 
 namespace skein::platform {
 

@@ -4,7 +4,6 @@
 #include "support/test_name.hpp"
 
 #include <chrono>
-#include <string_view>
 #include <thread>
 #include <tuple>
 

@@ -1,6 +1,5 @@
 #include "extension/host_connection.hpp"
 #include "support/manual_database.hpp"
-#include "support/movable_files.hpp"
 #include "support/platform/utf8.hpp"
 #include "support/temporary_directory.hpp"
 
@@ -29,7 +28,6 @@ protected:
         std::filesystem::rename(directory_ / "copy.db", path_);
     }
 
-    support::movable_files movable_;
     support::temporary_directory directory_;
     const std::filesystem::path path_ = directory_.path() / u8"\u0416\u961f.db";
     support::manual_database db_{path_};
@@ -47,13 +45,13 @@ TEST_F(OpenFile, ReplacingItEndsWaitsAndRefusesWrites)
 
 TEST_F(OpenFile, RefusesWritesAfterItIsRemoved)
 {
-    support::movable_files::remove(path_);
+    std::filesystem::remove(path_);
     EXPECT_EQ(db_.launch(queue_.enqueue("2")).error(), errc::file_replaced);
 }
 
 TEST_F(OpenFile, RefusesWritesAfterItsLogIsRemoved)
 {
-    support::movable_files::remove(std::filesystem::path(path_) += "-wal");
+    std::filesystem::remove(std::filesystem::path(path_) += "-wal");
     EXPECT_EQ(db_.launch(queue_.enqueue("2")).error(), errc::file_replaced);
 }
 

@@ -18,8 +18,8 @@ namespace {
 using namespace skein;
 using namespace std::string_literals;
 
-/// A system without a time zone database, as Windows is. TZDIR names an empty folder, because Wine
-/// would find the database of its host. Zones are cached, so no two tests use the same one.
+/// A system without a time zone database: TZDIR names an empty folder. Zones are cached, so no two
+/// tests use the same one.
 class WithoutZoneinfo : public ::testing::Test {
 protected:
     /// The first moment of an expression after 2001-09-09 00:00 UTC, in minutes since then.

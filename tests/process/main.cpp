@@ -9,7 +9,6 @@
 
 #include "process/verbs.hpp"
 #include "support/asio.hpp"
-#include "support/platform/process.hpp"
 
 namespace skein::process {
 
@@ -38,7 +37,7 @@ void rethrow(std::exception_ptr failure)
 int main(int count, char** arguments)
 {
     using namespace skein::process;
-    const std::vector<std::string> words = skein::support::start_program(count, arguments);
+    const std::vector<std::string> words(arguments + 1, arguments + count);
     try {
         asio::io_context context;
         asio::co_spawn(context, all_verbs().at(words.at(0))({words.begin() + 1, words.end()}),

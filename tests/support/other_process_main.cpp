@@ -1,8 +1,6 @@
 // The program behind support/other_process.hpp: a foreign SQLite connection that runs the lines of
 // its standard input, and answers with "row …" lines and then "ok" or "error <code> …".
 
-#include "support/platform/process.hpp"
-
 #include <sqlite3.h>
 
 #include <chrono>
@@ -57,7 +55,7 @@ void lock_for(sqlite3* connection, std::chrono::milliseconds pause)
 
 int main(int count, char** arguments)
 {
-    const std::vector<std::string> words = skein::support::start_program(count, arguments);
+    const std::vector<std::string> words(arguments + 1, arguments + count);
     sqlite3* connection = nullptr;
     if (words.size() != 1) {
         return 2;

@@ -5,8 +5,7 @@
 
 namespace skein::support {
 
-/// Blocks threads until a number of them have arrived. It stands in for std::latch and
-/// std::barrier, which lose wake-ups with MinGW's g++ 12.
+/// Blocks threads until a number of them have arrived.
 class rendezvous {
 public:
     explicit rendezvous(int threads) : missing_(threads) {}

@@ -8,7 +8,7 @@ namespace skein::support {
 
 temporary_directory::temporary_directory()
 {
-    // SQLite reports paths without links, and the temporary directory of macOS is behind one.
+    // SQLite reports paths without links, and the temporary directory may be behind one.
     const auto parent = std::filesystem::canonical(std::filesystem::temp_directory_path());
     // One draw, however many names are taken: the simulation replaces the device with a sequence,
     // and a seed must replay beside other runs.

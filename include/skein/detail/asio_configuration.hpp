@@ -3,7 +3,6 @@
 // Describes the Asio that this source is compiled with, as a string literal. Asio consists of
 // headers, so its version and the macros that change its types are a part of skein's ABI.
 
-#include <cstdlib> // MinGW's defines _WIN32_WINNT, without which Asio warns and assumes Windows 7
 #include <version> // Asio detects some features only after a header of the standard library
 
 #ifdef SKEIN_USE_BOOST_ASIO
@@ -34,18 +33,6 @@
 #define SKEIN_DETAIL_HAS_EPOLL " HAS_EPOLL"
 #else
 #define SKEIN_DETAIL_HAS_EPOLL
-#endif
-
-#if SKEIN_DETAIL_IS_BOOST ? defined(BOOST_ASIO_HAS_KQUEUE) : defined(ASIO_HAS_KQUEUE)
-#define SKEIN_DETAIL_HAS_KQUEUE " HAS_KQUEUE"
-#else
-#define SKEIN_DETAIL_HAS_KQUEUE
-#endif
-
-#if SKEIN_DETAIL_IS_BOOST ? defined(BOOST_ASIO_HAS_IOCP) : defined(ASIO_HAS_IOCP)
-#define SKEIN_DETAIL_HAS_IOCP " HAS_IOCP"
-#else
-#define SKEIN_DETAIL_HAS_IOCP
 #endif
 
 #if SKEIN_DETAIL_IS_BOOST ? defined(BOOST_ASIO_HAS_IO_URING) : defined(ASIO_HAS_IO_URING)
@@ -115,8 +102,6 @@
     SKEIN_DETAIL_QUOTE_VALUE(SKEIN_DETAIL_ASIO_MACRO(RECYCLING_ALLOCATOR_CACHE_SIZE)) \
     SKEIN_DETAIL_HAS_THREADS \
     SKEIN_DETAIL_HAS_EPOLL \
-    SKEIN_DETAIL_HAS_KQUEUE \
-    SKEIN_DETAIL_HAS_IOCP \
     SKEIN_DETAIL_HAS_IO_URING \
     SKEIN_DETAIL_HAS_EVENTFD \
     SKEIN_DETAIL_ENABLE_HANDLER_TRACKING \

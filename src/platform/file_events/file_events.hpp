@@ -6,7 +6,7 @@
 
 namespace skein::platform {
 
-/// The pause between two polls of a quiet database, where the system has no file events. It costs
+/// The pause between two polls of a quiet database, where the system refuses file events. It costs
 /// about as much as waiting with them.
 inline constexpr std::chrono::milliseconds quiet_poll_interval{25};
 
@@ -18,8 +18,7 @@ inline constexpr std::chrono::milliseconds quiet_poll_interval{25};
 /// holds on it for this process.
 class file_events {
 public:
-    /// The directory must exist, the files need not. Throws `std::system_error`, also on systems
-    /// without such events.
+    /// The directory must exist, the files need not. Throws `std::system_error`.
     explicit file_events(const std::string& database);
     file_events(const file_events&) = delete;
     file_events& operator=(const file_events&) = delete;

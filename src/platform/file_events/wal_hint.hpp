@@ -20,8 +20,7 @@ public:
     wal_hint& operator=(const wal_hint&) = delete;
     virtual ~wal_hint() { --count_; }
 
-    /// Watches the log, without opening it. Throws `std::system_error`, also on systems without
-    /// file events.
+    /// Watches the log, without opening it. Throws `std::system_error`.
     [[nodiscard]] static std::unique_ptr<wal_hint> make(const asio::any_io_executor& executor,
                                                         const std::string& log);
 

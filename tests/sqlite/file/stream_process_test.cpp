@@ -132,8 +132,7 @@ TEST_F(StreamAcrossProcesses, NothingIsLostByKillsWithAutomaticSaving)
     std::int64_t last = 0;
     int repeated = 0;
     int kills = 0;
-    // Where a process cannot run ahead of its reader, as under Wine, it needs longer to save a
-    // page.
+    // Where a process cannot run ahead of its reader, it needs longer to save a page.
     for (std::size_t fruitless = 0; last < count; ++kills) {
         const support::numbers handled =
             offsets_until_killed(1 + chance() % 50 + 50 * fruitless, count);

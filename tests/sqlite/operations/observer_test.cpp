@@ -1,6 +1,5 @@
 #include "conformance/observer/observer_fixture.hpp"
 #include "sqlite/operations/fixtures.hpp"
-#include "support/movable_files.hpp"
 #include "support/older_queue_program.hpp"
 #include "support/plain_connection.hpp"
 #include "support/temporary_directory.hpp"
@@ -144,12 +143,11 @@ TEST_F(ObservedBatch, ReadsAreReportedWithoutABatch)
     EXPECT_THAT(take(), ElementsAre("read 7 ms", "read 0 ms", "read 0 ms failed"));
 }
 
-class ObservedBatchOnALostFile : protected support::movable_files,
-                                 public on_file::observer_fixture {};
+class ObservedBatchOnALostFile : public on_file::observer_fixture {};
 
 TEST_F(ObservedBatchOnALostFile, ReportsAllPendingOperationsAsFailed)
 {
-    movable_files::remove(db_.path());
+    std::filesystem::remove(db_.path());
     const auto first = db_.start(queue_.enqueue("1"));
     const auto second = db_.launch(queue_.claim());
     db_.advance(2s);

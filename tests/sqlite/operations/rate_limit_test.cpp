@@ -135,7 +135,7 @@ class Paced : public on_file::rate_limit_fixture {};
 TEST_F(Paced, WakesAWaiterExactlyWhenThePermitIsDue)
 {
     const rate_limit limit = paced(3, 1s);
-    db_.advance(123456us); // the wall clock of libc++ is no finer
+    db_.advance(123456us);
     EXPECT_EQ(take_all(limit), 1);
     const waits waiting = start_takes(limit, 1);
     const support::statement_counter statements(db_.handle());

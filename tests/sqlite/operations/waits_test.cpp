@@ -1,5 +1,4 @@
 #include "conformance/waits/scene.hpp"
-#include "support/movable_files.hpp"
 #include "support/other_process.hpp"
 #include "support/plain_connection.hpp"
 #include "support/platform/process.hpp"
@@ -106,10 +105,9 @@ TYPED_TEST_SUITE(WaitUntilTheEnd, every_kind, kind_names);
 
 TYPED_TEST(WaitUntilTheEnd, LossOfTheFileEndsItWithinASecond)
 {
-    const support::movable_files movable;
     scene<TypeParam> env;
     auto wait = env.start();
-    support::movable_files::remove(env.db.path());
+    std::filesystem::remove(env.db.path());
     env.db.advance(1s);
     EXPECT_EQ(wait.error(), errc::file_replaced);
 }
@@ -117,9 +115,6 @@ TYPED_TEST(WaitUntilTheEnd, LossOfTheFileEndsItWithinASecond)
 /// Every operation of the child is refused, and the parent's wait goes on.
 TYPED_TEST(WaitUntilTheEnd, IsRefusedInAForkedChildAndContinuesInTheParent)
 {
-    if (support::in_child == nullptr) {
-        GTEST_SKIP() << "the platform has no fork";
-    }
     scene<TypeParam> env;
     auto wait = env.start();
     EXPECT_EQ(support::in_child([&] {

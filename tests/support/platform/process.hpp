@@ -32,18 +32,18 @@ public:
     /// Closes the child's input, so that it ends by itself; its output can still be read.
     void close_input();
 
-    /// Raises SIGTERM in the child. On Windows, the child must have called `start_program`.
+    /// Raises SIGTERM in the child.
     void request_stop();
 
     /// Keeps all threads of the child from running until `resume` is called.
     void suspend();
     void resume();
 
-    /// Ends the child with SIGKILL or TerminateProcess, and waits until it is gone.
+    /// Ends the child with SIGKILL, and waits until it is gone.
     void kill();
 
-    /// Waits for the child's end. Returns its exit status, which is negative if it was killed: on
-    /// POSIX systems, it is then the negated signal number.
+    /// Waits for the child's end. Returns its exit status, or the negated number of the signal that
+    /// has killed it.
     int wait();
 
     [[nodiscard]] int id() const noexcept { return id_; }
@@ -56,10 +56,6 @@ private:
     std::optional<int> status_;
 };
 
-/// Prepares a program that tests start, and returns its arguments in UTF-8, without its name.
-/// Afterwards, its standard streams pass bytes unchanged.
-[[nodiscard]] std::vector<std::string> start_program(int count, char** arguments);
-
 [[nodiscard]] int this_process_id();
 
 /// Ends this process as `native_process::kill` does.
@@ -67,8 +63,6 @@ private:
 
 /// Runs `work` in a forked child, which ends without the rest of the test. Returns the result of
 /// `work`, or something negative if the child was killed; an alarm kills it if it hangs.
-///
-/// It is null on a platform without fork.
 extern int (*const in_child)(const std::function<int()>& work);
 
 } // namespace skein::support

@@ -32,9 +32,4 @@ private:
     std::size_t size_;
 };
 
-/// Lets the files that SQLite opens from now on be renamed while they are open, or restores the
-/// platform's default. Windows refuses that by default, unless the file is on a share that ignores
-/// its sharing modes. POSIX systems always allow it.
-void allow_moving_open_files(bool is_allowed);
-
 } // namespace skein::support

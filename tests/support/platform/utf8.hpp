@@ -6,7 +6,7 @@
 
 namespace skein::support {
 
-/// A path as SQLite takes it. On Windows, `path::string` may use the ANSI code page.
+/// A path as SQLite takes it.
 [[nodiscard]] inline std::string utf8_of(const std::filesystem::path& path)
 {
     const std::u8string text = path.u8string();

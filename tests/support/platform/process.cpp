@@ -1,6 +1,5 @@
 #include "support/platform/process.hpp"
 
-#include <fcntl.h>
 #include <spawn.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -10,7 +9,6 @@
 #include <csignal>
 #include <cstdlib>
 #include <fstream>
-#include <mutex>
 #include <system_error>
 #include <thread>
 
@@ -81,7 +79,7 @@ std::optional<std::string> context_switches_of_sleeping_threads()
     return switches;
 }
 
-/// Waits until all other threads sleep. The sanitizers of g++ 12 do not lock their allocators
+/// Waits until all other threads sleep. The sanitizers may not lock their allocators
 /// around a fork, so a child can hang if another thread was allocating or freeing memory. Two
 /// readings must agree, because a thread may wake one that has already been read.
 void prepare_allocator_for_fork()
@@ -128,14 +126,10 @@ native_process::native_process(const std::filesystem::path& program,
                                const std::vector<std::string>& arguments)
     : handles_(std::make_unique<handles>())
 {
-    // A child that inherited the socket of another one would keep it open. macOS has no
-    // SOCK_CLOEXEC, so no other thread may start a child until the flags are set.
-    static std::mutex spawn_mutex;
-    const std::lock_guard lock(spawn_mutex);
+    // A child that inherited the socket of another one would keep it open.
     int ends[2];
-    require(socketpair(AF_UNIX, SOCK_STREAM, 0, ends) == 0 ? 0 : errno, "socketpair");
-    fcntl(ends[0], F_SETFD, FD_CLOEXEC);
-    fcntl(ends[1], F_SETFD, FD_CLOEXEC);
+    require(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) == 0 ? 0 : errno,
+            "socketpair");
     try {
         id_ = spawn(program, arguments, ends[1]);
     } catch (...) {
@@ -211,11 +205,6 @@ int native_process::wait()
         status_ = wait_for_exit(id_);
     }
     return *status_;
-}
-
-std::vector<std::string> start_program(int count, char** arguments)
-{
-    return {arguments + 1, arguments + count};
 }
 
 int this_process_id()

@@ -33,6 +33,4 @@ unbacked_text::~unbacked_text()
     munmap(pages_, size_);
 }
 
-void allow_moving_open_files(bool /*is_allowed*/) {}
-
 } // namespace skein::support
