@@ -96,7 +96,7 @@ skein_tool(
 )
 foreach(
     program
-    chromium clang-tidy-22 doxygen fish flake8 git mypy npm pkg-config shellcheck valgrind zsh
+    chromium clang-tidy-22 doxygen fish flake8 git mypy pkg-config shellcheck valgrind zsh
 )
     string(MAKE_C_IDENTIFIER SKEIN_${program} path)
     string(TOUPPER ${path} path)
@@ -104,12 +104,14 @@ foreach(
     skein_tool(${program} extended ${program} ${path})
 endforeach()
 
-# Only nightly tests need it, and Debian's is older, so it is not listed as a missing package.
 find_program(SKEIN_NODE node VALIDATOR skein_node_is_recent)
-if(SKEIN_NODE)
-    set(skein_has_node TRUE)
-else()
-    message(STATUS "The nightly tests for Node.js are left out. They need Node.js 26 or newer.")
+find_program(SKEIN_NPM npm)
+skein_tool(node extended "Node.js 26 with npm, from conda-forge's nodejs" SKEIN_NODE AND SKEIN_NPM)
+
+# Only the tests of the refusal of an old compiler need one, so it is not listed as missing.
+find_program(SKEIN_OLD_COMPILER g++-12)
+if(SKEIN_OLD_COMPILER)
+    set(skein_has_old_compiler TRUE)
 endif()
 
 set(skein_missing_tools "${missing_for_quick}${missing_for_extended}")

@@ -6,7 +6,8 @@ set(examples ${PROJECT_SOURCE_DIR}/examples)
 skein_test(docs.defaults NEEDS python COMMAND ${here}/defaults_test.py)
 skein_test(docs.documents NEEDS python COMMAND ${here}/documents_test.py)
 skein_test(
-    docs.format EXTENDED NEEDS npm COMMAND ${PROJECT_SOURCE_DIR}/cmake/format_markdown --check
+    docs.format EXTENDED NEEDS node
+    COMMAND ${PROJECT_SOURCE_DIR}/cmake/format_markdown --check
     PROPERTIES SKIP_RETURN_CODE 77
 )
 
@@ -46,7 +47,7 @@ foreach(orm django sqlalchemy)
 endforeach()
 
 skein_test(
-    docs.better_sqlite3 NIGHTLY NEEDS node npm python
+    docs.better_sqlite3 NIGHTLY NEEDS node python
     COMMAND ${recipe_test} node ${examples}/languages/node/with_better_sqlite3.cjs
     PROPERTIES FIXTURES_REQUIRED node_drivers ENVIRONMENT NODE_PATH=${node_folder}/node_modules
 )

@@ -8,8 +8,8 @@ endif()
 # The drivers for Node.js come from the npm registry, on which CI does not depend.
 set(node_folder ${CMAKE_CURRENT_BINARY_DIR}/node)
 skein_test(
-    sql.install_node_drivers NIGHTLY NEEDS node npm
-    COMMAND ${CMAKE_CURRENT_LIST_DIR}/install_node_drivers ${node_folder}
+    sql.install_node_drivers NIGHTLY NEEDS node
+    COMMAND ${PROJECT_SOURCE_DIR}/cmake/npm_install ${node_folder} better-sqlite3 pg
     PROPERTIES FIXTURES_SETUP node_drivers
 )
 
@@ -30,7 +30,7 @@ function(skein_sql_test file engine language)
     set(tier EXTENDED)
     if(language STREQUAL node)
         set(tier NIGHTLY)
-        list(APPEND tools node npm)
+        list(APPEND tools node)
     endif()
     skein_test(
         ${name} ${tier} NEEDS ${tools} BUILDS library_way skein_command skein_extension

@@ -17,7 +17,7 @@ skein_test(
 )
 skein_test(web.search EXTENDED NEEDS python chromium COMMAND ${folder}/search_test.py ${program})
 skein_test(
-    web.accessibility NIGHTLY NEEDS python chromium npm PROPERTIES TIMEOUT 900
+    web.accessibility NIGHTLY NEEDS python chromium node PROPERTIES TIMEOUT 900
     COMMAND ${folder}/accessibility_test.py ${program} ${CMAKE_CURRENT_BINARY_DIR}/accessibility
 )
 skein_test(

@@ -10,7 +10,7 @@ import unittest
 import browser_test
 from dashboard import Dashboard, InABrowser
 
-AXE = "axe-core@4.14.2"
+NPM_INSTALL = pathlib.Path(__file__).resolve().parents[2] / "cmake/npm_install"
 VIOLATIONS = """axe.run({resultTypes: ["violations"]}).then(result => result.violations.map(
     rule => `${rule.id}: ${rule.nodes[0].html} ${rule.nodes[0].failureSummary}`))"""
 
@@ -32,7 +32,7 @@ class EveryPage(InABrowser):
                 self.assertLessEqual(self.browser.run("document.documentElement.scrollWidth"), width)
 
     def test_breaks_no_rule_on_a_desktop_or_a_phone_in_light_or_dark(self):
-        subprocess.run(["npm", "install", "--silent", "--ignore-scripts", "--prefix", self.folder.name, AXE], check=True)
+        subprocess.run([NPM_INSTALL, self.folder.name, "axe-core"], check=True)
         self.axe = pathlib.Path(self.folder.name, "node_modules/axe-core/axe.min.js").read_text()
         self.work()
         worker = self.enterContext(subprocess.Popen(
