@@ -5,3 +5,4 @@ execute_process(
 )
 cmake_path(GET libgcc PARENT_PATH gcc_folder)
 string(APPEND CMAKE_CXX_FLAGS " --gcc-install-dir=${gcc_folder}")
+set(CMAKE_BUILD_RPATH ${gcc_folder}) # the programs need that library, too

@@ -21,6 +21,8 @@ list(FILTER sources EXCLUDE REGEX "/(boost_asio|protobuf)\\.cpp$")
 foreach(source IN LISTS sources)
     skein_example(${source})
 endforeach()
+# A program that uses skein needs only C++20.
+set_target_properties(example_first_program PROPERTIES CXX_STANDARD 20)
 skein_example(operations/maintenance.cpp)
 skein_example(operations/queue_control.cpp)
 skein_example(operations/repairs.cpp)

@@ -34,6 +34,25 @@ if(preset MATCHES "^(dev|release)$" AND compiler MATCHES "^GNU 16\\.") # only th
     )
 endif()
 
+skein_test(
+    checks.old_compiler EXTENDED NEEDS python old_compiler BUILDS skein_built_asio
+    COMMAND
+        ${here}/old_compiler_test.py ${SKEIN_OLD_COMPILER} ${CMAKE_COMMAND}
+        ${PROJECT_BINARY_DIR}/generated
+)
+
+# The public headers also compile in the standards before and after skein's own.
+file(GLOB_RECURSE includes CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/include/*.hpp)
+list(TRANSFORM includes REPLACE ".*/include/(skein/.+)" "#include <\\1>\n")
+string(JOIN "" includes ${includes})
+file(CONFIGURE OUTPUT all_headers.cpp CONTENT "${includes}")
+foreach(standard 20 26)
+    add_library(headers_as_cxx${standard} OBJECT ${CMAKE_CURRENT_BINARY_DIR}/all_headers.cpp)
+    target_link_libraries(headers_as_cxx${standard} PRIVATE skein_interface)
+    set_target_properties(headers_as_cxx${standard} PROPERTIES CXX_STANDARD ${standard})
+    add_dependencies(checks_tests headers_as_cxx${standard})
+endforeach()
+
 # Each public header compiles alone. This test and the next build in the tree in which they run.
 skein_test(
     checks.headers NIGHTLY

@@ -2,7 +2,7 @@
 # CMake package or by pkg-config, or built as part of the project; static and shared; with g++ and
 # with clang.
 
-# Every header in include/ must be installed, and must compile there.
+# Every header in include/ must be installed, and must compile there as C++20.
 file(
     GLOB_RECURSE public_headers
     RELATIVE ${PROJECT_SOURCE_DIR}/include
@@ -11,6 +11,7 @@ file(
 list(FILTER public_headers EXCLUDE REGEX "/web/") # has a consumer of its own
 list(TRANSFORM public_headers REPLACE "(.+)" "#include <\\1>\n")
 string(JOIN "" public_headers ${public_headers})
+string(APPEND public_headers "static_assert(__cplusplus == 202002L, \"skein asks for more\");\n")
 file(CONFIGURE OUTPUT consumer/every_header.cpp CONTENT "${public_headers}")
 
 configure_file(consumer/run.cmake.in consumer/run.cmake @ONLY)
