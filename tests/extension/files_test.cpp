@@ -275,6 +275,15 @@ TEST_F(ReleasedFile, KeepsItsHeldJobsWhenAClaimUpgradesIt)
     expect_upgrade_by("SELECT * FROM skein_claim('empty', 'w')");
 }
 
+TEST_F(ReleasedFile, RefusesReadsUntilAWriteHasUpgradedIt)
+{
+    const std::string read = "SELECT honker_get_job(id) <> '' FROM _honker_live LIMIT 1";
+    const extension_connection reader(directory_ / "test.db");
+    EXPECT_THAT(reader.refusal(read), HasSubstr("reading does not upgrade them"));
+    expect_upgrade_by("SELECT * FROM skein_claim('empty', 'w')"); // which leaves the old tables
+    EXPECT_THAT(reader.sql(read), ElementsAre("1"));
+}
+
 TEST_F(ReleasedFile, IsUpgradedByACallInATrigger)
 {
     file_.sql("CREATE TABLE own (v); CREATE TRIGGER own_trigger AFTER INSERT ON own BEGIN"

@@ -147,7 +147,7 @@ class StoredReleases(Releases):
     def test_the_command_upgrades_it(self):
         for release in self.each_release():
             with self.subTest(release):
-                if release.startswith("0."):
+                if release.startswith("0.") or release == "1.0.0-rc.1":
                     self.assertIn("init`", self.call(SKEIN, "ls", codes=[3]))
                 self.call(SKEIN, "init")
                 self.expect_stored_work()

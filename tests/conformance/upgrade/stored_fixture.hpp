@@ -40,7 +40,7 @@ protected:
     {
         std::unique_ptr<stored_database> stored = make_empty_database();
         stored->restore(GetParam());
-        if (support::tested_engine() == engine_kind::postgres || !is_since("1.0.0-rc.1")) {
+        if (support::tested_engine() == engine_kind::postgres || !is_since("1.0.0-rc.2")) {
             // These can be read only after their upgrade.
             support::manual_database first = open(*stored);
             first.run(first.database().queue("").resume());

@@ -2,8 +2,6 @@
 
 #include "support/manual_database.hpp"
 #include "support/plain_connection.hpp"
-#include "support/released_file.hpp"
-#include "support/temporary_directory.hpp"
 
 #include <skein/skein.hpp>
 
@@ -99,45 +97,6 @@ TEST_F(InspectionCost, DoesNotGrowWithTheBacklog)
                 ::testing::Contains(
                     ::testing::Field(&skein::finding::kind, skein::finding_kind::unchecked)));
     EXPECT_LT(steps_, before.at("inspect") * 11 / 10);
-}
-
-/// What looking at a file of 1.0.0-rc.1 costs, if it has so many delayed jobs with headers.
-std::map<std::string, long> costs_before_upgrade(int count)
-{
-    const skein::support::temporary_directory directory;
-    const skein::support::plain_connection file(directory / "test.db");
-    file.sql("PRAGMA synchronous = OFF");
-    skein::support::restore_released_file(file);
-    file.sql("WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT " +
-             std::to_string(count) + R"() INSERT INTO _honker_live (queue, payload, state, run_at)
-        SELECT 'q', 0, 'scheduled', 900 FROM n;
-        INSERT INTO _skein_due_times (id, queue, run_at, due_at)
-        SELECT id, queue, run_at, 899500000 FROM _honker_live WHERE queue = 'q';
-        INSERT INTO _skein_job_notes (id, headers)
-        SELECT id, '{}' FROM _honker_live WHERE queue = 'q')");
-    std::atomic<long> steps = 0;
-    skein::support::manual_database db(directory / "test.db", counting_steps(steps));
-    std::map<std::string, long> costs;
-    const auto add = [&](const char* name, auto work) {
-        steps = 0;
-        db.run(std::move(work));
-        costs[name] = steps;
-    };
-    add("page", db.database().queue("q").list({}, {.limit = 20}));
-    add("counts", db.database().queue("q").counts());
-    add("inspect", db.database().inspect());
-    add("search", db.database().search_jobs({.text = "absent"}));
-    return costs;
-}
-
-TEST(InspectionBeforeAnUpgrade, ReadsNoTableAgainForEachJob)
-{
-    const std::map<std::string, long> small = costs_before_upgrade(200);
-    const std::map<std::string, long> large = costs_before_upgrade(2'000);
-    EXPECT_LT(large.at("page"), 2 * small.at("page"));
-    for (const char* const name : {"counts", "inspect", "search"}) {
-        EXPECT_LT(large.at(name), 11 * small.at(name)) << name;
-    }
 }
 
 } // namespace

@@ -3,6 +3,7 @@
 
 #include "support/manual_database.hpp"
 #include "support/plain_connection.hpp"
+#include "support/refusal.hpp"
 #include "support/released_file.hpp"
 #include "support/temporary_directory.hpp"
 
@@ -115,6 +116,22 @@ protected:
     const std::filesystem::path path_ = directory_ / "test.db";
     support::plain_connection file_{path_};
 };
+
+TEST_F(FileOfRc1, RefusesReadsWithAdviceUntilItIsUpgraded)
+{
+    const std::string definitions = "SELECT sql FROM sqlite_schema";
+    const std::vector<std::string> before = file_.sql(definitions);
+    support::manual_database db(path_);
+    const queue jobs = db.database().queue("waiting");
+    support::expect_refused(
+        errc::storage_failure,
+        "1.0.0-rc.1 or earlier, and reading does not upgrade them; run `skein --db FILE init`",
+        [&] { db.run(jobs.counts()); });
+    EXPECT_EQ(file_.sql(definitions), before);
+
+    db.run(db.database().queue("unused").resume());
+    EXPECT_EQ(db.run(jobs.counts()).live(), 4U);
+}
 
 TEST_F(FileOfRc1, KeepsEveryRowInTheUpgrade)
 {

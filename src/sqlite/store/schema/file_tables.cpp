@@ -84,9 +84,11 @@ session& file_tables::to_read(const schema& target)
     if (status.plan.empty()) {
         return status.current;
     }
-    if (status.plan.converts_preview) {
-        throw outdated_schema("its tables are from skein 0.4 or earlier, and reading does not"
-                              " upgrade them; run `skein --db FILE init`");
+    if (status.plan.converts_preview || status.plan.moves_rows) {
+        const std::string release = status.plan.converts_preview ? "0.4" : "1.0.0-rc.1";
+        throw outdated_schema(
+            "its tables are from skein " + release +
+            " or earlier, and reading does not upgrade them; run `skein --db FILE init`");
     }
     if (!status.with_stand_ins) {
         status.with_stand_ins.emplace(

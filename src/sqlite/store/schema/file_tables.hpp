@@ -37,7 +37,7 @@ public:
     }
 
     /// A session for reading, which never changes the file; see `stand_ins`. It is valid until the
-    /// next call for this schema. Throws `outdated_schema` for a format from before 1.0.0-rc.1.
+    /// next call for this schema. Throws `outdated_schema` for a format from before 1.0.0-rc.2.
     [[nodiscard]] session& to_read(const schema& target = main_schema());
 
     /// A session for writing. Needs the write lock. Throws `outdated_schema` unless the schema is

@@ -18,12 +18,19 @@ namespace {
 /// The migrations up to this one start from 0.4 or earlier.
 constexpr std::size_t last_migration_of_previews = 2;
 
+constexpr std::size_t migration_from_rc_1 = 3;
+
 /// The statements that one condition governs. The condition comes first.
 using section = std::span<const std::string_view>;
 
 bool is_condition(std::string_view statement)
 {
     return statement.starts_with("SELECT ");
+}
+
+bool creates_table(std::string_view statement)
+{
+    return statement.starts_with("CREATE TABLE ");
 }
 
 /// Asks the file as it is before all migrations. A table that it lacks has no rows.
@@ -124,6 +131,10 @@ migration_plan plan_migrations(const catalog& file)
         }
         if (number == last_migration_of_previews) {
             plan.converts_preview = !plan.statements.empty();
+        }
+        if (number == migration_from_rc_1) {
+            // Drops alone are what an upgrade by the extension has left over. The rows have moved.
+            plan.moves_rows = std::ranges::any_of(plan.statements, creates_table);
         }
     }
     if (plan.statements.empty()) {

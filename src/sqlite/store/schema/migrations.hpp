@@ -20,6 +20,7 @@ struct migration_plan {
     /// Those that the file has, if there are statements.
     std::vector<schema> schemas = {};
     bool converts_preview = false; ///< see `upgrade_plan`
+    bool moves_rows = false;       ///< see `upgrade_plan`
 
     void add(std::string statement);
 };

@@ -1,15 +1,10 @@
 #include "sqlite/store/schema/stand_ins.hpp"
 
 #include "sqlite/sql/upgrade.hpp"
-#include "sqlite/store/schema/migrations.hpp"
-
-#include <absl/strings/str_join.h>
-#include <absl/strings/str_split.h>
 
 #include <algorithm>
 #include <iterator>
 #include <optional>
-#include <set>
 #include <string_view>
 #include <utility>
 
@@ -24,37 +19,11 @@ std::string default_of(const column_definition& column)
     return position == std::string::npos ? "NULL" : column.text.substr(position + keyword.size());
 }
 
-/// The rows that an INSERT of a migration would add, with all columns of the table.
-std::string converted_rows(std::string_view text, const declaration& table)
-{
-    const std::size_t list_begin = text.find('(') + 1;
-    const std::size_t list_end = text.find(')');
-    const std::string list(text.substr(list_begin, list_end - list_begin));
-    const std::set<std::string> listed = absl::StrSplit(list, absl::ByAnyChar(", \n"));
-    std::string select = "SELECT NULL AS rowid";
-    for (const column_definition& column : table.columns()) {
-        select += ", " + (listed.contains(column.name) ? column.name : default_of(column)) +
-                  " AS " + column.name;
-    }
-    return select + " FROM (WITH converted (" + list + ") AS (" +
-           std::string(text.substr(list_end + 1)) + ") SELECT * FROM converted)";
-}
-
-std::string stand_in_for_table(const catalog& file, const schema& target, const declaration& table,
-                               const migration_plan& migrations)
+std::string stand_in_for_table(const catalog& file, const schema& target, const declaration& table)
 {
     if (table.name == target.with_prefix("harel_transport_groups") &&
         file.has(target.with_prefix("harel_transport_messages"))) {
         return target.with_prefix(sql::upgrade::groups_of_messages);
-    }
-    std::vector<std::string> selects;
-    for (const std::string& statement : migrations.statements) {
-        if (statement.starts_with("INSERT INTO " + table.name + " (")) {
-            selects.push_back(converted_rows(statement, table));
-        }
-    }
-    if (!selects.empty()) {
-        return absl::StrJoin(selects, " UNION ALL ");
     }
     std::string select = "SELECT NULL AS rowid";
     for (const column_definition& column : table.columns()) {
@@ -113,7 +82,6 @@ stand_ins::stand_ins(const catalog& file, const schema& target)
             return index.text.find("ON " + stand_in.name + ' ') != std::string::npos;
         });
     };
-    const migration_plan migrations = plan_migrations(file);
     std::vector<declaration> declarations;
     for (const script& source : target.scripts) {
         std::ranges::move(declarations_of(source, target.table_prefix),
@@ -121,7 +89,7 @@ stand_ins::stand_ins(const catalog& file, const schema& target)
     }
     for (const declaration& object : declarations) {
         if (object.type == declaration::kind::table && !file.has(object.name)) {
-            tables_.push_back({object.name, stand_in_for_table(file, target, object, migrations)});
+            tables_.push_back({object.name, stand_in_for_table(file, target, object)});
         } else if (object.type == declaration::kind::table) {
             if (std::optional<std::string> select = with_missing_columns(file, target, object)) {
                 tables_.push_back({object.name, *std::move(select)});

@@ -11,8 +11,8 @@ namespace skein::sqlite::store {
 /// Rewrites queries so that they can read a file whose schema is not current, without changing it.
 ///
 /// A query gets a WITH clause that stands in for each table that differs: a missing table is empty,
-/// unless an upgrade would fill it from older ones, and a missing column has its default value.
-/// Without its indexes, a query may read whole tables.
+/// except that a transport's groups are derived from its messages, and a missing column has its
+/// default value. Without its indexes, a query may read whole tables.
 class stand_ins {
 public:
     stand_ins(const catalog& file, const schema& target);

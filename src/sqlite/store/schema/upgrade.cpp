@@ -258,6 +258,7 @@ upgrade_plan plan_upgrade(const catalog& file, const schema& target, trigger_cho
                            migrations.statements.end());
     plan.warnings = std::move(migrations.warnings);
     plan.converts_preview = migrations.converts_preview;
+    plan.moves_rows = migrations.moves_rows;
     return plan;
 }
 

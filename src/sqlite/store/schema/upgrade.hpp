@@ -42,6 +42,9 @@ struct upgrade_plan {
     /// Whether the file has a format from before 1.0.0-rc.1. It cannot be read before its upgrade,
     /// and no statement of the plan may be left out.
     bool converts_preview = false;
+    /// Whether the file has rows in tables that 1.0.0-rc.2 has replaced. It cannot be read before
+    /// its upgrade.
+    bool moves_rows = false;
     /// Whether `_skein_meta` records the schema, which a skein has then created or upgraded before.
     bool is_recorded = false;
     /// Whether a newer skein has revised one of the scripts. The plan leaves its objects alone.
