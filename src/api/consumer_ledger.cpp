@@ -1,5 +1,7 @@
 #include "api/consumer_ledger.hpp"
 
+#include "core/format.hpp"
+
 #include <algorithm>
 #include <cstddef>
 #include <new>
@@ -64,9 +66,9 @@ std::optional<std::string> consumer_ledger::find_objection(std::optional<std::in
                "; to book those events again, call forget_consumer, and make a new consumer";
     }
     if (!is_own) {
-        return "the saved offset is " + std::to_string(*stored) + " instead of " +
-               std::to_string(expected) +
-               ", so another consumer has used its name; make a new consumer";
+        return core::format("the saved offset is {} instead of {}, so another consumer has used "
+                            "its name; make a new consumer",
+                            *stored, expected);
     }
     if (const auto unsaved = find_skipped(std::max(*stored, declared), offset)) {
         return "it has returned the event " + std::to_string(*unsaved) +

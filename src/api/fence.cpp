@@ -1,3 +1,5 @@
+#include "core/format.hpp"
+
 #include <skein/error.hpp>
 #include <skein/fence.hpp>
 
@@ -101,8 +103,7 @@ lock_fence lock_fence::parse(std::string_view text)
 
 std::string to_string(const job_fence& fence)
 {
-    return std::to_string(fence.id()) + ':' + std::to_string(fence.claim_number()) + ':' +
-           fence.worker();
+    return core::format("{}:{}:{}", fence.id(), fence.claim_number(), fence.worker());
 }
 
 std::string to_string(const message_fence& fence)

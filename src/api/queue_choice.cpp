@@ -1,4 +1,5 @@
 #include "backend/queue.hpp"
+#include "core/format.hpp"
 
 #include <skein/error.hpp>
 #include <skein/queue.hpp>
@@ -21,9 +22,8 @@ constexpr std::size_t max_queues = 100;
 void require_choice(const queue_handles& queues)
 {
     if (queues.empty() || queues.size() > max_queues) {
-        throw error(errc::invalid_argument, "queues: " + std::to_string(queues.size()) +
-                                                " given; 1 to " + std::to_string(max_queues) +
-                                                " are accepted");
+        throw error(errc::invalid_argument, core::format("queues: {} given; 1 to {} are accepted",
+                                                         queues.size(), max_queues));
     }
     for (auto queue = queues.begin(); queue != queues.end(); ++queue) {
         const auto is_same = [&](const auto& other) { return other->is_same_as(**queue); };

@@ -7,6 +7,7 @@
 #include "api/relay_sink.hpp"
 #include "backend/lock.hpp"
 #include "backend/stream.hpp"
+#include "core/format.hpp"
 #include "runtime/asio.hpp"
 #include "runtime/await.hpp"
 #include "runtime/caller.hpp"
@@ -272,8 +273,7 @@ namespace {
 /// Returns a name that is unique for each pair of consumer and topic.
 std::string relay_lock_name(std::string_view name, std::string_view topic)
 {
-    return "relay " + std::to_string(name.size()) + ':' + std::string(name) + " of " +
-           std::string(topic);
+    return core::format("relay {}:{} of {}", name.size(), name, topic);
 }
 
 runtime::steady_time::duration checked_pause(duration pause, duration shortest,

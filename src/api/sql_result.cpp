@@ -1,3 +1,4 @@
+#include "core/format.hpp"
 #include "runtime/user_sql.hpp"
 
 #include <skein/error.hpp>
@@ -44,9 +45,9 @@ result_cell cell_at(const runtime::statement_result& result, std::size_t row, st
 {
     const std::size_t width = result.columns.size();
     if (column >= width) {
-        throw error(errc::invalid_argument, "column: " + std::to_string(column) +
-                                                " is out of range; expected an index below " +
-                                                std::to_string(width));
+        throw error(
+            errc::invalid_argument,
+            core::format("column: {} is out of range; expected an index below {}", column, width));
     }
     return {result.columns[column], result.values[(row * width) + column].content()};
 }
@@ -103,8 +104,8 @@ std::int64_t sql_row::integer(std::size_t column, std::int64_t min, std::uint64_
                                     ? static_cast<std::int64_t>(*floating)
                                     : cell.as<std::int64_t>();
     if (number < min || std::cmp_greater(number, max)) {
-        throw cell.refusal(std::to_string(number) + "; the requested type accepts " +
-                           std::to_string(min) + " to " + std::to_string(max));
+        throw cell.refusal(
+            core::format("{}; the requested type accepts {} to {}", number, min, max));
     }
     return number;
 }

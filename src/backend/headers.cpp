@@ -1,5 +1,6 @@
 #include "backend/headers.hpp"
 
+#include "core/format.hpp"
 #include "core/json.hpp"
 
 #include <skein/error.hpp>
@@ -36,8 +37,8 @@ std::optional<std::string> header_text(const headers* values)
     std::string text = encoded(*values);
     if (text.size() > core::max_headers_bytes) {
         throw error(errc::invalid_argument,
-                    "headers: " + std::to_string(text.size()) + " bytes of JSON; up to " +
-                        std::to_string(core::max_headers_bytes) + " are accepted");
+                    core::format("headers: {} bytes of JSON; up to {} are accepted", text.size(),
+                                 core::max_headers_bytes));
     }
     return text;
 }

@@ -1,5 +1,6 @@
 #include "backend/job.hpp"
 
+#include "core/format.hpp"
 #include "runtime/engine.hpp"
 
 #include <skein/error.hpp>
@@ -54,11 +55,10 @@ std::optional<job_cursor> job_cursor::from(const std::optional<std::string_view>
 
 error key_taken_error(const runtime::engine& database, std::int64_t letter, std::int64_t holder)
 {
-    return {errc::key_taken, database.name() + ": job " + std::to_string(holder) +
-                                 " holds the unique key of the dead letter " +
-                                 std::to_string(letter) +
-                                 ", and the two must not run together; redrive it once that job "
-                                 "has ended"};
+    return {errc::key_taken,
+            core::format("{}: job {} holds the unique key of the dead letter {}, and the two must "
+                         "not run together; redrive it once that job has ended",
+                         database.name(), holder, letter)};
 }
 
 } // namespace skein::backend

@@ -1,11 +1,10 @@
 #include "backend/lock.hpp"
 
+#include "core/format.hpp"
 #include "core/saturating.hpp"
 #include "runtime/errors.hpp"
 
 #include <algorithm>
-#include <array>
-#include <cstdio>
 #include <random>
 
 namespace skein::backend {
@@ -23,9 +22,7 @@ constexpr nanoseconds lock_check_interval = std::chrono::seconds{1};
 std::string make_token()
 {
     std::random_device random;
-    std::array<char, 17> token{};
-    std::snprintf(token.data(), token.size(), "%08x%08x", random(), random());
-    return token.data();
+    return core::format("{:08x}{:08x}", random(), random());
 }
 
 } // namespace

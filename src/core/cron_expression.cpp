@@ -1,6 +1,7 @@
 #include "core/cron_expression.hpp"
 
 #include "core/error.hpp"
+#include "core/format.hpp"
 
 #include <algorithm>
 #include <array>
@@ -217,8 +218,8 @@ private:
         if (range_.names.empty() || grammar_ == cron_grammar::shared) {
             return "";
         }
-        return ", nor a name from " + std::string(range_.names.front()) + " to " +
-               std::string(range_.names.back());
+        return core::format(", nor a name from {} to {}", range_.names.front(),
+                            range_.names.back());
     }
 
     const unit_range& range_;
@@ -426,8 +427,8 @@ std::string excerpt(std::string_view text)
 cron_expression parse_cron(std::string_view text, cron_grammar grammar)
 {
     if (grammar == cron_grammar::registered && text.size() > max_cron_bytes) {
-        throw invalid_argument("schedule expression has " + std::to_string(text.size()) +
-                               " bytes; the maximum is " + std::to_string(max_cron_bytes));
+        throw invalid_argument(core::format("schedule expression has {} bytes; the maximum is {}",
+                                            text.size(), max_cron_bytes));
     }
     const std::string_view trimmed = trim(text);
     try {
@@ -473,10 +474,10 @@ void require_fitting_steps(std::string_view text)
             rest.remove_prefix(rest.find('/') + 1);
             const std::string_view step = rest.substr(0, rest.find(','));
             if (read_number(step) > range.highest - range.lowest + 1) {
-                throw invalid_argument("expression: the step " + std::string(step) +
-                                       " is longer than the field " + std::string(range.name) +
-                                       ", so only its first value would match. For a fixed "
-                                       "interval, use @every, as in \"@every 90m\"");
+                throw invalid_argument(core::format(
+                    "expression: the step {} is longer than the field {}, so only its first value "
+                    "would match. For a fixed interval, use @every, as in \"@every 90m\"",
+                    step, range.name));
             }
         }
     }

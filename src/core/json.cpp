@@ -1,6 +1,7 @@
 #include "core/json.hpp"
 
 #include "core/error.hpp"
+#include "core/format.hpp"
 #include "core/utf8.hpp"
 
 #include <nlohmann/json.hpp>
@@ -218,7 +219,7 @@ std::string position_text(std::string_view text, std::size_t byte)
     const auto line = std::count(before.begin(), before.end(), '\n') + 1;
     const std::size_t line_start = before.rfind('\n');
     const std::size_t column = line_start == std::string_view::npos ? byte + 1 : byte - line_start;
-    return " at line " + std::to_string(line) + " column " + std::to_string(column);
+    return core::format(" at line {} column {}", line, column);
 }
 
 bool is_utf8(std::string_view text) noexcept

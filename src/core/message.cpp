@@ -1,6 +1,7 @@
 #include "core/message.hpp"
 
 #include "core/error.hpp"
+#include "core/format.hpp"
 #include "core/json.hpp"
 
 #include <absl/strings/escaping.h>
@@ -68,8 +69,8 @@ json headers_of(const claimed_message& failed)
 void require_priority(std::string_view argument, std::int64_t priority)
 {
     if (priority < 0 || priority > 4) {
-        throw invalid_argument(std::string(argument) + ": " + std::to_string(priority) +
-                               " is not accepted; expected 0 to 4");
+        throw invalid_argument(
+            core::format("{}: {} is not accepted; expected 0 to 4", argument, priority));
     }
 }
 

@@ -1,5 +1,7 @@
 #include "core/sha256.hpp"
 
+#include "core/format.hpp"
+
 #include <array>
 #include <bit>
 #include <cstddef>
@@ -76,12 +78,9 @@ std::string sha256(std::string_view bytes)
     for (std::size_t start = 0; start != padded.size(); start += hash_block_length) {
         hash_block(hash, std::string_view(padded).substr(start, hash_block_length));
     }
-    constexpr std::string_view digits = "0123456789abcdef";
     std::string text;
     for (const std::uint32_t word : hash) {
-        for (unsigned shift = 32; shift != 0; shift -= 4) {
-            text += digits[(word >> (shift - 4)) & 0xFU];
-        }
+        text += core::format("{:08x}", word);
     }
     return text;
 }

@@ -1,6 +1,6 @@
 #include "core/workflow.hpp"
 
-#include <absl/strings/str_cat.h>
+#include "core/format.hpp"
 
 #include <algorithm>
 #include <array>
@@ -53,13 +53,12 @@ std::string describe_step(step_kind kind, std::string_view name)
 
 std::string order_error(std::string_view reached, std::string_view stored)
 {
-    return "its handler has reached " + std::string(reached) + " where the job has stored " +
-           std::string(stored);
+    return core::format("its handler has reached {} where the job has stored {}", reached, stored);
 }
 
 std::string dependency_error(std::int64_t dependency_id, job_outcome outcome)
 {
-    return absl::StrCat(std::string(dependency_error_prefix), "job ", dependency_id,
+    return core::format("{}job {}{}", dependency_error_prefix, dependency_id,
                         words_for_failure(outcome));
 }
 

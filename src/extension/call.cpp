@@ -1,11 +1,11 @@
 #include "extension/call.hpp"
 
 #include "core/error.hpp"
+#include "core/format.hpp"
 #include "extension/host.hpp"
 
 #include <cmath>
 #include <new>
-#include <sstream>
 #include <utility>
 
 namespace skein::extension {
@@ -30,10 +30,7 @@ namespace {
 
 std::string readable(double number)
 {
-    std::ostringstream text;
-    text.precision(17);
-    text << number;
-    return text.str();
+    return core::format("{:.17g}", number);
 }
 
 } // namespace
@@ -72,8 +69,8 @@ double function_call::number(std::size_t index) const
     }
     const double number = sqlite3_value_double(arguments_[index]);
     if (!std::isfinite(number)) {
-        throw bad_argument(std::string(function_) + ": " + std::string(parameters_[index]) +
-                           " at index " + std::to_string(index) + " must be finite");
+        throw bad_argument(core::format("{}: {} at index {} must be finite", function_,
+                                        parameters_[index], index));
     }
     return number;
 }
@@ -134,16 +131,15 @@ void function_call::result(std::string_view text) noexcept
 void function_call::refuse_type(std::size_t index, std::string_view accepted) const
 {
     const int type = sqlite3_value_type(arguments_[index]);
-    throw bad_argument("Invalid function parameter type " + std::string(name_of_type(type)) +
-                       " at index " + std::to_string(index) + ": " + std::string(function_) +
-                       " accepts " + std::string(accepted) + " as " +
-                       std::string(parameters_[index]));
+    throw bad_argument(
+        core::format("Invalid function parameter type {} at index {}: {} accepts {} as {}",
+                     name_of_type(type), index, function_, accepted, parameters_[index]));
 }
 
 void function_call::refuse_number(std::size_t index, const std::string& reason) const
 {
-    throw bad_argument(std::string(function_) + ": " + std::string(parameters_[index]) +
-                       " at index " + std::to_string(index) + " must be a whole number; " + reason);
+    throw bad_argument(core::format("{}: {} at index {} must be a whole number; {}", function_,
+                                    parameters_[index], index, reason));
 }
 
 namespace {

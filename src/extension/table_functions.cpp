@@ -1,5 +1,6 @@
 #include "extension/table_functions.hpp"
 
+#include "core/format.hpp"
 #include "extension/host.hpp"
 #include "sqlite/sql/extension/host.hpp"
 
@@ -124,8 +125,8 @@ result_rows run_table_function(const function_table& table, std::size_t count,
     const table_function& signature = table.function.signature;
     host_connection& host = *table.function.host;
     if (count + signature.optional_count < signature.parameters.size()) {
-        throw bad_argument(std::string(signature.name) + ": the argument " +
-                           std::string(signature.parameters[count]) + " is missing");
+        throw bad_argument(core::format("{}: the argument {} is missing", signature.name,
+                                        signature.parameters[count]));
     }
     if (signature.writes && !table.is_temporary && !host.connection().has_write_lock()) {
         throw bad_argument(std::string(signature.name) +

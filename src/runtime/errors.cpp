@@ -1,5 +1,6 @@
 #include "runtime/errors.hpp"
 
+#include "core/format.hpp"
 #include "core/immortal.hpp"
 #include "runtime/asio.hpp"
 
@@ -8,9 +9,7 @@
 
 #include <algorithm>
 #include <cmath>
-#include <locale>
 #include <optional>
-#include <sstream>
 
 namespace skein::inline v1_0 {
 
@@ -296,12 +295,9 @@ bool is_final_or_corrupt(const std::exception_ptr& failure)
 
 std::string seconds_text(std::chrono::duration<double> length)
 {
-    const bool is_long = std::abs(length.count()) >= 100;
-    std::ostringstream text;
-    text.imbue(std::locale::classic());
-    text.precision(is_long ? 12 : 3);
-    text << (is_long ? std::round(length.count()) : length.count()) << " s";
-    return text.str();
+    const double seconds = length.count();
+    return std::abs(seconds) >= 100 ? core::format("{:.12g} s", std::round(seconds))
+                                    : core::format("{:.3g} s", seconds);
 }
 
 std::string one_line_of(const std::exception_ptr& failure)

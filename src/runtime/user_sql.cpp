@@ -1,5 +1,6 @@
 #include "runtime/user_sql.hpp"
 
+#include "core/format.hpp"
 #include "core/utf8.hpp"
 #include "runtime/sql_tokens.hpp"
 
@@ -82,10 +83,10 @@ bool has_several_statements(token_span tokens)
 void require_matching_placeholders(token_span tokens, std::size_t values)
 {
     const auto mismatch = [values](const char* finding, std::size_t number) {
-        return error(errc::invalid_argument, "values: " + std::to_string(values) +
-                                                 " given, but the statement " + finding + " $" +
-                                                 std::to_string(number) +
-                                                 "; pass one value for each of $1, $2 and so on");
+        return error(errc::invalid_argument,
+                     core::format("values: {} given, but the statement {} ${}; pass one value for "
+                                  "each of $1, $2 and so on",
+                                  values, finding, number));
     };
     std::vector<bool> is_used(values + 1);
     for (const std::string& token : tokens) {

@@ -1,5 +1,6 @@
 #include "worker/finisher.hpp"
 
+#include "core/format.hpp"
 #include "runtime/await.hpp"
 #include "runtime/errors.hpp"
 
@@ -147,9 +148,10 @@ void finisher::give_up(const ended_task& ended)
 /// Logs one line for all the tasks that were tried together.
 void finisher::log_failures()
 {
-    run_.warn("the outcome of " + std::to_string(unlogged_.tasks) + ' ' + run_.source->item_name() +
-              " was not recorded: " + unlogged_.reason + "; " + std::to_string(unlogged_.given_up) +
-              " of these writes are given up, and the others are retried");
+    run_.warn(core::format("the outcome of {} {} was not recorded: {}; {} of these writes are "
+                           "given up, and the others are retried",
+                           unlogged_.tasks, run_.source->item_name(), unlogged_.reason,
+                           unlogged_.given_up));
     unlogged_ = {};
 }
 

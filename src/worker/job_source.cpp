@@ -3,6 +3,7 @@
 #include "api/arguments/common.hpp"
 #include "api/arguments/jobs.hpp"
 #include "backend/step_log.hpp"
+#include "core/format.hpp"
 #include "core/json.hpp"
 #include "runtime/await.hpp"
 #include "runtime/time.hpp"
@@ -261,8 +262,8 @@ void job_source::on_recorded(const task& ended, const verdict& decision, task_en
     if (end == task_end::finished && !decision.reason.empty()) {
         warn("the result of job " + std::to_string(job.id()) + " is not kept", decision.reason);
     } else if (end == task_end::retried) {
-        warn(job.name() + " has failed in attempt " + std::to_string(job.attempt()) + " of " +
-                 std::to_string(job.held()->max_attempts),
+        warn(core::format("{} has failed in attempt {} of {}", job.name(), job.attempt(),
+                          job.held()->max_attempts),
              decision.reason);
     } else if (end == task_end::dead) {
         warn(job.name() + " is a dead letter", decision.reason);

@@ -1,6 +1,7 @@
 #include "worker/run_settings.hpp"
 
 #include "api/arguments/common.hpp"
+#include "core/format.hpp"
 #include "runtime/errors.hpp"
 
 #include <skein/error.hpp>
@@ -23,8 +24,8 @@ constexpr duration max_delay = arguments::longest_run;
 [[noreturn]] void refuse(std::string_view option, const std::string& value,
                          std::string_view accepted)
 {
-    throw error(errc::invalid_argument, std::string(option) + ": " + value +
-                                            " is not accepted; expected " + std::string(accepted));
+    throw error(errc::invalid_argument,
+                core::format("{}: {} is not accepted; expected {}", option, value, accepted));
 }
 
 backoff checked_backoff(const backoff& retry_policy)

@@ -10,6 +10,7 @@
 #include "backend/worker_registry.hpp"
 #include "core/attempts.hpp"
 #include "core/error.hpp"
+#include "core/format.hpp"
 #include "core/saturating.hpp"
 #include "core/true_time.hpp"
 #include "runtime/await.hpp"
@@ -49,7 +50,7 @@ std::string excerpt_of(const std::string& error)
 
 std::string attempt_of(const job_info& job)
 {
-    return "attempt " + std::to_string(job.attempts) + " of " + std::to_string(job.max_attempts);
+    return core::format("attempt {} of {}", job.attempts, job.max_attempts);
 }
 
 std::string lapses_of(std::int64_t lapses)

@@ -3,6 +3,7 @@
 #include "api/inspection/diagnosis.hpp"
 #include "api/inspection/wait_reasons.hpp"
 #include "api/inspection/wording.hpp"
+#include "core/format.hpp"
 #include "runtime/time.hpp"
 
 #include <algorithm>
@@ -112,8 +113,8 @@ private:
     {
         if (vitals.most_lapses > 1) {
             warn(finding_kind::crashing_job, {finding_subject::queue, name},
-                 "job " + std::to_string(vitals.lapsing_job) + " has lost its worker " +
-                     std::to_string(vitals.most_lapses) + " times",
+                 core::format("job {} has lost its worker {} times", vitals.lapsing_job,
+                              vitals.most_lapses),
                  "read the logs of the workers, and cancel the job if it crashes them",
                  vitals.lapsing_job);
         }

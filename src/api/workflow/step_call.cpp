@@ -5,6 +5,7 @@
 #include "backend/events.hpp"
 #include "backend/local_state.hpp"
 #include "core/attempts.hpp"
+#include "core/format.hpp"
 #include "core/hash.hpp"
 #include "runtime/decision.hpp"
 #include "runtime/errors.hpp"
@@ -289,8 +290,7 @@ duration step_call::pause_after(const std::exception_ptr& obstacle) const
                              .max = std::chrono::seconds{30}};
     constexpr std::int64_t silent_pauses = 5;
     runtime::engine& database = lease->engine();
-    const std::string step =
-        "step " + std::to_string(key().number) + " of job " + std::to_string(lease->fence.id);
+    const std::string step = core::format("step {} of job {}", key().number, lease->fence.id);
     const std::int64_t count = backend::local_state::of(database).failures.add(step) -
                                (runtime::is_queue_full(obstacle) ? 0 : 3);
     if (count > silent_pauses) {

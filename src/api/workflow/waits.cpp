@@ -4,6 +4,7 @@
 #include "api/arguments/deadlines.hpp"
 #include "api/arguments/jobs.hpp"
 #include "api/workflow/step_call.hpp"
+#include "core/format.hpp"
 #include "core/hash.hpp"
 #include "runtime/errors.hpp"
 #include "runtime/time.hpp"
@@ -119,8 +120,7 @@ std::string name_of_wait(const job_id_list& ids)
         return "jobs " + range;
     }
     const auto checksum = static_cast<std::uint32_t>(core::stable_hash(nlohmann::json(ids).dump()));
-    return std::to_string(ids.size()) + " jobs from " + range + " (#" + std::to_string(checksum) +
-           ')';
+    return core::format("{} jobs from {} (#{})", ids.size(), range, checksum);
 }
 
 /// The value of the step: an array with an object for each id, which is empty for a job that has

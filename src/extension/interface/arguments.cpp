@@ -1,6 +1,7 @@
 #include "extension/interface/arguments.hpp"
 
 #include "core/error.hpp"
+#include "core/format.hpp"
 #include "core/json.hpp"
 
 #include <chrono>
@@ -13,9 +14,8 @@ std::string_view checked_name(std::string_view argument, std::string_view name,
 {
     const std::size_t length = core::counted_length(name);
     if (length > max_bytes) {
-        throw core::invalid_argument(std::string(argument) + ": " + std::to_string(length) +
-                                     " bytes; at most " + std::to_string(max_bytes) +
-                                     " are accepted");
+        throw core::invalid_argument(
+            core::format("{}: {} bytes; at most {} are accepted", argument, length, max_bytes));
     }
     return name;
 }
@@ -37,8 +37,8 @@ std::int64_t max_count_of(const function_call& call, std::size_t index, std::int
     constexpr std::int64_t max_rows = 1000;
     const std::int64_t count = index < call.count() ? call.integer(index) : default_count;
     if (count < 1 || count > max_rows) {
-        throw core::invalid_argument("max_count: " + std::to_string(count) +
-                                     " is not accepted; expected 1 to " + std::to_string(max_rows));
+        throw core::invalid_argument(
+            core::format("max_count: {} is not accepted; expected 1 to {}", count, max_rows));
     }
     return count;
 }

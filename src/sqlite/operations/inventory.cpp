@@ -1,6 +1,7 @@
 #include "sqlite/operations/inventory.hpp"
 
 #include "backend/rate_limit.hpp"
+#include "core/format.hpp"
 #include "platform/paths.hpp"
 #include "runtime/errors.hpp"
 #include "runtime/time.hpp"
@@ -256,9 +257,8 @@ void check_free_pages(sqlite::connection connection, const inventory& contents,
         return;
     }
     findings.push_back({finding_kind::free_pages, log_level::info,
-                        std::to_string(free / 1024 / 1024) + " of the " +
-                            std::to_string(contents.size / 1024 / 1024) +
-                            " MB of the file are free",
+                        core::format("{} of the {} MB of the file are free", free / 1024 / 1024,
+                                     contents.size / 1024 / 1024),
                         store::is_shrinkable(connection)
                             ? "no action is needed if the file will grow again; otherwise run "
                               "skein prune or database::maintain"

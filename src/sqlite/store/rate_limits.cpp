@@ -1,6 +1,7 @@
 #include "sqlite/store/rate_limits.hpp"
 
 #include "core/error.hpp"
+#include "core/format.hpp"
 #include "core/saturating.hpp"
 
 #include <algorithm>
@@ -36,8 +37,8 @@ std::string paced_limit_key(std::string_view name, const core::pace& pace)
 void require_rate_limit(std::int64_t limit, std::int64_t per)
 {
     if (limit <= 0 || per <= 0) {
-        throw core::invalid_argument("limit and per must be positive, got " +
-                                     std::to_string(limit) + " and " + std::to_string(per));
+        throw core::invalid_argument(
+            core::format("limit and per must be positive, got {} and {}", limit, per));
     }
 }
 

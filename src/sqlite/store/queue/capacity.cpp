@@ -1,5 +1,6 @@
 #include "sqlite/store/queue/capacity.hpp"
 
+#include "core/format.hpp"
 #include "sqlite/sql/queue/settings.hpp"
 #include "sqlite/store/schema/upgrade.hpp"
 #include "sqlite/store/slices.hpp"
@@ -80,9 +81,9 @@ bool is_queue_full(const api_error& failure) noexcept
 
 api_error queue_full_error(std::string_view queue)
 {
-    return {SQLITE_CONSTRAINT_TRIGGER, std::string(queue_full_prefix) +
-                                           "the capacity of the queue '" + std::string(queue) +
-                                           "' has no room for the job"};
+    return {SQLITE_CONSTRAINT_TRIGGER,
+            core::format("{}the capacity of the queue '{}' has no room for the job",
+                         queue_full_prefix, queue)};
 }
 
 } // namespace skein::sqlite::store

@@ -1,5 +1,6 @@
 #include "sqlite/store/schema/file_tables.hpp"
 
+#include "core/format.hpp"
 #include "sqlite/c_api/data_version.hpp"
 #include "sqlite/sql/catalog.hpp"
 #include "sqlite/store/restore.hpp"
@@ -85,10 +86,10 @@ session& file_tables::to_read(const schema& target)
         return status.current;
     }
     if (status.plan.converts_preview || status.plan.moves_rows) {
-        const std::string release = status.plan.converts_preview ? "0.4" : "1.0.0-rc.1";
-        throw outdated_schema(
-            "its tables are from skein " + release +
-            " or earlier, and reading does not upgrade them; run `skein --db FILE init`");
+        const std::string_view release = status.plan.converts_preview ? "0.4" : "1.0.0-rc.1";
+        throw outdated_schema(core::format("its tables are from skein {} or earlier, and reading "
+                                           "does not upgrade them; run `skein --db FILE init`",
+                                           release));
     }
     if (!status.with_stand_ins) {
         status.with_stand_ins.emplace(

@@ -1,5 +1,6 @@
 #include "sqlite/store/schema/upgrade.hpp"
 
+#include "core/format.hpp"
 #include "sqlite/sql/catalog.hpp"
 #include "sqlite/sql/upgrade.hpp"
 #include "sqlite/store/schema/migrations.hpp"
@@ -24,9 +25,9 @@ std::string statement_that_records(const version_row& row)
 void require_known_version(const catalog& file, const version_row& known)
 {
     if (const std::int64_t version = file.version_of(known.name); version > known.version) {
-        throw schema_too_new("the file's \"" + known.name + "\" has version " +
-                             std::to_string(version) + "; this skein knows versions up to " +
-                             std::to_string(known.version));
+        throw schema_too_new(
+            core::format("the file's \"{}\" has version {}; this skein knows versions up to {}",
+                         known.name, version, known.version));
     }
 }
 
