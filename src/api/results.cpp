@@ -281,8 +281,8 @@ std::string skein::detail::encode_string_result(std::string_view text)
     }
     // PostgreSQL's jsonb cannot hold a NUL.
     const std::string quoted = json_string(text);
-    const bool is_text = text.find('\0') == std::string_view::npos &&
-                         nlohmann::json::parse(quoted).get<std::string>() == text;
+    const bool is_text =
+        !text.contains('\0') && nlohmann::json::parse(quoted).get<std::string>() == text;
     return (is_text ? std::string(text_wrapper) + quoted
                     : std::string(bytes_wrapper) + to_base64_string(text)) +
            '}';

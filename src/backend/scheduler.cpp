@@ -18,7 +18,7 @@ namespace {
 
 std::optional<clock::wall_time> to_public(const std::optional<std::int64_t>& seconds)
 {
-    return seconds ? std::optional(runtime::from_seconds(*seconds)) : std::nullopt;
+    return seconds.transform(runtime::from_seconds);
 }
 
 void copy_job_options(schedule& result, core::job_options jobs)

@@ -37,7 +37,7 @@ struct credible_times {
 
 [[nodiscard]] inline std::optional<clock::wall_time> time_if_any(std::optional<std::int64_t> second)
 {
-    return second ? std::optional(runtime::from_seconds(*second)) : std::nullopt;
+    return second.transform(runtime::from_seconds);
 }
 
 /// Converts the row of an engine's query `ages`.

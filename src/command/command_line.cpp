@@ -140,7 +140,7 @@ void command_line::parse(const std::vector<std::string>& words)
 
 bool command_line::has_option(const std::string& name) const
 {
-    return std::ranges::find(words_, name) != words_.end();
+    return std::ranges::contains(words_, name);
 }
 
 void command_line::add_subcommand(const std::string& name)

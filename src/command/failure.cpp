@@ -63,8 +63,7 @@ failure explained(const error& thrown)
         thrown.code() == errc::key_taken) {
         return {exit_code::nothing, text};
     }
-    if (thrown.code() == errc::queue_full &&
-        text.find(skein::text::never_fits_phrase) != std::string::npos) {
+    if (thrown.code() == errc::queue_full && text.contains(skein::text::never_fits_phrase)) {
         return {exit_code::misuse, text + ". Enqueue less at once, or raise the capacity"};
     }
     if (thrown.code() == errc::queue_full) {

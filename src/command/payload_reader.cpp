@@ -58,7 +58,7 @@ std::string without_layout(std::string_view value)
     for (const char character : value) {
         is_in_string = is_in_string != (character == '"' && !is_escaped);
         is_escaped = character == '\\' && !is_escaped;
-        if (is_in_string || text::white_space.find(character) == std::string_view::npos) {
+        if (is_in_string || !text::white_space.contains(character)) {
             result += character;
         }
     }

@@ -232,7 +232,7 @@ asio::awaitable<void> warn_if_unknown(skein::database db, std::string queue)
     } catch (const error&) {
         co_return; // the command may still work, for example after it has upgraded the schema
     }
-    if (queue.find('*') != std::string::npos) {
+    if (queue.contains('*')) {
         throw failure(
             exit_code::misuse,
             "there is no queue '" + queue +

@@ -138,8 +138,7 @@ void skip_refused_name(const error& thrown, std::string_view kind, std::string_v
 /// Awaits `start()`, and retries after a pause while it fails with a transient error. For commands
 /// that run until they are stopped. It warns once for each outage.
 ///
-/// `start`: returns an awaitable that may be repeated. g++ 12 requires a named function, or a
-/// lambda that captures only references.
+/// `start`: returns an awaitable that may be repeated.
 template <class Start>
 auto retry_transient(Start start) -> decltype(start())
 {
@@ -165,8 +164,7 @@ template <class Result>
 asio::awaitable<Result> in_one_attempt(skein::database db, asio::awaitable<Result> decision)
 {
     co_await db.close();
-    const Result result = co_await std::move(decision);
-    co_return result;
+    co_return co_await std::move(decision);
 }
 
 } // namespace skein::command

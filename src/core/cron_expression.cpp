@@ -470,7 +470,7 @@ void require_fitting_steps(std::string_view text)
     for (int unit = static_cast<int>(cron_unit::weekday);
          unit >= 0 && piece != pieces.rend() && !piece->starts_with(zone_prefix); --unit, ++piece) {
         const unit_range& range = range_of(static_cast<cron_unit>(unit));
-        for (std::string_view rest = *piece; rest.find('/') != std::string_view::npos;) {
+        for (std::string_view rest = *piece; rest.contains('/');) {
             rest.remove_prefix(rest.find('/') + 1);
             const std::string_view step = rest.substr(0, rest.find(','));
             if (read_number(step) > range.highest - range.lowest + 1) {

@@ -15,9 +15,8 @@ namespace {
 
 std::string string_value(std::string_view quoted)
 {
-    return quoted.find('\\') == std::string_view::npos
-               ? std::string(quoted.substr(1, quoted.size() - 2))
-               : nlohmann::json::parse(quoted).get<std::string>();
+    return !quoted.contains('\\') ? std::string(quoted.substr(1, quoted.size() - 2))
+                                  : nlohmann::json::parse(quoted).get<std::string>();
 }
 
 std::optional<envelope> read_members(std::string_view text)
@@ -42,11 +41,8 @@ std::optional<envelope> read_members(std::string_view text)
 /// A quick test for the names "kind" and "payload", which may also be written with escapes.
 bool may_be_envelope(std::string_view text) noexcept
 {
-    const auto contains = [&](std::string_view part) {
-        return text.find(part) != std::string_view::npos;
-    };
-    return (contains(R"(kind")") && contains(R"(payload")")) || contains(R"(\u006)") ||
-           contains(R"(\u007)");
+    return (text.contains(R"(kind")") && text.contains(R"(payload")")) ||
+           text.contains(R"(\u006)") || text.contains(R"(\u007)");
 }
 
 } // namespace

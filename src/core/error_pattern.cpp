@@ -27,7 +27,7 @@ std::size_t uuid_length(std::string_view text)
 {
     constexpr std::string_view shape = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
     const auto fits = [](char expected, char actual) {
-        return expected == '-' ? actual == '-' : hex_characters.find(actual) != std::string::npos;
+        return expected == '-' ? actual == '-' : hex_characters.contains(actual);
     };
     return std::ranges::equal(shape, text.substr(0, shape.size()), fits) ? shape.size() : 0;
 }
@@ -128,7 +128,7 @@ bool is_status_code(std::string_view before, std::string_view word, std::string_
 void append_mask(std::string& pattern)
 {
     if (pattern.size() >= 2 && pattern[pattern.size() - 2] == '#' &&
-        std::string_view(".,:-").find(pattern.back()) != std::string::npos) {
+        std::string_view(".,:-").contains(pattern.back())) {
         pattern.pop_back();
     }
     if (!pattern.ends_with('#')) {
@@ -156,7 +156,7 @@ std::string error_pattern(std::string_view error)
         const std::size_t id_length = is_id(word, pattern.ends_with('_')) ? word.size() : 0;
         const std::size_t masked = std::max({id_length, uuid_length(error), address_length(error)});
         for (const char character : word) {
-            if (masked != 0 || decimal_characters.find(character) != std::string::npos) {
+            if (masked != 0 || decimal_characters.contains(character)) {
                 append_mask(pattern);
             } else {
                 pattern += character;

@@ -236,7 +236,7 @@ bool is_utf8(std::string_view text) noexcept
 
 [[noreturn]] void refuse_as_json(std::string_view text, std::size_t byte, const char* reason)
 {
-    const bool is_binary = text.find('\0') != std::string_view::npos || !is_utf8(text);
+    const bool is_binary = text.contains('\0') || !is_utf8(text);
     throw invalid_payload(std::string("payload must be valid JSON: ") + reason +
                               position_text(text, byte),
                           is_binary);
@@ -253,7 +253,7 @@ bool is_utf8(std::string_view text) noexcept
 bool is_lone_surrogate(const std::exception& failure)
 {
     const std::string_view message(failure.what());
-    return message.substr(0, message.find("last read")).find("surrogate") != std::string_view::npos;
+    return message.substr(0, message.find("last read")).contains("surrogate");
 }
 
 /// A SAX handler that discards all values, limits the depth, and translates syntax errors.

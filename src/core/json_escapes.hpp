@@ -109,12 +109,8 @@ template <class Predicate>
 /// handler reads it, or as the tools show it.
 [[nodiscard]] inline bool json_contains(std::string_view json, std::string_view part)
 {
-    const auto has_part = [part](std::string_view text) {
-        return text.find(part) != std::string_view::npos;
-    };
-    const auto has_escape = [](std::string_view text) {
-        return text.find('\\') != std::string_view::npos;
-    };
+    const auto has_part = [part](std::string_view text) { return text.contains(part); };
+    const auto has_escape = [](std::string_view text) { return text.contains('\\'); };
     if (has_part(json)) {
         return true;
     }

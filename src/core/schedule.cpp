@@ -270,7 +270,7 @@ job_keys job_options::keys() const
 bool schedule_filter::includes(const schedule& candidate) const
 {
     return (!queue || *queue == candidate.queue) &&
-           (!name_part || candidate.name.find(*name_part) != std::string::npos) &&
+           (!name_part || candidate.name.contains(*name_part)) &&
            (!is_enabled || *is_enabled == candidate.is_enabled) &&
            (!has_ended || *has_ended != candidate.next_fire_at.has_value());
 }

@@ -17,7 +17,7 @@ bool is_name_in_database(std::string_view name)
 {
     constexpr std::string_view allowed = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
                                          "0123456789+-_/";
-    return !name.starts_with('/') && name.find("//") == std::string_view::npos &&
+    return !name.starts_with('/') && !name.contains("//") &&
            name.find_first_not_of(allowed) == std::string_view::npos && name != "localtime";
 }
 

@@ -67,7 +67,7 @@ json_options::json_options(const function_call& call, std::string_view text,
                            listed(accepted_names));
     }
     for (const auto& member : values_.items()) {
-        if (std::ranges::find(accepted_names, member.key()) == accepted_names.end()) {
+        if (!std::ranges::contains(accepted_names, member.key())) {
             refuse(member.key(), "is not known (the options are " + listed(accepted_names) + ")");
         }
     }

@@ -141,7 +141,7 @@ inline std::string time_words(const std::string& minute, const std::string& hour
     std::string text = "at minute " + listed(minute);
     if (minute == "*") {
         text = "every minute";
-    } else if (minute.starts_with("*/") && minute.find(',') == std::string::npos) {
+    } else if (minute.starts_with("*/") && !minute.contains(',')) {
         text = "every " + minute.substr(2) + " minutes";
     }
     if (hour == "*") {

@@ -16,8 +16,7 @@ namespace skein::text {
     const bool is_mistyped = name.starts_with("postgres:") || name.starts_with("postgresql:");
     const std::string_view scheme = name.substr(0, name.find(is_mistyped ? ":" : "://"));
     const auto is_of_scheme = [](unsigned char c) {
-        return std::isalnum(c) != 0 ||
-               std::string_view("+-.:_").find(static_cast<char>(c)) != std::string_view::npos;
+        return std::isalnum(c) != 0 || std::string_view("+-.:_").contains(static_cast<char>(c));
     };
     const bool is_url = scheme.size() < name.size() && scheme.size() > 1 &&
                         !scheme.starts_with('.') && std::ranges::all_of(scheme, is_of_scheme);
@@ -99,8 +98,7 @@ namespace skein::text {
     if (name.find_first_of("./\\") == 0 || has_drive) {
         return false;
     }
-    return name.find("://") != std::string_view::npos ||
-           name.find('@', name.find(':')) != std::string_view::npos;
+    return name.contains("://") || name.find('@', name.find(':')) != std::string_view::npos;
 }
 
 /// Whether it is a name as SQLite or its drivers take it: "file:app.db" or "app.db?mode=ro".

@@ -26,7 +26,7 @@ namespace skein::text {
         {" w week weeks ", 7 * 86400},
     });
     for (const auto& [names, seconds] : units) {
-        if (unit != "M" && names.find(' ' + keyword(unit) + ' ') != std::string_view::npos) {
+        if (unit != "M" && names.contains(' ' + keyword(unit) + ' ')) {
             return seconds;
         }
     }

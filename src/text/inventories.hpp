@@ -93,7 +93,7 @@ template <class Predicate>
                                                     const std::string& queue)
 {
     return capacity_where(workers, [&](const worker_info& worker) {
-        return std::ranges::find(worker.queues, queue) != worker.queues.end();
+        return std::ranges::contains(worker.queues, queue);
     });
 }
 

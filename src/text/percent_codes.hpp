@@ -15,7 +15,7 @@ namespace skein::text {
     std::string result;
     for (const char c : plain) {
         if ((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-            harmless.find(c) != std::string_view::npos) {
+            harmless.contains(c)) {
             result += c;
         } else {
             const auto byte = static_cast<unsigned char>(c);

@@ -50,7 +50,7 @@ request read_request(const request_handle& incoming, const std::string& user_hea
         (result.sender.empty() ? "" : ", ") + incoming->remote_endpoint().address().to_string();
     result.came_over_tls =
         field("X-Forwarded-Proto").starts_with("https") ||
-        field("Forwarded").find("proto=https") != std::string::npos ||
+        field("Forwarded").contains("proto=https") ||
         field(restinio::http_field::referer).starts_with("https://" + result.host + '/');
     return result;
 }

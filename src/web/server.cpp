@@ -35,7 +35,7 @@ public:
     /// `direction`: what an eviction shuts down. A socket that is listed keeps its place.
     void add(asio::ip::tcp::socket& socket, asio::socket_base::shutdown_type direction)
     {
-        if (std::ranges::find(entries_, &socket, &entry::socket) == entries_.end()) {
+        if (!std::ranges::contains(entries_, &socket, &entry::socket)) {
             entries_.push_back({&socket, direction});
         }
     }

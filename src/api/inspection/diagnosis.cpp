@@ -15,6 +15,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -328,12 +329,7 @@ void diagnose_storage(const inventory& contents, std::vector<finding>& findings)
 
 void sort_worst_first(std::vector<finding>& findings)
 {
-    std::vector<finding> sorted;
-    for (const log_level level : {log_level::error, log_level::warning, log_level::info}) {
-        std::ranges::copy_if(findings, std::back_inserter(sorted),
-                             [level](const finding& problem) { return problem.level == level; });
-    }
-    findings = std::move(sorted);
+    std::ranges::stable_sort(findings, std::greater(), &finding::level);
 }
 
 } // namespace skein::api

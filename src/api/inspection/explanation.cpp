@@ -91,7 +91,7 @@ bool has_hung_handler(const job_info& job, const std::vector<worker_info>& worke
     const std::string name = backend::name_of_job(job.queue, job.id);
     return std::ranges::any_of(workers, [&](const worker_info& worker) {
         return worker.is_alive && worker.name == job.worker &&
-               std::ranges::find(worker.hung_handlers, name) != worker.hung_handlers.end();
+               std::ranges::contains(worker.hung_handlers, name);
     });
 }
 

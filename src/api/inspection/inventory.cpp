@@ -210,8 +210,7 @@ asio::awaitable<std::size_t> inspect_and_repair_times(shared_driver driver)
 /// A restarted worker often has the name of the dead one, so the time of the claim counts too.
 bool holds(const worker_info& worker, const job_info& job)
 {
-    if (job.worker != worker.name ||
-        std::ranges::find(worker.queues, job.queue) == worker.queues.end()) {
+    if (job.worker != worker.name || !std::ranges::contains(worker.queues, job.queue)) {
         return false;
     }
     if (!job.claimed_at) { // its lease has lapsed

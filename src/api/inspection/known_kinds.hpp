@@ -19,7 +19,7 @@ public:
                                               const std::string& name)
     {
         const auto is_its_worker = [&](const worker_info& worker) {
-            return std::ranges::find(worker.queues, name) != worker.queues.end();
+            return std::ranges::contains(worker.queues, name);
         };
         return {workers, name, is_its_worker};
     }

@@ -33,21 +33,16 @@ std::optional<std::int64_t> parse_job_id(std::string_view digits)
     return parsed.ec == std::errc() && parsed.ptr == end ? std::optional(id) : std::nullopt;
 }
 
-bool has_part(std::string_view whole, std::string_view part)
-{
-    return whole.find(part) != std::string_view::npos;
-}
-
 /// A quick test that avoids parsing most JSON: without escapes, its strings appear verbatim.
 bool json_may_have_part(const std::optional<std::string>& stored, std::string_view part)
 {
-    return stored && (has_part(*stored, part) || has_part(*stored, "\\"));
+    return stored && (stored->contains(part) || stored->contains('\\'));
 }
 
 bool is_in_keys(const backend::job_texts& stored, std::string_view part, bool ignores_unique_key)
 {
-    return (!ignores_unique_key && stored.unique_key && has_part(*stored.unique_key, part)) ||
-           (stored.concurrency_key && has_part(*stored.concurrency_key, part));
+    return (!ignores_unique_key && stored.unique_key && stored.unique_key->contains(part)) ||
+           (stored.concurrency_key && stored.concurrency_key->contains(part));
 }
 
 bool is_in_headers(const backend::job_texts& stored, std::string_view part)
@@ -61,7 +56,7 @@ bool is_in_headers(const backend::job_texts& stored, std::string_view part)
 
 bool is_in_errors(const backend::job_texts& stored, std::string_view part)
 {
-    if (stored.last_error && has_part(*stored.last_error, part)) {
+    if (stored.last_error && stored.last_error->contains(part)) {
         return true;
     }
     if (!json_may_have_part(stored.errors, part)) {
@@ -71,7 +66,7 @@ bool is_in_errors(const backend::job_texts& stored, std::string_view part)
     const nlohmann::json entries = nlohmann::json::parse(*stored.errors, nullptr, false);
     return std::ranges::any_of(entries, [part](const nlohmann::json& entry) {
         return entry.contains("text") && entry.at("text").is_string() &&
-               has_part(entry.at("text").get_ref<const std::string&>(), part);
+               entry.at("text").get_ref<const std::string&>().contains(part);
     });
 }
 
@@ -124,7 +119,7 @@ private:
             return true;
         }
         if (ignores_contents_) {
-            return has_part(core::kind_of(stored.payload), part);
+            return core::kind_of(stored.payload).contains(part);
         }
         // The kind is a part of the payload.
         return core::json_contains(stored.payload, part) || is_in_headers(stored, part);

@@ -23,8 +23,7 @@ json_object& json_object::add(std::string_view name, const nlohmann::ordered_jso
 json_object& json_object::add_json(std::string_view name, std::string_view text)
 {
     // The parser skips a byte order mark, and stops at a NUL.
-    if (text.starts_with('\xEF') || text.find('\0') != std::string_view::npos ||
-        !nlohmann::json::accept(text)) {
+    if (text.starts_with('\xEF') || text.contains('\0') || !nlohmann::json::accept(text)) {
         return add(name, std::string(text));
     }
     std::string line(text);

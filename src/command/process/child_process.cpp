@@ -89,7 +89,7 @@ child_end end_of(const supervisor_report& report, const std::string& program)
 void require_program(const std::string& name)
 {
     const char* const path = std::getenv("PATH"); // NOLINT(concurrency-mt-unsafe): nobody sets any
-    const bool is_searched = name.find('/') == std::string::npos && path != nullptr;
+    const bool is_searched = !name.contains('/') && path != nullptr;
     std::istringstream folders(is_searched ? path : ".");
     for (std::string folder; std::getline(folders, folder, ':');) {
         const std::filesystem::path program = std::filesystem::path(folder) / name;

@@ -56,7 +56,7 @@ std::string without_controls(std::string_view text, std::string_view allowed)
     std::string plain;
     for_each_character(text, [&](wchar_t character, std::string_view bytes) {
         const bool is_control = character < L' ' || (character >= 0x7f && character < 0xa0);
-        plain += is_control && allowed.find(bytes) == std::string_view::npos ? " " : bytes;
+        plain += is_control && !allowed.contains(bytes) ? " " : bytes;
         return true;
     });
     return plain;

@@ -43,8 +43,7 @@ result_rows claim(function_call& call)
         host.next_claim_at = 0.0;
         if (claimed.is_finished && std::ssize(claimed.jobs) < max_count) {
             const auto next = store::forecast_queue(db, request.queue, now).next_change;
-            host.next_claim_at =
-                next ? std::optional(core::seconds_of_length(*next)) : std::nullopt;
+            host.next_claim_at = next.transform(core::seconds_of_length);
         }
         result_rows rows;
         for (core::claimed_job& job : claimed.jobs) {

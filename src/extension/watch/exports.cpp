@@ -48,7 +48,7 @@ void* try_open(const char* path, const char* backend, std::optional<std::uint64_
     const auto request = make_watcher_request(
         path == nullptr ? "" : path,
         backend == nullptr ? std::nullopt : std::optional(std::string_view(backend)),
-        interval ? std::optional(signed_of(*interval)) : std::nullopt);
+        interval.transform(signed_of));
     auto watcher = std::make_unique<handle>(std::make_shared<update_watcher>(request));
     return watcher.release();
 }

@@ -29,7 +29,7 @@ std::string absolute(std::string_view path)
         throw core::invalid_argument("a watcher needs the path of a database file, not a URI; for "
                                      "a file of that name, write ./file:...");
     }
-    if (path.find('\0') != std::string_view::npos) {
+    if (path.contains('\0')) {
         throw core::invalid_argument("the path of a watcher contains a NUL");
     }
     return platform::to_utf8(std::filesystem::absolute(platform::from_utf8(path)));

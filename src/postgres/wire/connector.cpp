@@ -36,8 +36,8 @@ bool has_stray_at_sign(std::string_view url)
 bool is_well_formed(const std::string& text)
 {
     const bool is_url = text.starts_with("postgresql://") || text.starts_with("postgres://");
-    if (!is_url && text.find('=') == std::string::npos) {
-        return text.find(':') == std::string::npos; // only the name of a database
+    if (!is_url && !text.contains('=')) {
+        return !text.contains(':'); // only the name of a database
     }
     PQconninfoOption* const options = PQconninfoParse(text.c_str(), nullptr);
     const bool is_parsed = options != nullptr;

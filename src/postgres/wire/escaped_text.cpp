@@ -133,7 +133,7 @@ std::size_t escaped_length(std::string_view bytes)
 /// A text has escapes if one or more rounds of `with_escapes` produce it from unstorable bytes.
 bool has_escapes(std::string_view stored)
 {
-    if (stored.find(escape_prefix) == std::string_view::npos) {
+    if (!stored.contains(escape_prefix)) {
         return false;
     }
     std::string text(stored);

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <absl/strings/charconv.h>
 #include <libpq-fe.h>
 
 #include <charconv>
@@ -11,7 +10,6 @@
 #include <string>
 #include <string_view>
 #include <system_error>
-#include <type_traits>
 #include <utility>
 
 // Operations of one kind share a call: each adds elements to its array parameters. The first column
@@ -24,16 +22,9 @@ namespace skein::postgres {
 template <class Number>
 bool parse_number(std::string_view text, Number& number) noexcept
 {
-    const char* const begin = text.data();
-    const char* const end = begin + text.size();
-    const auto is_complete = [end](auto result) {
-        return result.ec == std::errc() && result.ptr == end;
-    };
-    if constexpr (std::is_floating_point_v<Number>) {
-        return is_complete(absl::from_chars(begin, end, number)); // libc++ 19 lacks it
-    } else {
-        return is_complete(std::from_chars(begin, end, number));
-    }
+    const char* const end = text.data() + text.size();
+    const auto [rest, status] = std::from_chars(std::to_address(text.begin()), end, number);
+    return status == std::errc() && rest == end;
 }
 
 /// A result of libpq, shared by the operations that share a call.

@@ -83,9 +83,7 @@ private:
 bool has_tables_of(backend::feature tables, engine::batch& batch)
 {
     const std::vector<std::string>& existing = batch.engine().tables().plan().existing_tables;
-    const auto has = [&](std::string_view table) {
-        return std::ranges::find(existing, table) != existing.end();
-    };
+    const auto has = [&](std::string_view table) { return std::ranges::contains(existing, table); };
     switch (tables) {
     case backend::feature::jobs:
     case backend::feature::finished_jobs:

@@ -119,7 +119,7 @@ std::string file_of(sqlite::connection connection)
 
 error to_busy_error(const sqlite::api_error& failure, const std::string& file)
 {
-    if (std::string_view(failure.what()).find("statements in progress") != std::string_view::npos) {
+    if (std::string_view(failure.what()).contains("statements in progress")) {
         return {errc::invalid_argument,
                 file + ": a statement of this transaction is unfinished, such as an INSERT with "
                        "RETURNING; step it to its end, or reset it, before the outbox is used",

@@ -27,7 +27,7 @@ namespace {
 std::optional<clock::wall_time> next_occurrence_of_any(session& db)
 {
     const std::optional<std::int64_t> soonest = sql::schedule::read::soonest(db);
-    return soonest ? std::optional(runtime::from_seconds(*soonest)) : std::nullopt;
+    return soonest.transform(runtime::from_seconds);
 }
 
 /// Notifies the waiters of the job's queue, and the observer if the job is new.
@@ -104,7 +104,7 @@ bool schedule_ticker::is_due(session& db, clock::wall_time now)
     const std::optional<std::int64_t> soonest =
         is_backing_off ? sql::schedule::read::soonest_after(db, {.time = *failures_.last()->tried})
                        : sql::schedule::read::soonest(db);
-    next_poll_ = soonest ? std::optional(runtime::from_seconds(*soonest)) : std::nullopt;
+    next_poll_ = soonest.transform(runtime::from_seconds);
     if (is_backing_off) {
         const clock::wall_time retry = scheduler_->engine()->to_wall_time(failures_.last()->until);
         next_poll_ = std::min(next_poll_.value_or(retry), retry);

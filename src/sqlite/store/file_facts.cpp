@@ -27,7 +27,7 @@ bool is_transport(session& db, const std::string& prefix)
     }
     const std::string table = prefix + std::string(messages_suffix);
     const std::vector<std::string> columns = sql::catalog::list_columns(db, {.table = table});
-    return std::ranges::find(columns, "lock_expiry") != columns.end();
+    return std::ranges::contains(columns, "lock_expiry");
 }
 
 /// Runs the check `pragma` and appends its findings to `damage`. Returns false if the check needs a

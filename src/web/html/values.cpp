@@ -30,7 +30,7 @@ public:
                     i += json[i] == '\\' ? 1 : 0;
                 }
                 text_ += json.substr(begin, i - begin + 1);
-            } else if (std::string_view(" \t\r\n").find(c) == std::string_view::npos) {
+            } else if (!std::string_view(" \t\r\n").contains(c)) {
                 add(c, json.find_first_not_of(" \t\r\n", i + 1), json);
             }
         }

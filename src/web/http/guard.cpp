@@ -116,8 +116,7 @@ bool guard::has_wrong_token(const request& incoming) const
     if (incoming.query.find("token")) {
         return access_by(incoming.query["token"]) == access::none;
     }
-    const bool has_cookie =
-        incoming.cookies.find(cookie_name(incoming.host) + '=') != std::string::npos;
+    const bool has_cookie = incoming.cookies.contains(cookie_name(incoming.host) + '=');
     return (has_cookie || !incoming.authorization.empty()) && access_of(incoming) == access::none;
 }
 
@@ -156,7 +155,7 @@ bool guard::is_known(std::string_view host) const
     asio::error_code is_name;
     asio::ip::make_address(std::string(host), is_name);
     return !is_name || host == "localhost" || host.ends_with(".localhost") ||
-           std::ranges::find(options_.hosts, host) != options_.hosts.end();
+           std::ranges::contains(options_.hosts, host);
 }
 
 } // namespace skein::web

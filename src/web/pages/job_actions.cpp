@@ -322,7 +322,7 @@ std::int64_t id_in(std::string_view identity)
 
 void require_same_job(std::string_view identity, const job_info& job)
 {
-    if (identity.find('@') != std::string_view::npos && identity != identity_of(job)) {
+    if (identity.contains('@') && identity != identity_of(job)) {
         throw outdated_form("job " + std::to_string(job.id) +
                             " is not the job that the page has shown under this id. The database "
                             "may have been restored");

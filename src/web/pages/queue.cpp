@@ -11,6 +11,7 @@
 #include <iterator>
 #include <memory>
 #include <optional>
+#include <ranges>
 #include <utility>
 
 namespace skein::web {
@@ -217,9 +218,7 @@ asio::awaitable<list_page<job_info>> fill_page(context_ptr ctx)
 
 std::vector<std::int64_t> picked_ids(const form& fields)
 {
-    std::vector<std::int64_t> ids;
-    std::ranges::transform(fields.values("id"), std::back_inserter(ids), id_in);
-    return ids;
+    return fields.values("id") | std::views::transform(id_in) | std::ranges::to<std::vector>();
 }
 
 /// Names the selected jobs for the audit log, which must not hold parts of payloads.

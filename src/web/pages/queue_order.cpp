@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <ranges>
 #include <utility>
 
 namespace skein::web {
@@ -69,7 +70,7 @@ std::vector<std::string> sorted_queue_names(const page_context& ctx)
     const queue_sort_key key = requested_sort_key(ctx);
     std::vector<std::pair<std::int64_t, std::string_view>> ranked;
     for (const auto& [name, counts] : ctx.latest().queues) {
-        if (name.find(ctx.request.query["name"]) != std::string::npos) {
+        if (name.contains(ctx.request.query["name"])) {
             ranked.emplace_back(queue_rank(ctx.latest(), key, name, counts), name);
         }
     }
@@ -77,12 +78,7 @@ std::vector<std::string> sorted_queue_names(const page_context& ctx)
     if (ctx.request.query.find("reverse")) {
         std::ranges::reverse(ranked);
     }
-    std::vector<std::string> names;
-    names.reserve(ranked.size());
-    for (const auto& entry : ranked) {
-        names.emplace_back(entry.second);
-    }
-    return names;
+    return ranked | std::views::values | std::ranges::to<std::vector<std::string>>();
 }
 
 std::vector<column> with_sort_links(const page_context& ctx, std::vector<column> columns)

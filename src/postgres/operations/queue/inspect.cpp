@@ -317,7 +317,7 @@ list_ended_jobs(const server_queue& queue, std::int64_t state,
 
 std::optional<clock::wall_time> to_wall_time(std::optional<std::int64_t> seconds)
 {
-    return seconds ? std::optional(runtime::from_seconds(*seconds)) : std::nullopt;
+    return seconds.transform(runtime::from_seconds);
 }
 
 std::optional<job_progress> to_job_progress(std::optional<double> fraction,

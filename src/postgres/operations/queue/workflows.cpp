@@ -96,9 +96,8 @@ workflow_info to_workflow_info(std::vector<workflow_sql::workflow_row> parts)
             info.steps.back().is_awaited = row.is_awaited;
             info.steps.back().reached_instead = std::move(row.reached_instead);
         } else if (row.part == "dependency") {
-            info.dependencies.push_back(
-                {row.number, row.is_child, row.is_awaited,
-                 row.outcome ? std::optional(state_of_outcome(*row.outcome)) : std::nullopt});
+            info.dependencies.push_back({row.number, row.is_child, row.is_awaited,
+                                         row.outcome.transform(state_of_outcome)});
             info.dependency_count = static_cast<std::size_t>(row.dependency_count);
             info.awaited_count = static_cast<std::size_t>(row.awaited_count);
         } else if (row.part == "parent") {

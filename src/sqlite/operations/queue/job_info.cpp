@@ -32,7 +32,7 @@ job_state parse_state(std::string_view stored) noexcept
 
 std::optional<clock::wall_time> optional_wall_time(const std::optional<std::int64_t>& seconds)
 {
-    return seconds ? std::optional(runtime::from_seconds(*seconds)) : std::nullopt;
+    return seconds.transform(runtime::from_seconds);
 }
 
 clock::wall_time shown_time(std::int64_t seconds)

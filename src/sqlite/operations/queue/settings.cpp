@@ -16,12 +16,12 @@ namespace {
 
 std::optional<core::pace> stored_rate(const std::optional<paced>& rate)
 {
-    return rate ? std::optional(backend::stored_pace(*rate)) : std::nullopt;
+    return rate.transform(backend::stored_pace);
 }
 
 std::optional<paced> public_rate(const std::optional<core::pace>& rate)
 {
-    return rate ? std::optional(backend::public_pace(*rate)) : std::nullopt;
+    return rate.transform(backend::public_pace);
 }
 
 } // namespace
@@ -45,9 +45,7 @@ runtime::request<bool> file_queue::replace_settings(queue_settings settings) con
                                         .key_concurrency = settings.key_concurrency,
                                         .rate = stored_rate(settings.rate)};
     const core::capacity limits = backend::capacity_of(settings);
-    const auto retention = settings.keep_finished
-                               ? std::optional(runtime::whole_seconds(*settings.keep_finished))
-                               : std::nullopt;
+    const auto retention = settings.keep_finished.transform(runtime::whole_seconds);
     return make_write_op([queue = self(), stored, limits, retention](engine::batch& batch) {
         batch.notify_waiters(*queue->source);
         return store::replace_settings(batch.tables(), queue->name(), stored, limits, retention,

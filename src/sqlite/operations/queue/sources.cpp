@@ -32,8 +32,7 @@ std::optional<clock::wall_time> queue_source::next_due(store::file_tables& file,
     const store::queue_forecast forecast = store::forecast_queue(
         file.to_read(), name, runtime::to_exact_time(since), suspects_->is_in_use());
     is_full = forecast.is_full;
-    return forecast.next_change ? std::optional(runtime::from_exact_time(*forecast.next_change))
-                                : std::nullopt;
+    return forecast.next_change.transform(runtime::from_exact_time);
 }
 
 std::shared_ptr<job_end_source> job_end_source_of(engine::file_engine& engine)

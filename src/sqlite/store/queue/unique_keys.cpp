@@ -85,7 +85,7 @@ std::optional<core::exact_time> first_request_of(session& db, std::int64_t holde
 {
     const std::optional<std::int64_t> time =
         unique_keys_sql::find_first_request(db, {.id = holder});
-    return time ? std::optional(core::exact_time::from_microseconds(*time)) : std::nullopt;
+    return time.transform(core::exact_time::from_microseconds);
 }
 
 std::int64_t prune_unique_keys(session& db, std::int64_t limit, std::int64_t now)

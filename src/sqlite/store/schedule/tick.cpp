@@ -190,7 +190,6 @@ void fire_schedule(session& db, schedule_row& row, const core::due_occurrences& 
 /// first, so that one of them cannot take all the room.
 std::vector<schedule_row> in_firing_order(session& db, std::vector<schedule_row> rows)
 {
-    // Not `std::stable_sort`, for which clang 19 reports a deprecation inside libstdc++ 12.
     std::multimap<std::optional<std::int64_t>, schedule_row> bounded;
     std::vector<schedule_row> ordered;
     ordered.reserve(rows.size());

@@ -13,11 +13,6 @@ namespace skein::sqlite::store {
 
 namespace {
 
-bool has_word(const std::vector<std::string>& words, std::string_view word)
-{
-    return std::ranges::find(words, word) != words.end();
-}
-
 std::string lower_case(std::string_view name)
 {
     std::string result(name);
@@ -150,14 +145,15 @@ std::vector<column_definition> catalog::missing_columns(const declaration& table
     }
     const std::vector<std::string> stored = columns_of(table.name);
     std::vector<column_definition> missing = table.columns();
-    std::erase_if(missing,
-                  [&](const column_definition& column) { return has_word(stored, column.name); });
+    std::erase_if(missing, [&](const column_definition& column) {
+        return std::ranges::contains(stored, column.name);
+    });
     return missing;
 }
 
 bool catalog::has_column(const std::string& table, std::string_view column) const
 {
-    return has(table) && has_word(columns_of(table), column);
+    return has(table) && std::ranges::contains(columns_of(table), column);
 }
 
 /// For a table that is only expected, the result has the other words of its definition too.

@@ -97,7 +97,7 @@ void plan_migration(const catalog& file, std::span<const std::string_view> state
     while (!statements.empty()) {
         const section next(statements.begin(),
                            std::find_if(statements.begin() + 1, statements.end(), is_condition));
-        if (next.front().find(default_table_prefix) == std::string_view::npos) {
+        if (!next.front().contains(default_table_prefix)) {
             plan_section(file, next, default_table_prefix, plan);
         } else {
             for (const schema& transport : transports) {

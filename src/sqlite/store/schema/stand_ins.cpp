@@ -79,7 +79,7 @@ stand_ins::stand_ins(const catalog& file, const schema& target)
     }
     const auto is_on_stand_in = [this](const declaration& index) {
         return std::ranges::any_of(tables_, [&](const table& stand_in) {
-            return index.text.find("ON " + stand_in.name + ' ') != std::string::npos;
+            return index.text.contains("ON " + stand_in.name + ' ');
         });
     };
     std::vector<declaration> declarations;
@@ -115,7 +115,7 @@ std::string stand_ins::operator()(std::string query) const
         }
     }
     for (const table& stand_in : tables_) {
-        if (query.find(stand_in.name) != std::string::npos) {
+        if (query.contains(stand_in.name)) {
             query =
                 with_table(query, stand_in.name + " AS NOT MATERIALIZED (" + stand_in.select + ')');
         }
