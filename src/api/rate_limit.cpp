@@ -51,8 +51,7 @@ asio::awaitable<bool> advance_to_permit(limit_handle state, duration limit)
         runtime::standing_clock::advance_to(*state->engine(),
                                             asked_at + std::max(step, microseconds(1)));
     }
-    const bool is_taken = co_await wait_for_permit(state, arguments::checked_timeout(limit));
-    co_return is_taken;
+    co_return co_await wait_for_permit(state, arguments::checked_timeout(limit));
 }
 
 asio::awaitable<bool> await_permit(const limit_handle& state, duration limit)

@@ -19,8 +19,7 @@ template <class Result>
 [[nodiscard]] asio::awaitable<Result> after_items(std::size_t done, asio::awaitable<Result> step)
 {
     try {
-        Result result = co_await std::move(step);
-        co_return result;
+        co_return co_await std::move(step);
     } catch (const error& failure) {
         throw failure.with_completed(done + failure.completed());
     }

@@ -163,8 +163,7 @@ asio::awaitable<bool> job_source::has_backlog() const
             continue;
         }
         for (const live_state state : due_states) {
-            const bool has_job = co_await has_job_in(queue, state);
-            if (has_job) {
+            if (co_await has_job_in(queue, state)) {
                 co_return true;
             }
         }

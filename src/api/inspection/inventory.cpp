@@ -173,8 +173,7 @@ asio::awaitable<std::vector<finding>> run_checks(shared_driver driver, check_opt
                 throw;
             }
         }
-        const bool has_tables = co_await driver->has_any_tables();
-        if (!has_tables) {
+        if (!co_await driver->has_any_tables()) {
             check.findings.push_back({finding_kind::no_tables, log_level::error,
                                       "the database has none of skein's tables",
                                       "correct the name of the database or of its schema; if it is "
@@ -203,8 +202,7 @@ asio::awaitable<std::vector<finding>> run_checks(shared_driver driver, check_opt
 asio::awaitable<std::size_t> inspect_and_repair_times(shared_driver driver)
 {
     const inventory contents = co_await driver->inspect();
-    const std::size_t count = co_await repair_future_times(driver, &contents);
-    co_return count;
+    co_return co_await repair_future_times(driver, &contents);
 }
 
 /// A restarted worker often has the name of the dead one, so the time of the claim counts too.

@@ -186,8 +186,7 @@ asio::awaitable<std::size_t> remove_events(std::shared_ptr<const backend::topic>
     backend::event_limits limits;
     limits.through = events.last_offset;
     auto removal = run_bulk(topic->engine(), topic->prune(limits));
-    const std::size_t count = co_await std::move(removal);
-    co_return count;
+    co_return co_await std::move(removal);
 }
 
 } // namespace

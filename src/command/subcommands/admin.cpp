@@ -180,18 +180,15 @@ asio::awaitable<maintenance_report> prune_database(session ctx, prune_arguments 
     }
     if (args.is_dry_run) {
         const std::shared_ptr<const skein::database> copy = co_await copy_of(db);
-        const maintenance_report report = co_await copy->maintain_once(args.options);
-        co_return report;
+        co_return co_await copy->maintain_once(args.options);
     }
     const bool removes_data = args.options.results.older_than ||
                               args.options.dead_letters.older_than ||
                               args.options.events.older_than || args.options.events.passed_by_all;
     if (removes_data && !args.is_confirmed) {
-        const maintenance_report report = co_await prune_after_question(db, args.options);
-        co_return report;
+        co_return co_await prune_after_question(db, args.options);
     }
-    const maintenance_report removed = co_await db.maintain_once(args.options);
-    co_return removed;
+    co_return co_await db.maintain_once(args.options);
 }
 
 asio::awaitable<exit_code> prune(session ctx, prune_arguments args)

@@ -191,9 +191,7 @@ asio::awaitable<std::size_t> change_selected(skein::database db, change_argument
     const job_change changes = change_of(args);
     if (args.selection.queue) {
         const job_filter filter = restricted(args.conditions.filter(), args.selection, jobs);
-        const std::size_t count =
-            co_await db.queue(*args.selection.queue).change_many(filter, changes);
-        co_return count;
+        co_return co_await db.queue(*args.selection.queue).change_many(filter, changes);
     }
     const job_action action = [&](const job_info& job) {
         return job.state == job_state::dead ? redrive_and_change(db, job, &changes)
@@ -201,8 +199,7 @@ asio::awaitable<std::size_t> change_selected(skein::database db, change_argument
     };
     const std::string refusal =
         args.new_queue ? "stays: it " + std::string(why_jobs_stay) : "no longer allows this";
-    const std::size_t count = co_await apply_to_each(jobs.value().named, action, refusal);
-    co_return count;
+    co_return co_await apply_to_each(jobs.value().named, action, refusal);
 }
 
 /// Counts the selected jobs that a move has left in their queue.
@@ -260,8 +257,7 @@ asio::awaitable<exit_code> change(session ctx, change_arguments args)
     const job_change changes = change_of(args);
     const skein::database db = co_await open_for(ctx, selection);
     if (is_blind_move(args, changes)) {
-        const exit_code code = co_await move_blindly(ctx.out, db, args);
-        co_return code;
+        co_return co_await move_blindly(ctx.out, db, args);
     }
     const job_rule rule{[&](const job_info& job) { return objection_to_change(job, changes); }};
     const page_reader read = live_job_reader(db, selection, args.conditions);

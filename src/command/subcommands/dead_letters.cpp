@@ -135,8 +135,7 @@ asio::awaitable<selected_jobs> select_dead_letters(output out, skein::database d
             .dead_letters()
             .list(dead_filter_of(args), options);
     };
-    selected_jobs letters = co_await select_jobs(out, db, args.selection, rule, read, nullptr);
-    co_return letters;
+    co_return co_await select_jobs(out, db, args.selection, rule, read, nullptr);
 }
 
 asio::awaitable<exit_code> redrive(session ctx, dead_arguments args)
@@ -175,9 +174,7 @@ asio::awaitable<exit_code> redrive(session ctx, dead_arguments args)
         return args.new_payload ? dead_jobs.redrive(job.id, *args.new_payload)
                                 : dead_jobs.redrive(job.id);
     };
-    const exit_code code =
-        co_await apply_and_report(ctx.out, letters.value().named, action, "redriven");
-    co_return code;
+    co_return co_await apply_and_report(ctx.out, letters.value().named, action, "redriven");
 }
 
 asio::awaitable<exit_code> purge(session ctx, dead_arguments args)
@@ -211,9 +208,7 @@ asio::awaitable<exit_code> purge(session ctx, dead_arguments args)
     const job_action action = [&](const job_info& job) {
         return db.queue(job.queue).dead_letters().purge(job.id);
     };
-    const exit_code code =
-        co_await apply_and_report(ctx.out, letters.value().named, action, "removed");
-    co_return code;
+    co_return co_await apply_and_report(ctx.out, letters.value().named, action, "removed");
 }
 
 void add_dead_conditions(CLI::App& command, dead_arguments& args)

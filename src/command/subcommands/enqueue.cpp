@@ -81,8 +81,7 @@ enqueue_within(duration limit, skein::database db, skein::queue queue, std::vect
         auto attempt =
             asio::co_spawn(executor, queue.enqueue_many(jobs),
                            asio::bind_cancellation_slot(stop->slot(), asio::use_awaitable));
-        enqueued = co_await std::move(attempt);
-        co_return enqueued;
+        co_return co_await std::move(attempt);
     } catch (const std::system_error& end) {
         if (end.code() != asio::error::operation_aborted) {
             throw;
@@ -132,8 +131,7 @@ asio::awaitable<exit_code> enqueue(session ctx, enqueue_arguments args)
                                                const std::vector<std::string>& payloads) {
             return enqueue_batch(db, shared_args, payloads, timeout);
         };
-    const exit_code code = co_await send_payloads(ctx, args.payloads, send);
-    co_return code;
+    co_return co_await send_payloads(ctx, args.payloads, send);
 }
 
 struct result_arguments {
@@ -168,9 +166,7 @@ asio::awaitable<std::optional<job_end>> find_end(session command, result_argumen
 {
     const skein::database db = co_await command.open(intent::read);
     try {
-        std::optional<job_end> end =
-            co_await db.results().wait_within(arguments.timeout, arguments.id);
-        co_return end;
+        co_return co_await db.results().wait_within(arguments.timeout, arguments.id);
     } catch (const error& rejection) {
         if (rejection.code() != errc::storage_failure) {
             throw;
@@ -183,9 +179,7 @@ asio::awaitable<std::optional<job_end>> find_end(session command, result_argumen
         co_return none;
     }
     const skein::database writable = co_await command.open(intent::change);
-    std::optional<job_end> end =
-        co_await writable.results().wait_within(arguments.timeout, arguments.id);
-    co_return end;
+    co_return co_await writable.results().wait_within(arguments.timeout, arguments.id);
 }
 
 asio::awaitable<exit_code> print_result(session ctx, result_arguments args)

@@ -53,8 +53,7 @@ asio::awaitable<exit_code> publish(session ctx, publish_arguments args)
         return publish_batch(db.transport({.prefix = shared_args->transport}), shared_args,
                              payloads);
     };
-    const exit_code code = co_await send_payloads(ctx, args.payloads, send);
-    co_return code;
+    co_return co_await send_payloads(ctx, args.payloads, send);
 }
 
 struct group_arguments {

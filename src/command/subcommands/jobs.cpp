@@ -116,8 +116,7 @@ asio::awaitable<exit_code> cancel(session ctx, cancel_arguments args)
     selection.require_one_way(args.conditions != job_conditions());
     const skein::database db = co_await open_for(ctx, selection);
     if (args.includes_descendants) {
-        const exit_code code = co_await cancel_trees(ctx, db, args);
-        co_return code;
+        co_return co_await cancel_trees(ctx, db, args);
     }
     std::optional<selected_jobs> jobs;
     if (!selection.queue || selection.needs_preview()) {
@@ -137,8 +136,7 @@ asio::awaitable<exit_code> cancel(session ctx, cancel_arguments args)
             co_await confirm_losses(question, losses);
         }
     }
-    const exit_code code = co_await cancel_selected(ctx, db, args, jobs);
-    co_return code;
+    co_return co_await cancel_selected(ctx, db, args, jobs);
 }
 
 std::string objection_to_stop(const job_info& job)
@@ -160,8 +158,7 @@ asio::awaitable<exit_code> stop(session ctx, std::vector<std::int64_t> ids)
     const job_action action = [&](const job_info& job) {
         return db.queue(job.queue).request_stop(job.id);
     };
-    const exit_code code = co_await apply_and_report(ctx.out, jobs, action, "asked to stop");
-    co_return code;
+    co_return co_await apply_and_report(ctx.out, jobs, action, "asked to stop");
 }
 
 void add_cancel(const command_group& program)

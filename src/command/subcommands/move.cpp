@@ -107,8 +107,7 @@ asio::awaitable<exit_code> move(session ctx, move_arguments args)
     const std::string& from = ctx.database();
     if (args.is_undone) {
         co_await ctx.open(intent::read);
-        const exit_code code = co_await reopen(from, ctx.schema());
-        co_return code;
+        co_return co_await reopen(from, ctx.schema());
     }
     for (const std::string& location : {from, args.target}) {
         if (const std::string reason = text::why_no_path(location);

@@ -38,8 +38,7 @@ notify_batch(skein::database db, std::shared_ptr<const notify_arguments> args,
         }
         return receipts;
     };
-    std::vector<sent_payload> sent = co_await db.transaction(notify_all);
-    co_return sent;
+    co_return co_await db.transaction(notify_all);
 }
 
 asio::awaitable<exit_code> notify(session ctx, notify_arguments args)
@@ -50,8 +49,7 @@ asio::awaitable<exit_code> notify(session ctx, notify_arguments args)
                                               const std::vector<std::string>& payloads) {
         return notify_batch(db, shared_args, payloads);
     };
-    const exit_code code = co_await send_payloads(ctx, args.payloads, send);
-    co_return code;
+    co_return co_await send_payloads(ctx, args.payloads, send);
 }
 
 asio::awaitable<void> print_notifications(session ctx, skein::database db, listen_arguments args)

@@ -63,8 +63,7 @@ asio::awaitable<exit_code> publish_to_stream(session ctx, event_arguments args)
                                               const std::vector<std::string>& payloads) {
         return publish_events(db.stream(shared_args->topic), shared_args, payloads);
     };
-    const exit_code code = co_await send_payloads(ctx, args.payloads, send);
-    co_return code;
+    co_return co_await send_payloads(ctx, args.payloads, send);
 }
 
 void add_stream_publish(const command_group& stream)

@@ -70,8 +70,7 @@ asio::awaitable<exit_code> end_wait(session ctx, end_wait_arguments args)
     const job_rule rule{objection_to_end_wait};
     const std::vector<job_info> jobs = co_await find_named_jobs(db, ids, rule);
     const job_action action = [&](const job_info& job) { return db.end_wait(job.id); };
-    const exit_code code = co_await apply_and_report(ctx.out, jobs, action, "woken");
-    co_return code;
+    co_return co_await apply_and_report(ctx.out, jobs, action, "woken");
 }
 
 } // namespace

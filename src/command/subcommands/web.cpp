@@ -143,8 +143,7 @@ asio::awaitable<void> wait_forever()
 asio::awaitable<skein::database> open_despite_outage(session ctx, intent access)
 {
     try {
-        skein::database db = co_await ctx.open(access);
-        co_return db;
+        co_return co_await ctx.open(access);
     } catch (const error& thrown) {
         print_error("warning: " + std::string(thrown.what()));
     }

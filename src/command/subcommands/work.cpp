@@ -235,8 +235,7 @@ asio::awaitable<std::string> run_command(duration later, child_options options)
         throw permanent_failure("the command has printed more than 100 MB as its result");
     }
     if (end.saw_sigterm || code == 128 + SIGTERM || code == 128 + SIGINT || code == 128 + SIGHUP) {
-        const bool is_stop = co_await is_being_stopped();
-        if (is_stop) {
+        if (co_await is_being_stopped()) {
             // The signal was meant for the worker, so the attempt does not count.
             throw snooze(duration::zero());
         }

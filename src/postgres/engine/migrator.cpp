@@ -89,8 +89,7 @@ void migrator::forget_current()
 asio::awaitable<void> migrator::ensure(shared_connection link, shared_module needed)
 {
     if (is_read_only_) {
-        const bool is_installed = co_await has_tables(link, needed);
-        if (!is_installed) {
+        if (!co_await has_tables(link, needed)) {
             throw error(errc::storage_failure, database_ + ": it has no tables of " + needed->name);
         }
         co_return;
@@ -167,8 +166,7 @@ asio::awaitable<bool> migrator::has_tables(shared_connection link, shared_module
     if (!may_create_ && !is_read_only_) {
         throw missing_error(*needed);
     }
-    const bool has_shared_tables = co_await has_transport_tables(link, needed->prefix);
-    co_return has_shared_tables;
+    co_return co_await has_transport_tables(link, needed->prefix);
 }
 
 /// The result is empty before `skein_parts` is created, and for a role that may not read it.

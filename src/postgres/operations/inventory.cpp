@@ -42,8 +42,7 @@ template <class Result, class Value = decltype(read_result(Result(), std::declva
 asio::awaitable<Value> fetch_if_allowed(shared_engine engine, typed_call<Result> request)
 {
     try {
-        auto result = co_await fetch(engine, std::move(request));
-        co_return result;
+        co_return co_await fetch(engine, std::move(request));
     } catch (const error& refusal) {
         if (refusal.sqlstate() != "42501") { // insufficient_privilege
             throw;

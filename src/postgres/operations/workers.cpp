@@ -145,8 +145,7 @@ asio::awaitable<std::optional<std::string>> read_error(std::shared_ptr<server_en
     }
     const auto find = make_read(
         common_schema(), sql::workers::find_error.unprepared({.transport = transport, .seq = seq}));
-    std::optional<std::string> text = co_await runtime::await_result(engine, find);
-    co_return text;
+    co_return co_await runtime::await_result(engine, find);
 }
 
 class server_worker_registry final : public backend::worker_registry {

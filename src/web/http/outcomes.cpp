@@ -47,8 +47,7 @@ asio::awaitable<std::optional<reply>> try_handler(context_ptr ctx, page_maker ma
     try {
         co_await ctx->monitor->ready();
         ctx->request.query.refuse_repeats();
-        reply result = co_await make(ctx);
-        co_return result;
+        co_return co_await make(ctx);
     } catch (const outdated_form& refusal) {
         *failure = {409, "Nothing was done", refusal.what()};
     } catch (const error& thrown) {

@@ -183,8 +183,7 @@ std::optional<reply> find_asset(std::string_view name)
 asio::awaitable<reply> answer(context_ptr ctx)
 {
     if (ctx->request.page == "healthz") {
-        reply health = co_await show_health(ctx);
-        co_return health;
+        co_return co_await show_health(ctx);
     }
     const auto entry = std::ranges::find(routes, std::string_view(ctx->request.page), &route::page);
     const route* const matched = entry == routes.end() ? nullptr : &*entry;
@@ -194,8 +193,7 @@ asio::awaitable<reply> answer(context_ptr ctx)
     }
     auto making = ctx->request.method == "POST" ? submit_form(ctx, matched->change, matched->show)
                                                 : show_page(ctx, matched->show);
-    reply result = co_await std::move(making);
-    co_return result;
+    co_return co_await std::move(making);
 }
 
 } // namespace skein::web

@@ -218,8 +218,7 @@ asio::awaitable<reply> purge_group(context_ptr ctx, std::int64_t from_seq)
     expect_selection(ctx->request.body, {"purge"});
     const message_range range{from_seq, ctx->request.body.number("sure")};
     if (!range.through_seq) {
-        reply question = co_await ask_to_purge(ctx, from_seq);
-        co_return question;
+        co_return co_await ask_to_purge(ctx, from_seq);
     }
     const std::string prefix = transport_of(*ctx);
     const skein::transport transport = ctx->monitor->db.transport({.prefix = prefix});
@@ -294,13 +293,11 @@ asio::awaitable<reply> show_group(context_ptr ctx)
 asio::awaitable<reply> change_group(context_ptr ctx)
 {
     if (const std::optional<std::int64_t> from_seq = ctx->request.body.number("purge")) {
-        reply purged = co_await purge_group(ctx, *from_seq);
-        co_return purged;
+        co_return co_await purge_group(ctx, *from_seq);
     }
     const std::optional<std::int64_t> seq = ctx->request.body.number("skip");
     if (!seq) {
-        reply unparked = co_await change_groups(ctx);
-        co_return unparked;
+        co_return co_await change_groups(ctx);
     }
     expect_selection(ctx->request.body, {"skip"});
     const std::string prefix = transport_of(*ctx);

@@ -161,8 +161,7 @@ asio::awaitable<bool> make_due_if_scheduled(skein::queue queue, std::int64_t id)
         co_return false;
     }
     const job_change change{.due = duration::zero()};
-    const bool has_changed = co_await queue.change(id, change);
-    co_return has_changed;
+    co_return co_await queue.change(id, change);
 }
 
 markup text_field(const page_context& ctx, std::string_view name, std::string_view label)
@@ -371,8 +370,7 @@ asio::awaitable<std::vector<std::int64_t>> find_job_ids(context_ptr ctx)
     const job_finder find = [&](list_options options) {
         return find_jobs(ctx, options, dead_letter_order::oldest_first);
     };
-    std::vector<std::int64_t> ids = co_await list_ids(find);
-    co_return ids;
+    co_return co_await list_ids(find);
 }
 
 void require_known_conditions(const page_context& ctx)

@@ -397,8 +397,7 @@ asio::awaitable<reply> change_job(context_ptr ctx)
                         : action == "end wait"                ? end_wait
                         : action == "cancel with descendants" ? cancel_tree
                                                               : apply_command;
-    const reply result = co_await handle(ctx, *job);
-    co_return result;
+    co_return co_await handle(ctx, *job);
 }
 
 } // namespace skein::web

@@ -407,8 +407,7 @@ asio::awaitable<reply> change_queue(context_ptr ctx)
     }
     const job_command* const command = posted_command(*ctx);
     const auto change = ctx->request.body["which"] == "all" ? change_all_jobs : change_picked_jobs;
-    const reply result = co_await change(ctx, command);
-    co_return result;
+    co_return co_await change(ctx, command);
 }
 
 } // namespace skein::web

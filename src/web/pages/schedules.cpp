@@ -81,14 +81,12 @@ asio::awaitable<bool> run(scheduler schedules, std::string name)
 
 asio::awaitable<bool> pause(scheduler schedules, std::string name)
 {
-    const bool has_changed = co_await schedules.pause(name);
-    co_return has_changed;
+    co_return co_await schedules.pause(name);
 }
 
 asio::awaitable<bool> resume(scheduler schedules, std::string name)
 {
-    const bool has_changed = co_await schedules.resume(name);
-    co_return has_changed;
+    co_return co_await schedules.resume(name);
 }
 
 constexpr std::array<schedule_command, 3> schedule_commands{{
