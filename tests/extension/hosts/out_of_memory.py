@@ -4,35 +4,46 @@
     out_of_memory.py EXTENSION
 
 A claim copies its worker's name several times, once in `absl::StrCat`. The name is so long, and the
-limit of the memory rises so slowly, that each copy is the first to fail in some attempt.
+limit of the memory rises so slowly, that each copy is the first to fail in some attempt. Each
+attempt has its own process, because two copies of libgcc clash only at the first exception.
 """
 
+import os
 import pathlib
 import resource
 import sqlite3
 import sys
 
 SIZE = 40_000_000  # the C library returns blocks of this size to the system at once
+LACKS_MEMORY = 42
 
 db = sqlite3.connect(":memory:", isolation_level=None)
 db.enable_load_extension(True)
 db.load_extension(sys.argv[1])
-db.execute("SELECT honker_bootstrap()")
+db.execute("SELECT skein_transport_bootstrap()")
 db.execute("SELECT skein_publish_message('group', '1')")
 worker = "w" * SIZE
-
-limits = resource.getrlimit(resource.RLIMIT_AS)
 in_use = int(pathlib.Path("/proc/self/statm").read_text().split()[0]) * resource.getpagesize()
-failures = 0
-while True:
-    resource.setrlimit(resource.RLIMIT_AS, (in_use + (failures + 1) * SIZE // 2, limits[1]))
+
+
+def claim_within(limit):
+    resource.setrlimit(resource.RLIMIT_AS, (limit, limit))
     try:
         claimed = db.execute("SELECT payload FROM skein_claim_messages(?, 1)", [worker]).fetchall()
-        break
     except MemoryError:
-        failures += 1
-    finally:
-        resource.setrlimit(resource.RLIMIT_AS, limits)
+        return LACKS_MEMORY
+    except sqlite3.OperationalError as error:
+        if str(error) != "out of memory":
+            raise
+        return LACKS_MEMORY
+    return 0 if claimed == [("1",)] else 1
 
-if failures < 4 or claimed != [("1",)]:
-    sys.exit(f"after {failures} failures, the claim has returned {claimed}")
+
+for attempt in range(1, 100):
+    if os.fork() == 0:
+        sys.exit(claim_within(in_use + attempt * SIZE // 2))
+    status = os.waitstatus_to_exitcode(os.wait()[1])
+    if status != LACKS_MEMORY:
+        break
+if status != 0 or attempt < 5:
+    sys.exit(f"attempt {attempt} has ended with the status {status}")
