@@ -23,7 +23,9 @@ target_include_directories(instructions PRIVATE ${PROJECT_SOURCE_DIR}/benchmarks
 add_compile_options("${skein_quick_option}")
 
 # The system calls of the tests and of the programs that they start.
-add_library(skein_test_platform STATIC support/platform/process.cpp support/platform/system.cpp)
+add_library(
+    skein_test_platform STATIC support/platform/posix/process.cpp support/platform/posix/system.cpp
+)
 target_include_directories(skein_test_platform PUBLIC ${CMAKE_CURRENT_SOURCE_DIR})
 
 # What the suites share, and the headers that nearly all of them include, compiled once. Each suite
