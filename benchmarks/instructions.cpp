@@ -62,7 +62,7 @@ asio::awaitable<void> enqueue_with_features(const handles& to, share portion)
     for (std::size_t round = 0; round != portion.rounds; ++round) {
         const std::string key = std::to_string(++job_count);
         const skein::enqueue_options options{
-            .unique = {.key = key}, .concurrency = {.key = group, .limit = 2}, .headers = &trace};
+            .unique = {.key = key}, .concurrency = {.key = group, .limit = 2}, .headers = trace};
         co_await to.jobs.enqueue(plain_loop::payload, options);
     }
 }

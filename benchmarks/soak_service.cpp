@@ -44,7 +44,7 @@ asio::awaitable<void> use_everything(skein::database db, std::string name)
     const skein::enqueue_options options{.max_attempts = 1,
                                          .unique = {.key = name, .period = 10s},
                                          .concurrency = {.key = name},
-                                         .headers = &metadata};
+                                         .headers = metadata};
     const skein::enqueued_job job = co_await db.queue("q").enqueue(name, options);
     co_await db.results().wait(job.id);
     co_await db.transport().publish(name, name);

@@ -15,7 +15,6 @@
 
 #include <benchmark/benchmark.h>
 
-#include <span>
 #include <string_view>
 
 namespace {
@@ -23,28 +22,26 @@ namespace {
 using benchmarks::crowd;
 using benchmarks::crowded_file;
 
-constexpr std::string_view keys[] = {"key0", "key1", "key2", "key3",
-                                     "key4", "key5", "key6", "key7"};
-constexpr std::span<const std::string_view> eight_keys(keys);
-
 // Far in the future, and not all at one moment.
 constexpr std::string_view later = "unixepoch() + 1000000.0 + i";
 constexpr std::string_view other_keys = "'another' || (i % 1000)";
 
-constexpr crowd messages_in_one_group{
+const crowd messages_in_one_group{
     .group = "'deep'", .own_group = "deep", .role = crowd::place::claimed};
-constexpr crowd groups{.role = crowd::place::claimed};
-constexpr crowd parked_groups{.locked_by = "'__parked__'", .blocked_until = later};
-constexpr crowd groups_in_flight{.locked_by = "'worker#' || i", .blocked_until = later};
-constexpr crowd groups_under_the_floor{
+const crowd groups{.role = crowd::place::claimed};
+const crowd parked_groups{.locked_by = "'__parked__'", .blocked_until = later};
+const crowd groups_in_flight{.locked_by = "'worker#' || i", .blocked_until = later};
+const crowd groups_under_the_floor{
     .priority = "i % 2", .own = {.priority = 2}, .claim = {.min_priority = 2}};
-constexpr crowd groups_of_other_keys_than_one{.routing_key = other_keys,
-                                              .own = {.routing_key = "key0"},
-                                              .claim = {.routing = {.keys = eight_keys.first(1)}}};
-constexpr crowd groups_of_other_keys_than_eight{.routing_key = other_keys,
-                                                .own = {.routing_key = "key7"},
-                                                .claim = {.routing = {.keys = eight_keys}}};
-constexpr crowd ghosts_met_once{.state = crowd::messages::lost};
+const crowd groups_of_other_keys_than_one{.routing_key = other_keys,
+                                          .own = {.routing_key = "key0"},
+                                          .claim = {.routing = {.keys = {"key0"}}}};
+const crowd groups_of_other_keys_than_eight{
+    .routing_key = other_keys,
+    .own = {.routing_key = "key7"},
+    .claim = {
+        .routing = {.keys = {"key0", "key1", "key2", "key3", "key4", "key5", "key6", "key7"}}}};
+const crowd ghosts_met_once{.state = crowd::messages::lost};
 
 void claim_and_ack(benchmark::State& state, const crowd& population)
 {

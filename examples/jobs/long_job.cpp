@@ -50,7 +50,7 @@ asio::awaitable<void> start_import(skein::database db, std::stop_source& stopper
 {
     const skein::queue imports = db.queue("imports");
     const skein::headers metadata{{"tenant", "7"}};
-    const auto job = co_await imports.enqueue("null", {.headers = &metadata});
+    const auto job = co_await imports.enqueue("null", {.headers = metadata});
     co_await follow(db.results(), job.id);
     stopper.request_stop();
 }

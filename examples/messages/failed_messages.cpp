@@ -14,9 +14,9 @@ using namespace std::chrono_literals;
 asio::awaitable<void> publish(skein::transport orders)
 {
     const skein::headers metadata{{"tenant", "7"}};
-    co_await orders.publish("order 1", "created", {.headers = &metadata});
-    co_await orders.publish("order 1", "paid in shells", {.headers = &metadata});
-    co_await orders.publish("order 1", "shipped", {.headers = &metadata});
+    co_await orders.publish("order 1", "created", {.headers = metadata});
+    co_await orders.publish("order 1", "paid in shells", {.headers = metadata});
+    co_await orders.publish("order 1", "shipped", {.headers = metadata});
 }
 
 asio::awaitable<void> work(skein::database db)

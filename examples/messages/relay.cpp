@@ -18,7 +18,7 @@ asio::awaitable<void> place_orders(skein::database db, skein::stream outgoing)
         const skein::headers metadata{{"tenant", "7"}};
         const auto place = [&](skein::transaction& tx) {
             tx.execute("INSERT INTO orders VALUES ($1)", order);
-            outgoing.publish(tx, std::to_string(order), {.headers = &metadata});
+            outgoing.publish(tx, std::to_string(order), {.headers = metadata});
         };
         co_await db.transaction(place);
     }

@@ -13,7 +13,7 @@ asio::awaitable<void> show(skein::transport videos)
     co_await videos.publish("video-2", "encode it", {.routing_key = "gpu"});
 
     // On a machine with a GPU:
-    const std::vector<std::string_view> gpu{"gpu"};
+    const std::vector<std::string> gpu{"gpu"};
     skein::message heavy = co_await videos.claim({.routing = {.keys = gpu}});
 
     // On all others, which would otherwise accept every group:

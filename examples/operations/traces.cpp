@@ -131,7 +131,7 @@ asio::awaitable<void> traced_enqueue(skein::queue queue, span_ptr parent, std::s
                                                std::string(queue.name()), parent->GetContext());
     const skein::headers context = headers_for(span);
     const skein::enqueued_job job =
-        co_await in_span(span, queue.enqueue(payload, {.headers = &context}));
+        co_await in_span(span, queue.enqueue(payload, {.headers = context}));
     span->SetAttribute("messaging.message.id", std::to_string(job.id));
 }
 

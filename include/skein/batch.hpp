@@ -148,8 +148,8 @@ private:
 ///     co_await skein::run(queue, skein::batched(upload, {.max_size = 100, .max_wait = 1s}));
 ///
 /// `handler`: a coroutine that takes `batch<T>&`, may take a `std::stop_token` after it, and
-/// returns nothing. It may be wrapped in `blocking`, `throttled`, `around` and `moved`; `batched`
-/// goes outermost. With a relay, pass the sink instead; see `stream::relay`.
+/// returns nothing. It may be wrapped in `blocking`, `throttled` and `around`; `batched` goes
+/// outermost. With a relay, pass the sink instead; see `stream::relay`.
 /// Returns: a handler for `run` or `testing::drain` on queues. Those functions throw
 /// `errc::invalid_argument` for invalid `options`, and for a `worker_options::prefetch` other
 /// than 0.

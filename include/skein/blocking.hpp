@@ -5,7 +5,6 @@
 #include <skein/export.hpp>
 #include <skein/job.hpp>
 #include <skein/message.hpp>
-#include <skein/moved.hpp>
 
 #include <concepts>
 #include <functional>
@@ -90,19 +89,17 @@ asio::awaitable<handled> call_blocking(std::shared_ptr<gated_function<Held, Func
     std::span<const start_gate<Held>> gates = shared->gates;
     if (!gates.empty() && runs_database(shared->executor, held)) {
         for (const start_gate<Held>& gate : shared->gates) {
-            auto passage = gate(held, part);
-            co_await std::move(passage);
+            co_await gate(held, part);
         }
         gates = {};
     }
     handled outcome;
-    auto work = run_blocking(shared->executor, held, [&](const std::stop_token& stop) {
+    co_await run_blocking(shared->executor, held, [&](const std::stop_token& stop) {
         for (const start_gate<Held>& gate : gates) {
             pass_gate(gate(held, part), stop);
         }
         outcome = call_plain(shared->function, held, part, stop);
     });
-    co_await std::move(work);
     co_return outcome;
 }
 
@@ -156,19 +153,6 @@ inline constexpr bool contains_blocking<Wrapper<Parts...>> =
 /// Whether a handler's `into_raw` takes start gates.
 template <class Handler>
 inline constexpr bool takes_gates = is_blocking<Handler>;
-template <class Handler>
-inline constexpr bool takes_gates<moved_handler<Handler>> = takes_gates<Handler>;
-
-/// Like `make_raw`, for a handler that `takes_gates`.
-template <class Held, class Handler>
-raw_handler<Held> make_gated(Handler handler, std::vector<start_gate<Held>> gates)
-{
-    if constexpr (requires { std::move(handler).release(); }) {
-        return make_gated<Held>(std::move(handler).release(), std::move(gates));
-    } else {
-        return std::move(handler).template into_raw<Held>(std::move(gates));
-    }
-}
 
 } // namespace skein::detail
 
@@ -194,9 +178,9 @@ namespace skein::inline v1_0 {
 /// needs a lock.
 /// `function`: takes what a handler of `run` takes, and returns its result directly; it returns
 /// nothing for a message. What it returns or throws has the same meaning as for a coroutine. It is
-/// copied; pass one that cannot be copied with `moved`. The payload is decoded, and the result
-/// encoded, on `executor`, too. Use `sync_wait` for operations such as `job.step` and `job.sleep`;
-/// the database must then run on another thread.
+/// copied or moved. The payload is decoded, and the result encoded, on `executor`, too. Use
+/// `sync_wait` for operations such as `job.step` and `job.sleep`; the database must then run on
+/// another thread.
 /// Returns: a handler for `run`, `testing::drain`, `handlers` or `around`.
 /// Throws: `errc::invalid_argument` for an empty executor.
 ///
@@ -220,12 +204,6 @@ blocking(asio::any_io_executor executor, Function&& function)
 {
     detail::require_passable<Function>();
     return {std::move(executor), std::forward<Function>(function)};
-}
-template <class Function>
-[[nodiscard]] detail::blocking_handler<Function> blocking(asio::any_io_executor executor,
-                                                          detail::moved_handler<Function> function)
-{
-    return {std::move(executor), std::move(function).release()};
 }
 
 /// Turns a plain function into a handler that runs on a context, such as an `asio::thread_pool`.

@@ -51,8 +51,8 @@ struct notification {
 
 /// Options of a new notification.
 struct notification_options {
-    /// Short strings that travel with the payload, see `headers`; null: none. The call copies them.
-    const skein::headers* headers = nullptr;
+    /// Short strings that travel with the payload, see `skein::headers`.
+    skein::headers headers = {};
 };
 
 /// Receives every notification of a channel that is committed after `channel::listen` has returned,
@@ -142,15 +142,15 @@ public:
     /// Returns: the id of the notification, once committed.
     /// Throws: `errc::invalid_payload`, `errc::payload_too_large`, and `errc::invalid_argument` for
     /// invalid headers.
-    [[nodiscard]] asio::awaitable<std::int64_t> notify(const awaited_payload& payload,
-                                                       notification_options options = {}) const;
+    [[nodiscard]] asio::awaitable<std::int64_t>
+    notify(const new_payload& payload, const notification_options& options = {}) const;
 
     /// Notifies all listeners if and when the transaction commits.
     ///
     /// Returns: the id of the notification.
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     std::int64_t notify(transaction& tx, const new_payload& payload,
-                        notification_options options = {}) const;
+                        const notification_options& options = {}) const;
 
     /// Makes a listener, which gets the notifications that are committed from now on. It only
     /// reads, unless the tables must be created or upgraded.

@@ -4,9 +4,11 @@
 #include <skein/export.hpp>
 
 #include <chrono>
+#include <concepts>
 #include <functional>
 #include <memory>
 #include <optional>
+#include <utility>
 
 namespace skein::inline v1_0 {
 
@@ -59,6 +61,37 @@ public:
 
 protected:
     clock() = default;
+};
+
+/// A `clock::wall_time` that you pass to skein. It is made from a time of the system clock in any
+/// unit. A time beyond the years 1677 to 2262, such as `sys_days{9999y / 12 / 31}`, becomes the
+/// earliest or the latest `wall_time`, where a plain conversion would overflow.
+struct clamped_time : clock::wall_time {
+    constexpr clamped_time() noexcept = default;
+
+    /// Takes a time, or the nearest one that the clock can show.
+    template <std::convertible_to<duration> Unit>
+    constexpr clamped_time( // NOLINT(google-explicit-constructor)
+        std::chrono::sys_time<Unit> time) noexcept
+        : time_point(clamped(time))
+    {
+    }
+
+private:
+    template <class Unit>
+    static constexpr time_point clamped(std::chrono::sys_time<Unit> time) noexcept
+    {
+        // Counted in the argument's unit, nothing overflows.
+        constexpr auto ticks_per_unit = duration(Unit(1)).count();
+        const auto units = time.time_since_epoch().count();
+        if (std::cmp_greater(units, max().time_since_epoch().count() / ticks_per_unit)) {
+            return max();
+        }
+        if (std::cmp_less(units, min().time_since_epoch().count() / ticks_per_unit)) {
+            return min();
+        }
+        return time;
+    }
 };
 
 /// Returns the machine's clocks, which a database uses by default.

@@ -4,10 +4,10 @@
 #include <skein/channel.hpp>
 #include <skein/database_handle.hpp>
 #include <skein/database_options.hpp>
-#include <skein/detail/await_argument.hpp>
 #include <skein/detail/defer_errors.hpp>
 #include <skein/detail/plain_callback.hpp>
 #include <skein/detail/result_slot.hpp>
+#include <skein/detail/shared_function.hpp>
 #include <skein/export.hpp>
 #include <skein/inspection/finding.hpp>
 #include <skein/inspection/inventory.hpp>
@@ -27,10 +27,12 @@
 #include <skein/transport.hpp>
 
 #include <chrono>
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
 #include <functional>
+#include <initializer_list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -39,6 +41,7 @@
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 namespace skein::backend {
@@ -174,6 +177,12 @@ public:
     /// Throws: `errc::invalid_argument` for an invalid prefix or visibility.
     /// Cost: none; the first operation creates the tables.
     [[nodiscard]] skein::transport transport(const transport_options& options = {}) const;
+    /// Short for `transport({.prefix = prefix})`.
+    template <std::convertible_to<std::string_view> Text> // so that `transport({})` means options
+    [[nodiscard]] skein::transport transport(const Text& prefix) const
+    {
+        return transport({.prefix = std::string(std::string_view(prefix))});
+    }
 
     /// Returns a queue of jobs.
     ///
@@ -246,8 +255,8 @@ public:
     /// Cost: reads at most 1,000 jobs, fewer if they exceed 1 MB, and then each match. No index
     /// helps, so a complete search reads every payload, on PostgreSQL over the network.
     /// Stability: provisional.
-    [[nodiscard]] asio::awaitable<search_page> search_jobs(job_search search,
-                                                           list_options options = {}) const;
+    [[nodiscard]] asio::awaitable<search_page> search_jobs(const job_search& search,
+                                                           const list_options& options = {}) const;
 
     /// Reads the steps of a job in any queue, what it waits for, and its parent and children. It
     /// only reads.
@@ -272,9 +281,8 @@ public:
     /// Cancellation: possible until its group commit begins.
     /// Cost: on SQLite, it wakes all waiting jobs in its commit. On PostgreSQL, later claims wake
     /// them.
-    [[nodiscard]] asio::awaitable<bool> signal(std::string_view name,
-                                               const awaited_payload& value = "null",
-                                               time_to_live ttl = {}) const;
+    [[nodiscard]] asio::awaitable<bool>
+    signal(std::string_view name, const new_payload& value = "null", time_to_live ttl = {}) const;
     /// Sends a signal if and when the transaction commits.
     ///
     /// Returns: false if a signal of this name is still kept; nothing has changed then.
@@ -287,9 +295,8 @@ public:
     /// one in its next attempt, or after its redrive, even if its time limit has passed meanwhile.
     ///
     /// Throws, cancellation, cost: the same as for `signal`, which also describes the arguments.
-    [[nodiscard]] asio::awaitable<void> replace_signal(std::string_view name,
-                                                       const awaited_payload& value,
-                                                       time_to_live ttl = {}) const;
+    [[nodiscard]] asio::awaitable<void>
+    replace_signal(std::string_view name, const new_payload& value, time_to_live ttl = {}) const;
 
     /// Reads the stored value of a signal.
     ///
@@ -325,6 +332,12 @@ public:
     [[nodiscard]] asio::awaitable<removal_effects>
     preview_removal(std::span<const std::int64_t> ids,
                     removal_scope scope = removal_scope::jobs) const;
+    [[nodiscard]] asio::awaitable<removal_effects>
+    preview_removal(std::initializer_list<std::int64_t> ids,
+                    removal_scope scope = removal_scope::jobs) const
+    {
+        return preview_removal(std::span(ids), scope);
+    }
 
     /// Explains why a job of any queue is not running, and what would change that. It only reads.
     ///
@@ -349,7 +362,7 @@ public:
     /// Throws: `errc::invalid_argument` for a span that is not a value of `history_span`.
     /// Cost: up to about 300 rows for each series, however many jobs and other queues there are.
     /// Stability: provisional.
-    [[nodiscard]] asio::awaitable<work_history> history(history_options options = {}) const;
+    [[nodiscard]] asio::awaitable<work_history> history(const history_options& options = {}) const;
 
     /// Counts the contents of every queue that has jobs, finished jobs or dead letters.
     ///
@@ -445,7 +458,7 @@ public:
     /// `to`: the path of the copy. An existing file is replaced once the copy is complete; until
     /// then, the copy's name ends with ".part-" and six characters, so backups may overlap. The
     /// next backup removes the partial file of a backup that was killed. The copy gets the
-    /// permissions of the original, but on Windows those of its folder.
+    /// permissions of the original.
     /// Throws: `errc::invalid_argument` on PostgreSQL, for the path of the database itself, and for
     /// the `-wal`, `-shm` or `-journal` of any database; `errc::storage_failure` when `to` is a
     /// database with a log beside it (`-wal` or `-journal`): that database may be in use, and
@@ -515,6 +528,12 @@ public:
     /// is committed separately, so other operations do not wait long.
     [[nodiscard]] asio::awaitable<void> maintain(maintenance_options options = {},
                                                  std::stop_token stop = {}) const;
+    /// Short for `maintain({}, stop)`.
+    template <std::same_as<std::stop_token> Token> // so that `maintain({})` means options
+    [[nodiscard]] asio::awaitable<void> maintain(Token stop) const
+    {
+        return maintain({}, std::move(stop));
+    }
 
     /// Makes a single maintenance pass at once, even if another process runs `maintain`. Use it in
     /// programs that run now and then.
@@ -529,14 +548,13 @@ public:
     /// Runs `function(tx)` inside a write transaction, and commits it before returning. If
     /// `function` throws, everything is rolled back and the `co_await` rethrows.
     ///
-    ///     auto place = [&](skein::transaction& tx) {
+    ///     co_await db.transaction([&](skein::transaction& tx) {
     ///         tx.execute("INSERT INTO orders (id) VALUES ($1)", 7);
     ///         shipments.publish(tx, "customer-3", R"({"order":7})");
-    ///     };
-    ///     co_await db.transaction(place);
+    ///     });
     ///
-    /// `function`: is copied. On SQLite it runs on the database's strand, so it must not block. On
-    /// PostgreSQL it runs on a thread and a connection of its own, and up to
+    /// `function`: is copied or moved. On SQLite it runs on the database's strand, so it must not
+    /// block. On PostgreSQL it runs on a thread and a connection of its own, and up to
     /// `postgres_options::connections` callbacks run at the same time, so they must not share data
     /// without a lock. It must not end the transaction. It may refer to what the awaiting coroutine
     /// owns: an execution context that is destroyed meanwhile waits for `function` before it
@@ -558,10 +576,6 @@ public:
     template <class Function>
     [[nodiscard]] auto transaction(Function&& function) const
     {
-        static_assert(
-            detail::is_safe_await_argument<Function>,
-            SKEIN_DETAIL_REFUSED_TEMPORARY("Name the callback first, and pass that variable: auto "
-                                           "work = [...](auto& tx) {...};"));
         detail::require_plain_callback<std::decay_t<Function>, skein::transaction&>();
         return detail::defer_errors([&] {
             return run<skein::transaction&>(&database::run_transaction,
@@ -572,10 +586,9 @@ public:
     /// Runs `function(tx)` on one consistent snapshot of the database. It cannot write, and does
     /// not take the write lock.
     ///
-    ///     auto count = [](skein::read_transaction& tx) {
+    ///     const int orders = co_await db.read([](skein::read_transaction& tx) {
     ///         return tx.execute("SELECT count(*) FROM orders").one().get<int>(0);
-    ///     };
-    ///     const int orders = co_await db.read(count);
+    ///     });
     ///
     /// On SQLite it runs on the database's strand, between two commits. All other operations wait
     /// meanwhile: keep it short, or use `read_long`. On PostgreSQL it runs on one of the threads
@@ -637,10 +650,6 @@ private:
     template <class Runner, class Function>
     auto read_with(Runner runner, Function&& function) const
     {
-        static_assert(
-            detail::is_safe_await_argument<Function>,
-            SKEIN_DETAIL_REFUSED_TEMPORARY("Name the callback first, and pass that variable: auto "
-                                           "look = [...](auto& tx) {...};"));
         detail::require_plain_callback<std::decay_t<Function>, read_transaction&>();
         return detail::defer_errors(
             [&] { return run<read_transaction&>(runner, std::forward<Function>(function)); });
@@ -652,11 +661,11 @@ private:
         using result = std::invoke_result_t<std::decay_t<Function>&, Argument>;
         static_assert(!std::is_reference_v<result>, "a callback returns a value or nothing");
         if constexpr (std::is_void_v<result>) {
-            return (this->*runner)(std::forward<Function>(function));
+            return (this->*runner)(detail::shared_function(std::forward<Function>(function)));
         } else {
             auto slot = std::make_shared<std::optional<result>>();
-            auto work = [slot, copy = std::decay_t<Function>(std::forward<Function>(function))](
-                            Argument argument) mutable { slot->emplace(copy(argument)); };
+            auto work = [slot, call = detail::shared_function(std::forward<Function>(function))](
+                            Argument argument) { slot->emplace(call(argument)); };
             return detail::take_result((this->*runner)(std::move(work)), std::move(slot));
         }
     }

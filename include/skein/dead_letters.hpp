@@ -1,6 +1,7 @@
 #pragma once
 
 #include <skein/asio.hpp>
+#include <skein/clock.hpp>
 #include <skein/database_handle.hpp>
 #include <skein/export.hpp>
 #include <skein/inspection/error_group.hpp>
@@ -31,35 +32,35 @@ struct dead_letter_filter {
     bool all = false;
 
     /// Matches jobs that died before this time.
-    std::optional<clock::wall_time> died_before = {};
+    std::optional<clamped_time> died_before = {};
 
     /// Matches jobs that died at this time or later.
-    std::optional<clock::wall_time> died_since = {};
+    std::optional<clamped_time> died_since = {};
 
     /// Matches exactly this error, as stored (see `job::retry`).
-    std::optional<text_ref> last_error = {};
+    std::optional<std::string> last_error = {};
 
     /// Matches a substring of the error. It must not be empty.
-    std::optional<text_ref> error_contains = {};
+    std::optional<std::string> error_contains = {};
 
     /// Matches a substring of the payload; see `job_filter::payload_contains`.
-    std::optional<text_ref> payload_contains = {};
+    std::optional<std::string> payload_contains = {};
 
     /// Matches exactly this kind; see `job_info::kind`. It must not be empty.
-    std::optional<text_ref> kind = {};
+    std::optional<std::string> kind = {};
 
     /// Matches the key that the job had when it died.
-    optional_key unique_key = {};
-    optional_key concurrency_key = {};
+    std::optional<std::string> unique_key = {};
+    std::optional<std::string> concurrency_key = {};
 
     /// Matches the dead letters of one error group, by its `error_group::id`. It must not be empty.
     ///
     /// Stability: provisional.
-    std::optional<text_ref> error_group = {};
+    std::optional<std::string> error_group = {};
 
     /// Matches only these ids; an empty list selects no dead letter. Pass the ids from an earlier
     /// `dead_letters::list` to keep an operation from affecting jobs that have died since.
-    std::optional<list_ref<std::int64_t>> ids = {};
+    std::optional<std::vector<std::int64_t>> ids = {};
 };
 
 /// The order of a list of dead letters, by their time of death.
@@ -97,14 +98,14 @@ public:
     /// Throws: `errc::invalid_argument` for a limit of zero, for an empty search string, and for
     /// `all` together with a condition.
     [[nodiscard]] asio::awaitable<list_page<job_info>>
-    list(dead_letter_filter filter = {}, list_options options = {},
+    list(const dead_letter_filter& filter = {}, const list_options& options = {},
          dead_letter_order order = dead_letter_order::oldest_first) const;
 
     /// Counts the dead letters that match a filter, such as those that `purge_many` would remove.
     ///
     /// Throws: the same errors as `list`.
     /// Cost: the same as `queue::counts` without a condition; otherwise the same as listing them.
-    [[nodiscard]] asio::awaitable<std::size_t> count(dead_letter_filter filter) const;
+    [[nodiscard]] asio::awaitable<std::size_t> count(const dead_letter_filter& filter) const;
 
     /// Groups the dead letters that match a filter by their errors. To list, redrive or remove a
     /// group, pass its id as `dead_letter_filter::error_group`.
@@ -115,7 +116,7 @@ public:
     /// `error_group::is_partial`. `dead_letter_filter::died_before` reaches the older ones.
     /// Stability: provisional.
     [[nodiscard]] asio::awaitable<std::vector<error_group>>
-    errors(dead_letter_filter filter = {}) const;
+    errors(const dead_letter_filter& filter = {}) const;
 
     /// Makes a dead letter a live job again, under the same id: `results` and
     /// `database::explain_job` follow it. The job is due at once and never expires. It has as many
@@ -152,8 +153,7 @@ public:
     /// Returns: false when the queue has no such dead letter.
     /// Throws: also `errc::invalid_payload` and `errc::payload_too_large`. The dead letter then
     /// stays as it was.
-    [[nodiscard]] asio::awaitable<bool> redrive(std::int64_t id,
-                                                const awaited_payload& payload) const;
+    [[nodiscard]] asio::awaitable<bool> redrive(std::int64_t id, const new_payload& payload) const;
 
     /// Redrives the dead letters that match a filter, in slices. Messages return to their groups in
     /// the order of their deaths. Jobs that die meanwhile are left alone, and so are the dead
@@ -164,7 +164,7 @@ public:
     /// condition. To select everything, write `{.all = true}`. It throws `errc::queue_full` once
     /// the redriven jobs have filled the queue.
     [[nodiscard]] asio::awaitable<std::size_t>
-    redrive_many(dead_letter_filter filter, const progress_callback& on_progress = {}) const;
+    redrive_many(const dead_letter_filter& filter, const progress_callback& on_progress = {}) const;
 
     /// Removes a dead letter permanently.
     ///
@@ -177,7 +177,7 @@ public:
     /// Throws: `errc::invalid_argument` in the same cases as `list`, and for a filter without any
     /// condition. To select everything, write `{.all = true}`.
     [[nodiscard]] asio::awaitable<std::size_t>
-    purge_many(dead_letter_filter filter, const progress_callback& on_progress = {}) const;
+    purge_many(const dead_letter_filter& filter, const progress_callback& on_progress = {}) const;
 
     /// Removes dead letters that exceed a limit on their age or number, in slices. Call it now and
     /// then, or use `database::maintain`.

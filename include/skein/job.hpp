@@ -15,6 +15,7 @@
 
 #include <concepts>
 #include <cstdint>
+#include <initializer_list>
 #include <memory>
 #include <optional>
 #include <span>
@@ -243,18 +244,19 @@ public:
     /// Throws: `errc::invalid_payload` and `errc::payload_too_large`; otherwise as `extend`. The
     /// lease is unchanged.
     /// Cancellation: the same as for `extend`.
-    [[nodiscard]] asio::awaitable<bool> save_checkpoint(const awaited_payload& state);
+    [[nodiscard]] asio::awaitable<bool> save_checkpoint(const new_payload& state);
 
     /// Runs `function` and stores its value, unless an earlier claim has done so:
     ///
     ///     const receipt paid = co_await job.step("charge", [&] { return charge(order); });
     ///     co_await job.step("book", [&](skein::transaction& tx) { book(tx, paid); });
     ///
-    /// `function`: is copied; it may capture the handler's variables by reference. A function
-    /// without a parameter is a plain function or a coroutine. It runs on the caller's executor,
-    /// **at least once**: again if the job is interrupted before the value is stored. A function
-    /// that takes a transaction runs as in `database::transaction`, and its writes are committed
-    /// together with its value, so they happen **exactly once**. It must not settle the job.
+    /// `function`: is copied or moved; it may capture the handler's variables by reference. A
+    /// function without a parameter is a plain function or a coroutine. It runs on the caller's
+    /// executor, **at least once**: again if the job is interrupted before the value is stored. A
+    /// function that takes a transaction runs as in `database::transaction`, and its writes are
+    /// committed together with its value, so they happen **exactly once**. It must not settle the
+    /// job.
     /// Returns: the stored value: nothing, a `std::string` of any bytes (in a file whose encoding
     /// is UTF-16, of valid UTF-8), or a type with a `payload_codec`.
     /// Throws: `suspension` if `function` throws and attempts are left. The handler does not see
@@ -360,6 +362,11 @@ public:
     /// Stability: provisional.
     [[nodiscard]] asio::awaitable<std::vector<job_end>>
     wait_all(std::span<const std::int64_t> job_ids);
+    [[nodiscard]] asio::awaitable<std::vector<job_end>>
+    wait_all(std::initializer_list<std::int64_t> job_ids)
+    {
+        return wait_all(std::span(job_ids));
+    }
 
     /// Suspends the job until all of these jobs have ended, but for at most `limit`.
     ///
@@ -369,6 +376,11 @@ public:
     /// Stability: provisional.
     [[nodiscard]] asio::awaitable<std::vector<std::optional<job_end>>>
     wait_all(std::span<const std::int64_t> job_ids, duration limit);
+    [[nodiscard]] asio::awaitable<std::vector<std::optional<job_end>>>
+    wait_all(std::initializer_list<std::int64_t> job_ids, duration limit)
+    {
+        return wait_all(std::span(job_ids), limit);
+    }
 
     /// Returns whether a stop of this claim was requested (see `queue::request_stop`), as of the
     /// last renewal or `extend`. The holder decides what to do; the lease stays valid.

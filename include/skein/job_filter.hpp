@@ -2,10 +2,11 @@
 
 #include <skein/clock.hpp>
 #include <skein/job_state.hpp>
-#include <skein/parameters.hpp>
 
 #include <cstdint>
 #include <optional>
+#include <string>
+#include <vector>
 
 namespace skein::inline v1_0 {
 
@@ -22,30 +23,30 @@ struct job_filter {
 
     /// Matches the key that a job was enqueued with; see `enqueue_options::unique` and
     /// `concurrency`.
-    optional_key unique_key = {};
-    optional_key concurrency_key = {};
+    std::optional<std::string> unique_key = {};
+    std::optional<std::string> concurrency_key = {};
 
     /// Matches this priority and higher ones.
     std::optional<std::int64_t> min_priority = {};
 
     /// Matches jobs that were enqueued before this time.
-    std::optional<clock::wall_time> created_before = {};
+    std::optional<clamped_time> created_before = {};
 
     /// Matches jobs whose `job_info::created_at` is this time or later. That is rounded down, so a
     /// time within a second leaves out all jobs of that second.
-    std::optional<clock::wall_time> created_since = {};
+    std::optional<clamped_time> created_since = {};
 
     /// Matches jobs that are due before this time. For a held job, the time at which it would
     /// otherwise be due is used. The due time of a scheduled job is rounded up to a whole second
     /// for this comparison.
-    std::optional<clock::wall_time> due_before = {};
+    std::optional<clamped_time> due_before = {};
 
     /// Matches a substring of the payload, either as stored or with its JSON escapes decoded: `a/b`
     /// also finds `"a\/b"`. Case matters. It must not be empty.
-    std::optional<text_ref> payload_contains = {};
+    std::optional<std::string> payload_contains = {};
 
     /// Matches exactly this kind; see `job_info::kind`. It must not be empty.
-    std::optional<text_ref> kind = {};
+    std::optional<std::string> kind = {};
 
     /// Selects the jobs that are being retried: an earlier attempt has failed or lost its lease.
     /// Snoozes and releases do not count. False: no condition.
@@ -53,7 +54,7 @@ struct job_filter {
 
     /// Matches only these ids; an empty list selects no job. Pass the ids from an earlier
     /// `queue::list` to keep an operation from affecting jobs that have started to match since.
-    std::optional<list_ref<std::int64_t>> ids = {};
+    std::optional<std::vector<std::int64_t>> ids = {};
 };
 
 } // namespace skein::inline v1_0

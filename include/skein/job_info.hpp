@@ -1,6 +1,7 @@
 #pragma once
 
 #include <skein/clock.hpp>
+#include <skein/detail/enum_formatter.hpp>
 #include <skein/export.hpp>
 #include <skein/job_state.hpp>
 #include <skein/payload.hpp>
@@ -9,24 +10,14 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 namespace skein::inline v1_0 {
 
 /// How far the work on a job has come, as set by its worker with `job::set_progress`.
-///
-/// It has a constructor so that a temporary is safe in a `co_await` with g++ 12.
-class job_progress {
-public:
-    /// Makes a progress report with this `fraction` and `text`.
-    explicit job_progress(double done, std::string what = {})
-        : fraction(done), text(std::move(what))
-    {
-    }
-
-    double fraction = 0; ///< from 0 to 1
-    std::string text;    ///< what the handler is doing; may be empty
+struct job_progress {
+    double fraction = 0;   ///< from 0 to 1
+    std::string text = {}; ///< what the handler is doing; may be empty
 
     friend bool operator==(const job_progress&, const job_progress&) = default;
 };

@@ -1,11 +1,14 @@
 #pragma once
 
 #include <skein/clock.hpp>
+#include <skein/detail/enum_formatter.hpp>
 #include <skein/export.hpp>
 #include <skein/job_state.hpp>
 #include <skein/parameters.hpp>
 #include <skein/payload.hpp>
 
+#include <chrono>
+#include <concepts>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -23,7 +26,17 @@ namespace skein::inline v1_0 {
 ///
 /// A job without a delay is due whatever the clock says. Any other job is due once the clock
 /// shows its time, so setting the clock shortens or lengthens a delay.
-using due_time = std::variant<duration, clock::wall_time>;
+struct due_time : std::variant<duration, clock::wall_time> {
+    using variant::variant;
+
+    /// Takes a time in any unit. One beyond the clock's range is its farthest; see `clamped_time`.
+    template <std::convertible_to<clock::wall_time::duration> Unit>
+    constexpr due_time( // NOLINT(google-explicit-constructor)
+        std::chrono::sys_time<Unit> time) noexcept
+        : variant(clamped_time(time))
+    {
+    }
+};
 
 /// Allows at most one job per key in a queue, to deduplicate or debounce jobs.
 ///
@@ -40,7 +53,7 @@ using due_time = std::variant<duration, clock::wall_time>;
 /// PostgreSQL, if a claim has just skipped a job for this reason, the job counts as running.
 struct unique_options {
     /// The unique key, of up to 1,000 bytes. Absent: the job is not unique.
-    required<optional_key> key;
+    required<std::optional<std::string>> key;
 
     /// Whether the job holds its key until it has ended. Otherwise it holds the key until it is
     /// claimed, and again while it waits for another attempt.
@@ -76,7 +89,7 @@ struct unique_options {
 /// are. A program that claims with a statement of its own obeys the limits, but not the turns.
 struct concurrency_options {
     /// The concurrency key, of up to 1,000 bytes. Absent: the job is not limited.
-    required<optional_key> key;
+    required<std::optional<std::string>> key;
 
     /// How many jobs with the key run at once, unless `queue::replace_settings` has stored a limit
     /// for the key or for the queue's keys; at least 1. The latest value given for a key applies to
@@ -90,9 +103,8 @@ struct concurrency_options {
 
 /// Changes to a waiting job. An absent member leaves that property unchanged.
 struct job_change {
-    /// The new payload: JSON text or a value, as for `enqueue`. The change only refers to it, so it
-    /// must live until the function that takes the change returns. A temporary does not compile.
-    std::optional<payload_ref> payload = {};
+    /// The new payload: JSON text or a value, as for `enqueue`.
+    std::optional<encoded_payload> payload = {};
 
     std::optional<std::int64_t> priority = {};
 
@@ -107,7 +119,7 @@ struct job_change {
     /// the job keeps the steps that it has stored before that one. If the name repeats, the latest
     /// step of that name counts. A job without such a step is not changed.
     /// Stability: provisional.
-    std::optional<text_ref> starts_over_from = {};
+    std::optional<std::string> starts_over_from = {};
 
     /// The name of the queue to which the job moves. It keeps its id, due time, attempts, headers,
     /// keys, steps and dependents, and obeys the pause, the limits and the capacity of that queue.
@@ -116,7 +128,7 @@ struct job_change {
     ///
     /// The period of its unique key moves with it. So does the limit of its concurrency key, unless
     /// the new queue has jobs with that key. Stored settings do not move.
-    std::optional<text_ref> queue = {};
+    std::optional<std::string> queue = {};
 };
 
 } // namespace skein::inline v1_0

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <skein/clock.hpp>
-#include <skein/parameters.hpp>
 #include <skein/retry.hpp>
 
 #include <concepts>
@@ -103,7 +102,7 @@ private:
 struct job_kind {
     /// The name of the kind, as `job::kind`, filters, the observer and other programs see it. It
     /// must be UTF-8, and not empty.
-    text_ref name = {};
+    std::string_view name = {};
 
     /// Defaults for the members with the same names in `enqueue_options` and `schedule_options`.
     /// They are stored with a new job or schedule; a later change of its payload keeps them.

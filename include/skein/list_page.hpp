@@ -1,7 +1,5 @@
 #pragma once
 
-#include <skein/parameters.hpp>
-
 #include <cstddef>
 #include <optional>
 #include <string>
@@ -17,7 +15,7 @@ struct list_options {
 
     /// Continues after this cursor: `next` of the previous page, or a `job_info::cursor`, from a
     /// list with the same filter and order. Absent: the first page.
-    std::optional<text_ref> after = {};
+    std::optional<std::string> after = {};
 };
 
 /// A page of a list: a vector of its entries, and where the next page begins.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <skein/detail/enum_formatter.hpp>
 #include <skein/detail/plain_callback.hpp>
 #include <skein/export.hpp>
 

@@ -31,17 +31,17 @@ namespace skein::inline v1_0 {
 /// `skein-encoding: base64`.
 struct to_dead_letters {
     /// The name of a queue in the same database.
-    required<text_ref> queue;
+    required<std::string> queue;
 };
 
 /// Moves a failed message to another group of the same transport. It becomes the last message
 /// there, with a new sequence number; the header `skein-error` holds the error.
 struct to_group {
-    required<text_ref> group;
+    required<std::string> group;
 
     /// The routing key of the group if this message creates it, so that workers can select or avoid
     /// that group. The group's priority is then 0.
-    optional_key routing_key = {};
+    std::optional<std::string> routing_key = {};
 };
 
 /// The destination of a message that has failed permanently.
@@ -162,7 +162,7 @@ public:
     /// Throws, cancellation: the same as for `nack`, and `errc::invalid_argument` for a destination
     /// that is the message's own group.
     [[nodiscard]] asio::awaitable<bool> fail(std::string_view error,
-                                             message_destination destination);
+                                             const message_destination& destination);
 
     /// Sets the lease to end `visibility` from now. A fixed lease may end earlier than before. One
     /// that skein renews is never shortened, and gets at least the length of its claim.
@@ -187,7 +187,7 @@ public:
     void ack(transaction& tx);
     void nack(transaction& tx, duration delay = duration::zero());
     void snooze(transaction& tx, duration delay = duration::zero());
-    void fail(transaction& tx, std::string_view error, message_destination destination);
+    void fail(transaction& tx, std::string_view error, const message_destination& destination);
     void extend(transaction& tx, duration visibility);
 
     /// Gives up the handle but keeps the lease. `transport::attach` resumes the claim, here or in

@@ -3,7 +3,6 @@
 #include <skein/channel.hpp>
 #include <skein/clock.hpp>
 #include <skein/export.hpp>
-#include <skein/parameters.hpp>
 #include <skein/payload.hpp>
 #include <skein/queue.hpp>
 #include <skein/range_of.hpp>
@@ -33,7 +32,7 @@ namespace skein::inline v1_0 {
 struct outbox_options {
     /// The transport that messages are published to, and its option for new groups; see
     /// `transport_options`.
-    text_ref prefix = "harel";
+    std::string prefix = "harel";
     bool fair_turns = false;
 
     /// Whether to create or upgrade the tables on first use. Set it to false if you run your own
@@ -113,18 +112,19 @@ public:
     bool signal(std::string_view name, const new_payload& value = "null", time_to_live ttl = {});
 
     /// Appends a message to a group; see `transport::publish`.
-    void publish(std::string_view group, const new_payload& payload, publish_options options = {});
+    void publish(std::string_view group, const new_payload& payload,
+                 const publish_options& options = {});
 
     /// Appends messages; see `transport::publish_many`.
     void publish_many(range_of<new_message> messages);
 
     /// Notifies the listeners of a channel; see `channel::notify`.
     std::int64_t notify(std::string_view channel, const new_payload& payload,
-                        notification_options options = {});
+                        const notification_options& options = {});
 
     /// Appends an event to a topic; see `stream::publish`.
     std::int64_t publish_event(std::string_view topic, const new_payload& payload,
-                               event_options options = {});
+                               const event_options& options = {});
 
     /// Appends events to a topic; see `stream::publish_many`.
     std::vector<std::int64_t> publish_events(std::string_view topic, range_of<new_event> events);

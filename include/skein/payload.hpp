@@ -1,8 +1,6 @@
 #pragma once
 
-#include <skein/detail/await_argument.hpp>
 #include <skein/job_kind.hpp>
-#include <skein/parameters.hpp>
 #include <skein/payload_codec.hpp>
 
 #include <concepts>
@@ -12,16 +10,13 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <type_traits>
-#include <utility>
 
 namespace skein::inline v1_0 {
 
 /// Short named strings that travel with a payload, such as a trace context, a tenant or an origin.
 /// The publisher gives them in its options:
 ///
-///     const skein::headers about{{"traceparent", trace}, {"tenant", "7"}};
-///     co_await emails.enqueue(mail, {.headers = &about});
+///     co_await emails.enqueue(mail, {.headers = {{"traceparent", trace}, {"tenant", "7"}}});
 ///
 /// They are stored apart from the payload, as a JSON object.
 ///
@@ -99,30 +94,30 @@ private:
     const job_kind* kind_ = nullptr;
 };
 
-/// A `new_payload` for functions that are awaited, and for their options. With g++ 12, it refuses a
-/// temporary value that would be destroyed twice.
-///
-/// Stability: what you can pass is stable, but the type itself is provisional.
-class awaited_payload : public new_payload {
+/// A payload that owns its text, as options such as `job_change` hold it. It is made from the same
+/// strings and values as a `new_payload`.
+class encoded_payload {
 public:
-    /// Takes what `new_payload` takes, except a `std::optional`, even if that has a codec: in
-    /// `job_change::payload`, an empty one must mean no change.
+    /// Copies text, or encodes a value. A `std::optional` is not a value here, even if it has a
+    /// codec, because in a change an empty one must mean no change.
+    ///
+    /// Throws: what the codec throws.
     template <class Source>
-        requires(!std::derived_from<std::remove_cvref_t<Source>, new_payload> &&
-                 !detail::is_optional<std::remove_cvref_t<Source>> &&
-                 std::constructible_from<new_payload, const std::remove_cvref_t<Source>&>)
-    awaited_payload(Source&& source) // NOLINT(google-explicit-constructor)
-        : new_payload(source)
+        requires(!std::same_as<Source, encoded_payload> && !detail::is_optional<Source> &&
+                 std::constructible_from<new_payload, const Source&>)
+    encoded_payload(const Source& source) // NOLINT(google-explicit-constructor)
     {
-        static_assert(detail::is_safe_await_argument<Source> ||
-                          !encodable<std::remove_cvref_t<Source>>,
-                      SKEIN_DETAIL_REFUSED_TEMPORARY(
-                          "Name the value first, and pass that variable: const T value{...};"));
+        const std::string_view text = new_payload(source).text(text_);
+        if (text_.empty()) { // a value has been encoded in place
+            text_ = text;
+        }
     }
 
-    /// Refuses a type without a codec, as `new_payload` does.
-    template <detail::lacks_codec<new_payload> Source>
-    awaited_payload(const Source&) = delete; // needs <skein/json.hpp> and to_json, or payload_codec
+    /// Returns the text as it will be stored.
+    [[nodiscard]] const std::string& text() const noexcept { return text_; }
+
+private:
+    std::string text_;
 };
 
 /// Makes a payload that names the job's kind, for a kind that is known only at run time; otherwise
@@ -146,34 +141,13 @@ public:
 /// Throws: `errc::invalid_argument` for an invalid kind, `errc::invalid_payload` for an invalid
 /// payload.
 template <class Source>
-    requires std::constructible_from<awaited_payload, Source>
-[[nodiscard]] std::string of_kind(std::string_view kind, Source&& payload)
+    requires std::constructible_from<new_payload, const Source&>
+[[nodiscard]] std::string of_kind(std::string_view kind, const Source& payload)
 {
-    static_assert(!detail::has_kind<std::remove_cvref_t<Source>>,
+    static_assert(!detail::has_kind<Source>,
                   "this type declares its kind: pass the value itself, without skein::of_kind");
     std::string encoded;
-    return detail::in_envelope(kind, awaited_payload(std::forward<Source>(payload)).text(encoded));
+    return detail::in_envelope(kind, new_payload(payload).text(encoded));
 }
-
-/// The payload in a `job_change` or a `schedule_change`: a `new_payload` that cannot be made from a
-/// temporary, so that a change which you keep in a variable does not dangle. See `text_ref`.
-///
-/// Stability: what you can pass is stable, but the type itself is provisional.
-class payload_ref : public new_payload {
-public:
-    /// Refers to a literal, the text of a view, or a named string or value. A `std::optional` is
-    /// not a value here, even if it has a codec, because an empty one must mean no change.
-    template <class Source>
-        requires(!std::derived_from<std::remove_cvref_t<Source>, new_payload> &&
-                 !detail::is_optional<std::remove_cvref_t<Source>> &&
-                 std::constructible_from<new_payload, const std::remove_cvref_t<Source>&>)
-    payload_ref(Source&& source) // NOLINT(google-explicit-constructor)
-        : new_payload(source)
-    {
-        static_assert(detail::outlives_statement<Source>,
-                      "a change only refers to its payload, and this one is a temporary. Name the "
-                      "value first: const T value{...}; and then {.payload = value}");
-    }
-};
 
 } // namespace skein::inline v1_0

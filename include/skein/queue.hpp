@@ -26,30 +26,12 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace skein::backend {
 class queue;
 }
-
-namespace skein::detail {
-
-/// The members of `enqueue_options`, without the room that its keys take.
-struct keyless_job_values {
-    std::optional<due_time> due;
-    std::optional<std::int64_t> priority;
-    std::optional<duration> expires_in;
-    std::optional<std::int64_t> max_attempts;
-    std::optional<duration> period;
-    std::optional<duration> max_wait;
-    std::int64_t limit = 1;
-    bool holds_while_running = false;
-    bool replaces_payload = false;
-    bool moves_due_time = false;
-    bool even_if_failed = false;
-};
-
-} // namespace skein::detail
 
 namespace skein::inline v1_0 {
 
@@ -101,7 +83,7 @@ struct enqueue_options {
     /// `job::headers`, others in `job_info::headers`. They stay with a dead letter, and through its
     /// redrive. If another job holds the unique key and gets this payload, it gets these headers,
     /// too.
-    const skein::headers* headers = nullptr;
+    skein::headers headers = {};
 
     /// Holds the job until the jobs with these ids have finished. They may be in any queues. If one
     /// of them dies, expires, or is cancelled or dropped, the job becomes a dead letter that names
@@ -112,40 +94,39 @@ struct enqueue_options {
     /// `due` and `expires_in` still count from the enqueue, and changing the job does not end the
     /// wait. If another job holds the unique key, that job does not get these ids. An open
     /// transaction on PostgreSQL does not keep those jobs from being claimed or finished.
-    list_ref<std::int64_t> after = {};
+    std::vector<std::int64_t> after = {};
 
     /// Runs the job once all jobs of `after` have ended, however they ended. `job::wait_all` of the
     /// same ids then tells its handler how they ended. Use it for compensation.
     bool even_if_failed = false;
 };
 
-/// One of the jobs of `enqueue_many`. It owns its payload and all that its options refer to:
+/// One of the jobs of `enqueue_many`. It owns its payload and its options:
 ///
 ///     std::vector<skein::new_job> jobs;
 ///     jobs.push_back({mail, {.priority = 1}});
-class SKEIN_EXPORT new_job {
+class new_job {
 public:
-    /// Encodes a value or copies JSON text, and copies all that the options refer to. The payload
-    /// and the options are checked when the job is enqueued.
+    /// Encodes a value or copies JSON text. The payload and the options are checked when the job is
+    /// enqueued.
     ///
     /// Throws: what the codec throws.
     // NOLINTNEXTLINE(google-explicit-constructor)
-    new_job(const new_payload& payload, const enqueue_options& options = {});
+    new_job(const new_payload& payload, enqueue_options options = {})
+        : payload_(payload), options_(std::move(options))
+    {
+        detail::apply_defaults(payload.kind(), options_);
+    }
 
     /// Returns the payload as it will be stored.
-    [[nodiscard]] const std::string& payload() const noexcept { return payload_; }
+    [[nodiscard]] const std::string& payload() const noexcept { return payload_.text(); }
 
-    /// Returns the options. Their headers and ids refer to this object.
-    [[nodiscard]] enqueue_options options() const& noexcept;
-    void options() const&& = delete;
+    /// Returns the options, with the defaults of the payload's `job_kind`.
+    [[nodiscard]] const enqueue_options& options() const noexcept { return options_; }
 
 private:
-    std::string payload_;
-    detail::keyless_job_values options_;
-    std::optional<std::string> unique_key_;
-    std::optional<std::string> concurrency_key_;
-    headers headers_;
-    std::vector<std::int64_t> after_;
+    encoded_payload payload_;
+    enqueue_options options_;
 };
 
 /// A queue of jobs. One worker at a time claims a job. The job is retried until it is acknowledged,
@@ -203,7 +184,7 @@ public:
     /// capacity refuses the job. After `errc::storage_failure` you can enqueue it again at once;
     /// but if the program or the machine dies before that, the job may exist anyway (see
     /// `database`).
-    [[nodiscard]] asio::awaitable<enqueued_job> enqueue(const awaited_payload& payload,
+    [[nodiscard]] asio::awaitable<enqueued_job> enqueue(const new_payload& payload,
                                                         enqueue_options options = {}) const;
 
     /// Adds a job if and when the transaction commits.
@@ -238,21 +219,22 @@ public:
     /// errors of `database` that are not transient. A claim may have to write even without a job:
     /// it creates the tables, and turns expired jobs into dead letters.
     /// Cost: waiting costs no query. Waiters of one queue are served in order of arrival.
-    [[nodiscard]] asio::awaitable<job> claim(claim_options options = {}) const;
+    [[nodiscard]] asio::awaitable<job> claim(const claim_options& options = {}) const;
     /// Short for `claim({.worker = worker})`.
     [[nodiscard]] asio::awaitable<job> claim(std::string_view worker) const;
 
     /// Leases a job if one is due now.
     ///
     /// Returns: nothing if no job is due.
-    [[nodiscard]] asio::awaitable<std::optional<job>> try_claim(claim_options options = {}) const;
+    [[nodiscard]] asio::awaitable<std::optional<job>>
+    try_claim(const claim_options& options = {}) const;
 
     /// Leases a job; waits for at most `limit`.
     ///
     /// `limit`: zero or negative does not wait; `skein::forever` waits indefinitely.
     /// Returns: nothing when the limit passes.
     [[nodiscard]] asio::awaitable<std::optional<job>>
-    claim_within(duration limit, claim_options options = {}) const;
+    claim_within(duration limit, const claim_options& options = {}) const;
 
     /// Leases up to `max_count` jobs in one commit. Waits until there is one, but not for more. In
     /// all other respects, it works like `claim` and `claim_within`.
@@ -262,10 +244,11 @@ public:
     /// `max_count`: 1 to 1000. Claims that wait together share the available jobs.
     /// Returns: the jobs in the order of their claim: at least one from `claim_many`; none from
     /// `claim_many_within` when the limit passes.
-    [[nodiscard]] asio::awaitable<std::vector<job>> claim_many(std::size_t max_count,
-                                                               claim_options options = {}) const;
     [[nodiscard]] asio::awaitable<std::vector<job>>
-    claim_many_within(duration limit, std::size_t max_count, claim_options options = {}) const;
+    claim_many(std::size_t max_count, const claim_options& options = {}) const;
+    [[nodiscard]] asio::awaitable<std::vector<job>>
+    claim_many_within(duration limit, std::size_t max_count,
+                      const claim_options& options = {}) const;
 
     /// Acknowledges several jobs in one commit, each as `job::ack` does. The jobs may be from any
     /// queues of this database. To settle several jobs in other ways, call their own functions
@@ -315,8 +298,8 @@ public:
     /// `all` together with a condition.
     /// Cost: depends on the size of the page, however many jobs there are. PostgreSQL also sorts
     /// the processing jobs.
-    [[nodiscard]] asio::awaitable<list_page<job_info>> list(job_filter filter = {},
-                                                            list_options options = {}) const;
+    [[nodiscard]] asio::awaitable<list_page<job_info>> list(const job_filter& filter = {},
+                                                            const list_options& options = {}) const;
 
     /// Lists a page of the finished jobs that are still kept (see `queue_settings::keep_finished`),
     /// the oldest acknowledgement first. `dead_letters` lists the dead ones.
@@ -325,7 +308,7 @@ public:
     /// Throws: `errc::invalid_argument` for a limit of zero.
     /// Cost: depends on the size of the page, however many jobs there are.
     [[nodiscard]] asio::awaitable<list_page<job_info>>
-    list_finished(list_options options = {}) const;
+    list_finished(const list_options& options = {}) const;
 
     /// Counts the queue's jobs by state.
     ///
@@ -337,7 +320,7 @@ public:
     ///
     /// Throws: the same errors as `list`.
     /// Cost: the same as `counts` if only the state is given; otherwise the same as listing them.
-    [[nodiscard]] asio::awaitable<std::size_t> count(job_filter filter) const;
+    [[nodiscard]] asio::awaitable<std::size_t> count(const job_filter& filter) const;
 
     /// Counts the live jobs of each concurrency key, to find the tenants with the largest backlogs.
     ///
@@ -380,7 +363,7 @@ public:
     /// Cost: checks each live job of the database, in slices of at most 500. Each slice is
     /// committed separately, so other operations and processes can run in between.
     [[nodiscard]] asio::awaitable<std::size_t>
-    cancel_many(job_filter filter, const progress_callback& on_progress = {}) const;
+    cancel_many(const job_filter& filter, const progress_callback& on_progress = {}) const;
 
     /// Changes a job that waits to be claimed, whether due or not, held or not. A job whose lease
     /// has lapsed counts as waiting: its late worker can then no longer finish it.
@@ -402,8 +385,8 @@ public:
     /// Throws: `errc::invalid_payload` and `errc::payload_too_large`. A larger payload needs room
     /// under `queue_settings::max_bytes`: without that room, the call drops other jobs or throws
     /// `errc::queue_full`, and never waits.
-    [[nodiscard]] asio::awaitable<bool> change(std::int64_t id, job_change changes) const;
-    [[nodiscard]] bool change(transaction& tx, std::int64_t id, job_change changes) const;
+    [[nodiscard]] asio::awaitable<bool> change(std::int64_t id, const job_change& changes) const;
+    [[nodiscard]] bool change(transaction& tx, std::int64_t id, const job_change& changes) const;
 
     /// Changes the waiting jobs that match a filter, as `change` does. A delay counts from the
     /// commit of each slice.
@@ -413,7 +396,7 @@ public:
     /// empty change.
     /// Cancellation, errors, cost: the same as for `cancel_many`.
     [[nodiscard]] asio::awaitable<std::size_t>
-    change_many(job_filter filter, job_change changes,
+    change_many(const job_filter& filter, const job_change& changes,
                 const progress_callback& on_progress = {}) const;
 
     /// Asks the worker that holds a job to stop. `run` cancels the handler within about a second,
@@ -509,7 +492,7 @@ public:
     ///
     /// Throws: `errc::invalid_argument` for a limit of zero.
     [[nodiscard]] asio::awaitable<list_page<configured_key>>
-    configured_keys(list_options options = {}) const;
+    configured_keys(const list_options& options = {}) const;
 
     /// Turns jobs into dead letters if they have expired, if their last lease has lapsed, or if a
     /// job in their `enqueue_options::after` has failed. Jobs that a worker still holds are left

@@ -48,18 +48,20 @@ public:
 
     /// Leases the first job that is due, of the first queue that has one. In all other respects, it
     /// works like the function of `queue` with the same name.
-    [[nodiscard]] asio::awaitable<job> claim(claim_options options = {}) const;
+    [[nodiscard]] asio::awaitable<job> claim(const claim_options& options = {}) const;
     [[nodiscard]] asio::awaitable<job> claim(std::string_view worker) const;
-    [[nodiscard]] asio::awaitable<std::optional<job>> try_claim(claim_options options = {}) const;
     [[nodiscard]] asio::awaitable<std::optional<job>>
-    claim_within(duration limit, claim_options options = {}) const;
+    try_claim(const claim_options& options = {}) const;
+    [[nodiscard]] asio::awaitable<std::optional<job>>
+    claim_within(duration limit, const claim_options& options = {}) const;
 
     /// Leases up to `max_count` jobs, like the functions of `queue` with these names. If the jobs
     /// of the first queue are not enough, it takes those of the next queues.
-    [[nodiscard]] asio::awaitable<std::vector<job>> claim_many(std::size_t max_count,
-                                                               claim_options options = {}) const;
     [[nodiscard]] asio::awaitable<std::vector<job>>
-    claim_many_within(duration limit, std::size_t max_count, claim_options options = {}) const;
+    claim_many(std::size_t max_count, const claim_options& options = {}) const;
+    [[nodiscard]] asio::awaitable<std::vector<job>>
+    claim_many_within(duration limit, std::size_t max_count,
+                      const claim_options& options = {}) const;
 
 private:
     friend class backend::claim_source;

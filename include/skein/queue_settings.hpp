@@ -1,6 +1,7 @@
 #pragma once
 
 #include <skein/clock.hpp>
+#include <skein/detail/enum_formatter.hpp>
 #include <skein/export.hpp>
 #include <skein/job_state.hpp>
 #include <skein/rate_limit.hpp>

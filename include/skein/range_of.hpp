@@ -1,9 +1,9 @@
 #pragma once
 
-#include <skein/detail/await_argument.hpp>
 #include <skein/payload.hpp>
 
 #include <concepts>
+#include <initializer_list>
 #include <memory>
 #include <ranges>
 #include <span>
@@ -29,8 +29,8 @@ namespace skein::inline v1_0 {
 /// The parameter of `enqueue_many` and `publish_many`: any range of `Item`s, such as a vector of
 /// `new_job`. For jobs and events, a range of values or of strings of JSON works, too:
 ///
-///     const std::vector<mail> mails = unsent_mails();
-///     co_await emails.enqueue_many(mails);
+///     co_await emails.enqueue_many(unsent_mails());
+///     co_await chat.publish_many({{"ann", "hello"}, {"bob", "bye"}});
 ///
 /// It only refers to the range, which must live until the function that takes it returns. That call
 /// reads the range and encodes its values, once. If the range or a codec throws, the operation
@@ -45,17 +45,23 @@ public:
     template <detail::range_of_items<Item> Range>
     range_of(Range&& range) // NOLINT(google-explicit-constructor,bugprone-forwarding-reference-*)
     {
-        static_assert(
-            detail::is_safe_await_argument<Range> ||
-                !std::is_aggregate_v<std::remove_cvref_t<Range>>,
-            SKEIN_DETAIL_REFUSED_TEMPORARY(
-                "Name the array first, and pass that variable: const std::array jobs{...};"));
         if constexpr (std::convertible_to<Range&, std::span<const Item>>) {
             items_ = range;
         } else {
             range_ = std::addressof(range);
             collect_ = &collect<std::remove_reference_t<Range>>;
         }
+    }
+
+    /// Refers to items in braces.
+    range_of(const std::initializer_list<Item>& items) : items_(items) {}
+
+    /// Refers to values or strings in braces.
+    template <class Value>
+        requires detail::range_of_items<std::initializer_list<Value>, Item>
+    range_of(const std::initializer_list<Value>& values)
+        : range_(std::addressof(values)), collect_(&collect<const std::initializer_list<Value>>)
+    {
     }
 
     /// Returns the items. Those of an array or a vector are not copied; all others are made in

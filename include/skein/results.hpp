@@ -12,6 +12,7 @@
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
+#include <initializer_list>
 #include <memory>
 #include <optional>
 #include <span>
@@ -97,7 +98,7 @@ public:
     /// result is removed.
     /// Throws: `errc::invalid_payload`, `errc::payload_too_large`, and `errc::invalid_argument` for
     /// a `ttl` of zero or less.
-    [[nodiscard]] asio::awaitable<void> save(std::int64_t job_id, const awaited_payload& text,
+    [[nodiscard]] asio::awaitable<void> save(std::int64_t job_id, const new_payload& text,
                                              time_to_live ttl = {}) const;
 
     /// Saves a result if and when the transaction commits.
@@ -155,6 +156,11 @@ public:
     /// costs what it costs a single `wait`, however many jobs there are.
     [[nodiscard]] asio::awaitable<std::vector<job_end>>
     wait_many(std::span<const std::int64_t> job_ids) const;
+    [[nodiscard]] asio::awaitable<std::vector<job_end>>
+    wait_many(std::initializer_list<std::int64_t> job_ids) const
+    {
+        return wait_many(std::span(job_ids));
+    }
 
     /// Waits until all of these jobs have ended, but for at most `limit`.
     ///
@@ -163,6 +169,11 @@ public:
     /// passes.
     [[nodiscard]] asio::awaitable<std::vector<std::optional<job_end>>>
     wait_many_within(duration limit, std::span<const std::int64_t> job_ids) const;
+    [[nodiscard]] asio::awaitable<std::vector<std::optional<job_end>>>
+    wait_many_within(duration limit, std::initializer_list<std::int64_t> job_ids) const
+    {
+        return wait_many_within(limit, std::span(job_ids));
+    }
 
     /// Waits until a job's progress differs from `last`, or the job has ended, in any process (see
     /// `job::set_progress`):

@@ -38,7 +38,7 @@ struct schedule_options {
     bool match_both_days = false;
 
     /// The latest time at which the schedule may fire. Absent: no end.
-    std::optional<clock::wall_time> ends_at = {};
+    std::optional<clamped_time> ends_at = {};
 
     /// How many jobs the schedule enqueues in total, at least 1; see `scheduler::add`. Absent: no
     /// limit.
@@ -58,13 +58,13 @@ struct schedule_options {
     concurrency_options concurrency = {.key = detail::left_out};
 
     /// The headers of its jobs, as in `enqueue_options`.
-    const skein::headers* headers = nullptr;
+    skein::headers headers = {};
 };
 
 /// A new expression for which both the day of the month and the day of the week must match; see
 /// `schedule_options::match_both_days`.
 struct match_both_days {
-    required<text_ref> expression;
+    required<std::string> expression;
 };
 
 /// Removes the concurrency key of a schedule; see `schedule_change::concurrency`.
@@ -75,11 +75,10 @@ struct schedule_change {
     /// The new cron expression: a string, or `match_both_days{"0 0 13 * 5"}`. The schedule then
     /// continues with that expression's first occurrence after now. Other changes keep the next
     /// occurrence, unless the schedule had ended and starts again.
-    std::optional<std::variant<text_ref, match_both_days>> expression = {};
+    std::optional<std::variant<std::string, match_both_days>> expression = {};
 
-    /// The new payload: JSON text or a value, as for `add`. The change only refers to it, so it
-    /// must live until the function that takes the change returns. A temporary does not compile.
-    std::optional<payload_ref> payload = {};
+    /// The new payload: JSON text or a value, as for `add`.
+    std::optional<encoded_payload> payload = {};
 
     std::optional<std::int64_t> priority = {};
 
@@ -89,7 +88,7 @@ struct schedule_change {
     std::optional<std::int64_t> max_attempts = {};
 
     /// The new end of the schedule. `clock::wall_time::max()` removes the end.
-    std::optional<clock::wall_time> ends_at = {};
+    std::optional<clamped_time> ends_at = {};
 
     /// How many jobs the schedule enqueues from now on. The largest `std::int64_t` removes the
     /// limit.
@@ -105,8 +104,8 @@ struct schedule_change {
     /// `no_concurrency_key`, they have none.
     std::optional<concurrency_options> concurrency = {};
 
-    /// The new headers of the jobs. Null leaves them unchanged, and an empty map removes them.
-    const skein::headers* headers = nullptr;
+    /// The new headers of the jobs: `skein::headers{{"tenant", "7"}}`. An empty map removes them.
+    std::optional<skein::headers> headers = {};
 };
 
 /// A schedule as stored in the database.
@@ -159,10 +158,10 @@ struct schedule {
 ///     const auto resting = co_await scheduler.list({.queue = "reports", .is_paused = true});
 struct schedule_filter {
     /// The queue that the jobs go to.
-    std::optional<text_ref> queue = {};
+    std::optional<std::string> queue = {};
 
     /// Matches a substring of the name, byte for byte. It must not be empty.
-    std::optional<text_ref> name_contains = {};
+    std::optional<std::string> name_contains = {};
 
     /// Whether the schedule is paused; see `scheduler::pause`.
     std::optional<bool> is_paused = {};

@@ -85,8 +85,7 @@ public:
     /// Throws: `errc::invalid_argument` also for a zone that the system does not have, and for a
     /// schedule that ends before its next occurrence.
     [[nodiscard]] asio::awaitable<void> add(std::string_view name, std::string_view queue,
-                                            std::string_view expression,
-                                            const awaited_payload& payload,
+                                            std::string_view expression, const new_payload& payload,
                                             schedule_options options = {}) const;
 
     /// Adds or changes a schedule if and when the transaction commits.
@@ -103,8 +102,8 @@ public:
     /// Throws: the same errors as `add`, and `errc::invalid_argument` for an end before its next
     /// occurrence. Nothing has changed then.
     [[nodiscard]] asio::awaitable<bool> change(std::string_view name,
-                                               schedule_change changes) const;
-    bool change(transaction& tx, std::string_view name, schedule_change changes) const;
+                                               const schedule_change& changes) const;
+    bool change(transaction& tx, std::string_view name, const schedule_change& changes) const;
 
     /// Removes a schedule. Its jobs stay.
     ///
@@ -146,8 +145,8 @@ public:
     /// the listing appears exactly once, even if it changes meanwhile.
     /// Throws: `errc::invalid_argument` for a limit of zero, and for an empty search string.
     /// Cost: depends on the size of the page, however many schedules there are.
-    [[nodiscard]] asio::awaitable<list_page<schedule>> list(schedule_filter filter,
-                                                            list_options options = {}) const;
+    [[nodiscard]] asio::awaitable<list_page<schedule>> list(const schedule_filter& filter,
+                                                            const list_options& options = {}) const;
 
     /// Finds a schedule by name. It only reads, and creates no tables.
     ///
@@ -164,11 +163,11 @@ public:
     ///     for (const auto time : skein::scheduler::occurrences("0 3 * * MON-FRI", 5)) { … }
     ///
     /// Returns: up to `count` occurrences, in order; fewer if the expression has no further one
-    /// within 100 years.
+    /// within 100 years, or within the range of the clock.
     /// Throws: `errc::invalid_argument` for an invalid expression, or an unknown zone.
     [[nodiscard]] static std::vector<clock::wall_time>
     occurrences(std::string_view expression, std::size_t count,
-                clock::wall_time after = std::chrono::system_clock::now());
+                clamped_time after = std::chrono::system_clock::now());
 
     /// Enqueues the jobs of all schedules as they come due, until it is stopped. Run it in as many
     /// processes as you like, so that others continue when one dies. There is no leader: the first

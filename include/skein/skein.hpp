@@ -36,7 +36,6 @@
 #include <skein/blocking.hpp>       // runs a plain function as a handler
 #include <skein/handlers.hpp>       // one handler for each kind of job
 #include <skein/middleware.hpp>     // code that runs around a handler
-#include <skein/moved.hpp>          // passes a handler that cannot be copied
 #include <skein/retry.hpp>          // backoff with jitter, and how a handler fails or snoozes
 #include <skein/task_group.hpp>     // runs and stops workers and other tasks together
 #include <skein/throttled.hpp>      // puts a handler under a rate limit
@@ -79,10 +78,9 @@
 #include <skein/clock.hpp>      // durations, times to live, and the clock that tests replace
 #include <skein/expected.hpp>   // the failure of an operation as a value
 #include <skein/list_page.hpp>  // one page of a list
-#include <skein/parameters.hpp> // strings and lists in options, and progress callbacks
+#include <skein/parameters.hpp> // options that cannot be left out, and progress callbacks
 #include <skein/range_of.hpp>   // a parameter that accepts any range
 #include <skein/sync_wait.hpp>  // waits for an operation without a coroutine
-#include <skein/text_copy.hpp>  // keys in options
 #include <skein/version.hpp>    // the version of these headers
 
 // Inspection (provisional): what the command and the dashboard show

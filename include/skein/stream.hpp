@@ -4,12 +4,11 @@
 #include <skein/clock.hpp>
 #include <skein/consumer.hpp>
 #include <skein/database_handle.hpp>
-#include <skein/detail/await_argument.hpp>
 #include <skein/detail/defer_errors.hpp>
+#include <skein/detail/shared_function.hpp>
 #include <skein/export.hpp>
 #include <skein/list_page.hpp>
 #include <skein/maintenance.hpp>
-#include <skein/parameters.hpp>
 #include <skein/payload.hpp>
 #include <skein/range_of.hpp>
 #include <skein/retry.hpp>
@@ -18,6 +17,7 @@
 #include <skein/worker_options.hpp>
 
 #include <chrono>
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -104,10 +104,10 @@ struct relay_options {
 /// Selects the events of a topic that meet every given condition.
 struct event_filter {
     /// Matches exactly this key; see `event_options`.
-    optional_key key = {};
+    std::optional<std::string> key = {};
 
     /// Matches events that were published at this time or later.
-    std::optional<clock::wall_time> created_since = {};
+    std::optional<clamped_time> created_since = {};
 };
 
 /// A topic of durable events, for fan-out to any number of readers. Reading does not consume them:
@@ -136,8 +136,8 @@ public:
     /// Returns: the event's offset, once committed (see `database_options::durability`).
     /// Throws: `errc::invalid_payload`, `errc::payload_too_large`, and `errc::invalid_argument` for
     /// invalid headers.
-    [[nodiscard]] asio::awaitable<std::int64_t> publish(const awaited_payload& payload,
-                                                        event_options options = {}) const;
+    [[nodiscard]] asio::awaitable<std::int64_t> publish(const new_payload& payload,
+                                                        const event_options& options = {}) const;
 
     /// Appends an event if and when the transaction commits.
     ///
@@ -145,7 +145,7 @@ public:
     /// SQLite, and no event gets it on PostgreSQL.
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     std::int64_t publish(transaction& tx, const new_payload& payload,
-                         event_options options = {}) const;
+                         const event_options& options = {}) const;
 
     /// Appends events, in this order and in one commit: all of them or none.
     ///
@@ -177,16 +177,16 @@ public:
     /// until the page is full or 1,000 events were left out: see `list_page`. Other operations
     /// continue meanwhile; see `database`.
     [[nodiscard]] asio::awaitable<list_page<stream_event, std::int64_t>>
-    read_since(std::int64_t offset, std::size_t max_count = 100, event_filter filter = {}) const;
+    read_since(std::int64_t offset, std::size_t max_count = 100,
+               const event_filter& filter = {}) const;
 
     /// Reads the first events after an offset inside a transaction, including the events that the
     /// transaction has published. On SQLite, other operations wait meanwhile.
     ///
     /// Throws: `errc::invalid_argument` for a transaction of another database.
-    [[nodiscard]] list_page<stream_event, std::int64_t> read_since(transaction& tx,
-                                                                   std::int64_t offset,
-                                                                   std::size_t max_count = 100,
-                                                                   event_filter filter = {}) const;
+    [[nodiscard]] list_page<stream_event, std::int64_t>
+    read_since(transaction& tx, std::int64_t offset, std::size_t max_count = 100,
+               const event_filter& filter = {}) const;
 
     /// Returns the offset of the oldest event that has not been pruned. It only reads, and creates
     /// no tables.
@@ -222,10 +222,11 @@ public:
     ///
     /// `name`: about 1,000 bytes at most, together with the topic; the name of the consumer whose
     /// offset it saves.
-    /// `sink`: a coroutine that delivers one event. It is copied, and called on a strand over the
-    /// caller's executor. It takes `std::string_view id` and `const stream_event& event`; both are
-    /// valid until it ends. The id is `<topic>:<offset>`: unique in the database, and the same each
-    /// time that any process delivers the event. The receiver can use it to detect duplicates.
+    /// `sink`: a coroutine that delivers one event. It is copied or moved, and called on a strand
+    /// over the caller's executor. It takes `std::string_view id` and `const stream_event& event`;
+    /// both are valid until it ends. The id is `<topic>:<offset>`: unique in the database, and the
+    /// same each time that any process delivers the event. The receiver can use it to detect
+    /// duplicates.
     /// `stop`: requests a stop, from any thread. Cancelling the relay does the same; both work as
     /// for `skein::run`. See the deadlines in `relay_options`.
     /// Returns: nothing, after a stop, once the sink has ended or was left behind, and the offset
@@ -240,16 +241,14 @@ public:
                                               std::stop_token stop = {}) const
     {
         static_assert(
-            detail::is_safe_await_argument<Sink>,
-            SKEIN_DETAIL_REFUSED_TEMPORARY("Name the sink first, and pass that variable: auto send "
-                                           "= [...](auto id, const auto& event) {...};"));
-        static_assert(
             std::is_invocable_r_v<asio::awaitable<void>, std::decay_t<Sink>&,
                                   const std::string_view&, const stream_event&>,
             "a sink is a coroutine: it takes std::string_view and const skein::stream_event&, "
             "and returns asio::awaitable<void>");
-        return detail::defer_errors(
-            [&] { return relay_into(name, std::forward<Sink>(sink), options, std::move(stop)); });
+        return detail::defer_errors([&] {
+            return relay_into(name, detail::shared_function(std::forward<Sink>(sink)), options,
+                              std::move(stop));
+        });
     }
 
     /// Runs a relay whose sink takes many events at once; see <skein/batch.hpp>:
@@ -278,6 +277,13 @@ public:
                           "skein::relayed_event>, and returns asio::awaitable<void>");
             return relay_into(name, std::move(send), batches, options, std::move(stop));
         });
+    }
+
+    /// Short for `relay(name, sink, {}, stop)`.
+    template <class Sink, std::same_as<std::stop_token> Token> // so that `{}` means options
+    [[nodiscard]] asio::awaitable<void> relay(std::string_view name, Sink&& sink, Token stop) const
+    {
+        return relay(name, std::forward<Sink>(sink), {}, std::move(stop));
     }
 
     /// Returns all consumers of this topic in the database, whichever process made them. It only

@@ -1,13 +1,12 @@
 #pragma once
 
 #include <skein/clock.hpp>
-#include <skein/export.hpp>
-#include <skein/parameters.hpp>
 #include <skein/payload.hpp>
 
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 
 namespace skein::inline v1_0 {
 
@@ -41,35 +40,36 @@ struct stream_event {
 
 /// Options of a new event.
 struct event_options {
-    /// Short strings that travel with the payload, see `headers`; null: none. The call copies them.
-    const skein::headers* headers = nullptr;
+    /// Short strings that travel with the payload, see `skein::headers`.
+    skein::headers headers = {};
 
     /// Any string of up to 1,000 bytes that says what the event is about; absent: no key. Readers
     /// get it and can select by it; skein does not otherwise use it.
-    optional_key key = {};
+    std::optional<std::string> key = {};
 };
 
-/// One of the events of `stream::publish_many`. It owns its payload, key and headers.
-class SKEIN_EXPORT new_event {
+/// One of the events of `stream::publish_many`. It owns its payload and its options.
+class new_event {
 public:
-    /// Encodes a value or copies JSON text, and copies all that the options refer to. The payload
-    /// and the options are checked when the event is published.
+    /// Encodes a value or copies JSON text. The payload and the options are checked when the event
+    /// is published.
     ///
     /// Throws: what the codec throws.
     // NOLINTNEXTLINE(google-explicit-constructor)
-    new_event(const new_payload& payload, const event_options& options = {});
+    new_event(const new_payload& payload, event_options options = {})
+        : payload_(payload), options_(std::move(options))
+    {
+    }
 
     /// Returns the payload as it will be stored.
-    [[nodiscard]] const std::string& payload() const noexcept { return payload_; }
+    [[nodiscard]] const std::string& payload() const noexcept { return payload_.text(); }
 
-    /// Returns the options. Their headers refer to this object.
-    [[nodiscard]] event_options options() const& noexcept;
-    void options() const&& = delete;
+    /// Returns the options.
+    [[nodiscard]] const event_options& options() const noexcept { return options_; }
 
 private:
-    std::string payload_;
-    std::optional<std::string> key_;
-    headers headers_;
+    encoded_payload payload_;
+    event_options options_;
 };
 
 } // namespace skein::inline v1_0

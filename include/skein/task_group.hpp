@@ -1,6 +1,7 @@
 #pragma once
 
 #include <skein/asio.hpp>
+#include <skein/detail/shared_function.hpp>
 #include <skein/export.hpp>
 
 #include <functional>
@@ -22,7 +23,7 @@ namespace skein::inline v1_0 {
 /// coroutine that takes a `std::stop_token`.
 ///
 ///     skein::task_group tasks;
-///     tasks.start([&](std::stop_token stop) { return skein::run(emails, send, {}, stop); });
+///     tasks.start([&](std::stop_token stop) { return skein::run(emails, send, stop); });
 ///     tasks.start([&](std::stop_token stop) { return db.scheduler().run(stop); });
 ///     co_await tasks.join(); // until request_stop(), or until one of them fails
 ///
@@ -67,9 +68,8 @@ public:
         using function = std::decay_t<Task>;
         static_assert(std::is_invocable_r_v<asio::awaitable<void>, function&, std::stop_token>,
                       "a task takes a std::stop_token and returns asio::awaitable<void>: "
-                      "[&](std::stop_token stop) { return skein::run(queue, handler, {}, stop); }");
-        auto shared = std::make_shared<function>(std::forward<Task>(task));
-        add([shared](std::stop_token stop) { return (*shared)(std::move(stop)); });
+                      "[&](std::stop_token stop) { return skein::run(queue, handler, stop); }");
+        add(detail::shared_function(std::forward<Task>(task)));
     }
 
     /// Asks all tasks to stop, and returns at once.

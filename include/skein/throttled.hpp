@@ -144,7 +144,7 @@ public:
             gates.push_back([limit = std::move(limit_), shared_key](Held& held, payload_part part) {
                 return await_turn(limit, limit_key_of<payload_type>(*shared_key, held, part), held);
             });
-            return make_gated<Held>(std::move(handler_), std::move(gates));
+            return std::move(handler_).template into_raw<Held>(std::move(gates));
         } else {
             using state = throttle<Held, decltype(key)>;
             auto shared = std::make_shared<state>(state{

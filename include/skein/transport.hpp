@@ -20,6 +20,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace skein::backend {
@@ -107,7 +108,7 @@ struct message_range {
 /// Selects the groups that meet every given condition.
 struct group_filter {
     /// Matches groups whose names begin with this prefix.
-    text_ref name_prefix = {};
+    std::string name_prefix = {};
 
     std::optional<group_state> state = {};
 
@@ -115,7 +116,7 @@ struct group_filter {
     std::optional<int> min_priority = {};
 
     /// Matches exactly this routing key.
-    optional_key routing_key = {};
+    std::optional<std::string> routing_key = {};
 };
 
 /// Selects a transport of the database, and how it treats its messages.
@@ -123,7 +124,7 @@ struct transport_options {
     /// Prefix of the tables `<prefix>_transport_messages` and `<prefix>_transport_groups`; a
     /// database can hold any number of transports. A letter or underscore, then up to 29 letters,
     /// digits and underscores; not `sqlite_…`, which SQLite reserves. Case is ignored.
-    text_ref prefix = "harel";
+    std::string prefix = "harel";
 
     /// The visibility timeout: how long a claimed message is leased unless the claim says
     /// otherwise. Zero or more. A claim loop gets exactly this lease, so it is a deadline for the
@@ -146,38 +147,37 @@ struct publish_options {
 
     /// Which kind of worker the group is for. Like the priority, it takes effect only when this
     /// publish creates the group. Absent: no key.
-    optional_key routing_key = {};
+    std::optional<std::string> routing_key = {};
 
-    /// Short strings that travel with the payload, see `skein::headers`; null: none.
-    const skein::headers* headers = nullptr;
+    /// Short strings that travel with the payload, see `skein::headers`.
+    skein::headers headers = {};
 };
 
-/// One of the messages of `publish_many`. It owns its group, payload, routing key and headers.
-class SKEIN_EXPORT new_message {
+/// One of the messages of `publish_many`. It owns its group, its payload and its options.
+class new_message {
 public:
-    /// Encodes a value or copies a string, and copies the group and all that the options refer to.
-    /// The payload and the options are checked when the message is published.
+    /// Encodes a value or copies a string. The payload and the options are checked when the message
+    /// is published.
     ///
     /// Throws: what the codec throws.
-    new_message(std::string_view group, const new_payload& payload,
-                const publish_options& options = {});
+    new_message(std::string_view group, const new_payload& payload, publish_options options = {})
+        : group_(group), payload_(payload), options_(std::move(options))
+    {
+    }
 
     /// Returns the name of the message's group.
     [[nodiscard]] const std::string& group() const noexcept { return group_; }
 
     /// Returns the payload as it will be stored.
-    [[nodiscard]] const std::string& payload() const noexcept { return payload_; }
+    [[nodiscard]] const std::string& payload() const noexcept { return payload_.text(); }
 
-    /// Returns the options. Their headers refer to this object.
-    [[nodiscard]] publish_options options() const& noexcept;
-    void options() const&& = delete;
+    /// Returns the options.
+    [[nodiscard]] const publish_options& options() const noexcept { return options_; }
 
 private:
     std::string group_;
-    std::string payload_;
-    int priority_;
-    std::optional<std::string> routing_key_;
-    headers headers_;
+    encoded_payload payload_;
+    publish_options options_;
 };
 
 /// Ordered message groups. Messages of one group are delivered one at a time, in the order they
@@ -209,15 +209,14 @@ public:
     /// Throws: `errc::invalid_argument`, `errc::payload_too_large` and the errors of `database`.
     /// After `errc::storage_failure` you can publish it again at once; but if the program or the
     /// machine dies before that, the message may exist anyway (see `database`).
-    [[nodiscard]] asio::awaitable<void> publish(std::string_view group,
-                                                const awaited_payload& payload,
-                                                publish_options options = {}) const;
+    [[nodiscard]] asio::awaitable<void> publish(std::string_view group, const new_payload& payload,
+                                                const publish_options& options = {}) const;
 
     /// Appends a message if and when the transaction commits.
     ///
     /// Throws: `errc::invalid_argument` for a transaction of another database.
     void publish(transaction& tx, std::string_view group, const new_payload& payload,
-                 publish_options options = {}) const;
+                 const publish_options& options = {}) const;
 
     /// Appends messages, in this order and in one commit: all of them or none.
     ///
@@ -233,7 +232,7 @@ public:
     /// Throws: `errc::closed` when the database is closed before there is a message.
     /// Cost: waiting costs no query. Waiters that accept the same groups are served in order of
     /// arrival.
-    [[nodiscard]] asio::awaitable<message> claim(message_claim_options options = {}) const;
+    [[nodiscard]] asio::awaitable<message> claim(const message_claim_options& options = {}) const;
     /// Short for `claim({.worker = worker})`.
     [[nodiscard]] asio::awaitable<message> claim(std::string_view worker) const;
 
@@ -241,14 +240,14 @@ public:
     ///
     /// Returns: nothing when no accepted group is free. Nothing is written then.
     [[nodiscard]] asio::awaitable<std::optional<message>>
-    try_claim(message_claim_options options = {}) const;
+    try_claim(const message_claim_options& options = {}) const;
 
     /// Leases a message; waits for at most `limit`.
     ///
     /// `limit`: zero or negative does not wait; `skein::forever` waits indefinitely.
     /// Returns: nothing when the limit passes.
     [[nodiscard]] asio::awaitable<std::optional<message>>
-    claim_within(duration limit, message_claim_options options = {}) const;
+    claim_within(duration limit, const message_claim_options& options = {}) const;
 
     /// Leases up to `max_count` messages, each from a different group, in one commit. Waits until
     /// there is one, but not for more. In all other respects, it works like `claim` and
@@ -260,10 +259,10 @@ public:
     /// Returns: the messages in the order of their groups' turns: at least one from `claim_many`;
     /// none from `claim_many_within` when the limit passes.
     [[nodiscard]] asio::awaitable<std::vector<message>>
-    claim_many(std::size_t max_count, message_claim_options options = {}) const;
+    claim_many(std::size_t max_count, const message_claim_options& options = {}) const;
     [[nodiscard]] asio::awaitable<std::vector<message>>
     claim_many_within(duration limit, std::size_t max_count,
-                      message_claim_options options = {}) const;
+                      const message_claim_options& options = {}) const;
 
     /// Acknowledges several messages in one commit, each as `message::ack` does.
     ///
@@ -314,7 +313,7 @@ public:
     /// Returns: a page, empty when the group has no messages; see `list_page` for reading all.
     /// Throws: `errc::invalid_argument` for a limit of 0.
     [[nodiscard]] asio::awaitable<list_page<message_info>>
-    messages(std::string_view group, list_options options = {}) const;
+    messages(std::string_view group, const list_options& options = {}) const;
 
     /// Permanently removes the messages of a group, by default all. A message that is in flight
     /// stays. If a parked message is removed, its group continues at once.
@@ -362,7 +361,7 @@ public:
     /// Cost: depends on the size of the page, however many groups there are: one lookup per listed
     /// group, and a count of its messages, which `transport_group::has_more_messages` limits.
     [[nodiscard]] asio::awaitable<list_page<transport_group>>
-    groups(group_filter filter = {}, list_options options = {}) const;
+    groups(const group_filter& filter = {}, const list_options& options = {}) const;
 
     /// Repairs what programs that publish in two commits leave behind when they die in between.
     /// Orphans get their group's row, with priority 0 and no routing key, in the order of their

@@ -5,13 +5,13 @@
 #include <skein/detail/defer_errors.hpp>
 #include <skein/detail/handler.hpp>
 #include <skein/export.hpp>
-#include <skein/moved.hpp>
 #include <skein/queue.hpp>
 #include <skein/queue_choice.hpp>
 #include <skein/retry.hpp>
 #include <skein/transport.hpp>
 #include <skein/worker_options.hpp>
 
+#include <concepts>
 #include <stop_token>
 #include <utility>
 
@@ -51,9 +51,9 @@ namespace skein::inline v1_0 {
 /// `from`: a `queue`, or a `queue_choice` of several queues in order of preference. For queues of
 /// several databases, use one `run` for each database.
 /// `handler`: a coroutine that takes `(T payload)`, `(skein::job& job)` or
-/// `(skein::job& job, T payload)`, optionally followed by a `std::stop_token`. It is copied. For a
-/// member function, pass `std::bind_front(&mailer::send, this)`. See also `handlers`, `around`,
-/// `blocking`, `batched`, `throttled` and `moved`.
+/// `(skein::job& job, T payload)`, optionally followed by a `std::stop_token`. It is copied or
+/// moved. For a member function, pass `std::bind_front(&mailer::send, this)`. See also `handlers`,
+/// `around`, `blocking`, `batched` and `throttled`.
 /// `stop`: without one, only a cancellation stops `run`. After a stop request, running handlers
 /// have until `worker_options::soft_deadline` to finish.
 /// Returns: nothing, after a stop.
@@ -65,7 +65,8 @@ namespace skein::inline v1_0 {
 /// threads, handlers run in parallel.
 template <class Handler>
 [[nodiscard]] asio::awaitable<void> run(const queue_choice& from, Handler&& handler,
-                                        worker_options options = {}, std::stop_token stop = {})
+                                        const worker_options& options = {},
+                                        std::stop_token stop = {})
 {
     return detail::defer_errors([&] {
         return detail::run_jobs(from, detail::make_handler<job>(std::forward<Handler>(handler)),
@@ -80,8 +81,9 @@ template <class Handler>
 /// priority and routing key, limit the attempts, and name the destination of messages that have
 /// failed permanently:
 ///
-///     const skein::to_dead_letters dead{"orders"};
-///     co_await skein::run(orders, handle, {.failures = {.destination = dead, .max_attempts = 5}});
+///     co_await skein::run(orders, handle,
+///                         {.failures = {.destination = skein::to_dead_letters{"orders"},
+///                                       .max_attempts = 5}});
 ///
 /// When the handler fails, its message is given back for a pause that `backoff` determines. After
 /// its last attempt, after a `permanent_failure`, or if its payload cannot be decoded, the message
@@ -93,7 +95,7 @@ template <class Handler>
 /// permanently in the destination group itself. To retry it sooner, see `transport::unpark`.
 template <class Handler>
 [[nodiscard]] asio::awaitable<void> run(const transport& from, Handler&& handler,
-                                        message_worker_options options = {},
+                                        const message_worker_options& options = {},
                                         std::stop_token stop = {})
 {
     return detail::defer_errors([&] {
@@ -101,6 +103,18 @@ template <class Handler>
                                     detail::make_handler<message>(std::forward<Handler>(handler)),
                                     options, std::move(stop));
     });
+}
+
+/// Short for `run(from, handler, {}, stop)`, for jobs and for messages.
+template <class Handler, std::same_as<std::stop_token> Token> // so that `{}` means options
+[[nodiscard]] asio::awaitable<void> run(const queue_choice& from, Handler&& handler, Token stop)
+{
+    return skein::run(from, std::forward<Handler>(handler), {}, std::move(stop));
+}
+template <class Handler, std::same_as<std::stop_token> Token>
+[[nodiscard]] asio::awaitable<void> run(const transport& from, Handler&& handler, Token stop)
+{
+    return skein::run(from, std::forward<Handler>(handler), {}, std::move(stop));
 }
 
 } // namespace skein::inline v1_0

@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 
 namespace skein::inline v1_0 {
 
@@ -42,7 +43,7 @@ struct worker_options {
 
     /// The worker's name, stored with its leases for inspection. At most 1,000 bytes. Empty:
     /// "host:pid".
-    text_copy worker = {};
+    std::string worker = {};
 
     /// The visibility timeout: how long a lease lasts without a heartbeat, and so how long the jobs
     /// of a killed worker wait for another worker. There are three heartbeats in that time. A
@@ -99,7 +100,7 @@ struct message_failure_options {
 struct message_worker_options {
     /// Has the same meaning as the member of `worker_options` with this name.
     std::optional<std::size_t> concurrency = {};
-    text_copy worker = {};
+    std::string worker = {};
     std::optional<duration> visibility = {};
     skein::backoff backoff = {};
     std::optional<duration> time_limit = {};

@@ -133,8 +133,8 @@ std::string_view channel::name() const noexcept
     return state_->name();
 }
 
-asio::awaitable<std::int64_t> channel::notify(const awaited_payload& payload,
-                                              notification_options options) const
+asio::awaitable<std::int64_t> channel::notify(const new_payload& payload,
+                                              const notification_options& options) const
 {
     return runtime::await_verb(state_->engine(), [&] {
         std::string encoded;
@@ -143,7 +143,7 @@ asio::awaitable<std::int64_t> channel::notify(const awaited_payload& payload,
 }
 
 std::int64_t channel::notify(transaction& tx, const new_payload& payload,
-                             notification_options options) const
+                             const notification_options& options) const
 {
     std::string encoded;
     return runtime::run_in(tx.open_, *state_->engine(),

@@ -15,6 +15,7 @@
 
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -39,67 +40,71 @@ auto claim_jobs(const std::shared_ptr<const backend::claim_source>& source, std:
 
 } // namespace
 
-asio::awaitable<job> queue::claim(claim_options options) const
+asio::awaitable<job> queue::claim(const claim_options& options) const
 {
     return claim_jobs<runtime::only_one>(state_, 1, options, std::nullopt);
 }
 
 asio::awaitable<job> queue::claim(std::string_view worker) const
 {
-    return claim({.worker = worker});
+    return detail::defer_errors(
+        [&] { return claim({.worker = std::string(arguments::checked_short("worker", worker))}); });
 }
 
-asio::awaitable<std::optional<job>> queue::try_claim(claim_options options) const
+asio::awaitable<std::optional<job>> queue::try_claim(const claim_options& options) const
 {
     return claim_within(duration::zero(), options);
 }
 
-asio::awaitable<std::optional<job>> queue::claim_within(duration limit, claim_options options) const
+asio::awaitable<std::optional<job>> queue::claim_within(duration limit,
+                                                        const claim_options& options) const
 {
     return claim_jobs<runtime::one_or_none>(state_, 1, options, limit);
 }
 
 asio::awaitable<std::vector<job>> queue::claim_many(std::size_t max_count,
-                                                    claim_options options) const
+                                                    const claim_options& options) const
 {
     return claim_jobs<runtime::whole_result>(state_, max_count, options, std::nullopt);
 }
 
 asio::awaitable<std::vector<job>> queue::claim_many_within(duration limit, std::size_t max_count,
-                                                           claim_options options) const
+                                                           const claim_options& options) const
 {
     return claim_jobs<runtime::whole_result>(state_, max_count, options, limit);
 }
 
-asio::awaitable<job> queue_choice::claim(claim_options options) const
+asio::awaitable<job> queue_choice::claim(const claim_options& options) const
 {
     return claim_jobs<runtime::only_one>(claims_, 1, options, std::nullopt);
 }
 
 asio::awaitable<job> queue_choice::claim(std::string_view worker) const
 {
-    return claim({.worker = worker});
+    return detail::defer_errors(
+        [&] { return claim({.worker = std::string(arguments::checked_short("worker", worker))}); });
 }
 
-asio::awaitable<std::optional<job>> queue_choice::try_claim(claim_options options) const
+asio::awaitable<std::optional<job>> queue_choice::try_claim(const claim_options& options) const
 {
     return claim_within(duration::zero(), options);
 }
 
 asio::awaitable<std::optional<job>> queue_choice::claim_within(duration limit,
-                                                               claim_options options) const
+                                                               const claim_options& options) const
 {
     return claim_jobs<runtime::one_or_none>(claims_, 1, options, limit);
 }
 
 asio::awaitable<std::vector<job>> queue_choice::claim_many(std::size_t max_count,
-                                                           claim_options options) const
+                                                           const claim_options& options) const
 {
     return claim_jobs<runtime::whole_result>(claims_, max_count, options, std::nullopt);
 }
 
 asio::awaitable<std::vector<job>>
-queue_choice::claim_many_within(duration limit, std::size_t max_count, claim_options options) const
+queue_choice::claim_many_within(duration limit, std::size_t max_count,
+                                const claim_options& options) const
 {
     return claim_jobs<runtime::whole_result>(claims_, max_count, options, limit);
 }

@@ -84,7 +84,7 @@ skein::transport database::transport(const transport_options& options) const
         visibility = arguments::checked_lease(*options.visibility);
     }
     return skein::transport(driver::of(*this).make_transport(
-        {std::string(options.prefix), std::move(folded), visibility, options.fair_turns}));
+        {options.prefix, std::move(folded), visibility, options.fair_turns}));
 }
 
 skein::queue database::queue(std::string_view name, const queue_options& options) const

@@ -21,8 +21,9 @@ asio::awaitable<std::optional<job_info>> dead_letters::find(std::int64_t id) con
     return runtime::await_verb(state_->engine(), [&] { return state_->find_dead_letter(id); });
 }
 
-asio::awaitable<list_page<job_info>>
-dead_letters::list(dead_letter_filter filter, list_options options, dead_letter_order order) const
+asio::awaitable<list_page<job_info>> dead_letters::list(const dead_letter_filter& filter,
+                                                        const list_options& options,
+                                                        dead_letter_order order) const
 {
     return runtime::await_verb(state_->engine(), [&] {
         const std::int64_t limit = arguments::checked_limit(options.limit);
@@ -38,7 +39,7 @@ asio::awaitable<bool> dead_letters::redrive(std::int64_t id) const
     return runtime::await_verb(state_->engine(), [&] { return state_->redrive(id, std::nullopt); });
 }
 
-asio::awaitable<bool> dead_letters::redrive(std::int64_t id, const awaited_payload& payload) const
+asio::awaitable<bool> dead_letters::redrive(std::int64_t id, const new_payload& payload) const
 {
     return runtime::await_verb(state_->engine(), [&] {
         std::string encoded;
@@ -52,7 +53,7 @@ bool dead_letters::redrive(transaction& tx, std::int64_t id) const
     return runtime::run_in(tx.open_, *state_->engine(), state_->redrive(id, std::nullopt));
 }
 
-asio::awaitable<std::size_t> dead_letters::redrive_many(dead_letter_filter filter,
+asio::awaitable<std::size_t> dead_letters::redrive_many(const dead_letter_filter& filter,
                                                         const progress_callback& on_progress) const
 {
     return runtime::await_verb(state_->engine(), [&] {
@@ -67,7 +68,7 @@ asio::awaitable<bool> dead_letters::purge(std::int64_t id) const
     return runtime::await_verb(state_->engine(), [&] { return state_->remove_dead_letter(id); });
 }
 
-asio::awaitable<std::size_t> dead_letters::purge_many(dead_letter_filter filter,
+asio::awaitable<std::size_t> dead_letters::purge_many(const dead_letter_filter& filter,
                                                       const progress_callback& on_progress) const
 {
     return runtime::await_verb(state_->engine(), [&] {

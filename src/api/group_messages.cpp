@@ -113,7 +113,7 @@ asio::awaitable<std::optional<message_info>> transport::peek(std::string_view gr
 }
 
 asio::awaitable<list_page<message_info>> transport::messages(std::string_view group,
-                                                             list_options options) const
+                                                             const list_options& options) const
 {
     return runtime::await_verb(state_->engine(), [&] {
         const std::int64_t limit = arguments::checked_limit(options.limit);

@@ -220,7 +220,7 @@ asio::awaitable<bool> job::snooze(duration delay)
     return settle(lease_, was_applied, [&] { return job_actions::snooze(delay); });
 }
 
-asio::awaitable<bool> job::save_checkpoint(const awaited_payload& state)
+asio::awaitable<bool> job::save_checkpoint(const new_payload& state)
 {
     return runtime::await_verb(lease_->queue->engine(), [&] {
         std::string encoded;

@@ -146,7 +146,7 @@ asio::awaitable<bool> message::snooze(duration delay)
     return settle(lease_, runtime::only_one(), [&] { return message_actions::snooze(delay); });
 }
 
-asio::awaitable<bool> message::fail(std::string_view error, message_destination destination)
+asio::awaitable<bool> message::fail(std::string_view error, const message_destination& destination)
 {
     return settle(lease_, runtime::only_one(),
                   [&] { return fail_action(*lease_, error, destination); });
@@ -174,7 +174,7 @@ void message::snooze(transaction& tx, duration delay)
     finish_in(tx.open_, lease_, message_actions::snooze(delay));
 }
 
-void message::fail(transaction& tx, std::string_view error, message_destination destination)
+void message::fail(transaction& tx, std::string_view error, const message_destination& destination)
 {
     finish_in(tx.open_, lease_, fail_action(*lease_, error, destination));
 }

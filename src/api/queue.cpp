@@ -104,7 +104,7 @@ std::string_view queue::name() const noexcept
     return state_->name();
 }
 
-asio::awaitable<enqueued_job> queue::enqueue(const awaited_payload& payload,
+asio::awaitable<enqueued_job> queue::enqueue(const new_payload& payload,
                                              enqueue_options options) const
 {
     return runtime::await_verb(state_->engine(), [&] {
@@ -170,7 +170,8 @@ asio::awaitable<std::optional<job_info>> queue::find(std::int64_t id) const
     return runtime::await_verb(state_->engine(), [&] { return state_->find(id); });
 }
 
-asio::awaitable<list_page<job_info>> queue::list(job_filter filter, list_options options) const
+asio::awaitable<list_page<job_info>> queue::list(const job_filter& filter,
+                                                 const list_options& options) const
 {
     return runtime::await_verb(state_->engine(), [&] {
         const std::int64_t limit = arguments::checked_limit(options.limit);
@@ -179,7 +180,7 @@ asio::awaitable<list_page<job_info>> queue::list(job_filter filter, list_options
     });
 }
 
-asio::awaitable<list_page<job_info>> queue::list_finished(list_options options) const
+asio::awaitable<list_page<job_info>> queue::list_finished(const list_options& options) const
 {
     return runtime::await_verb(state_->engine(), [&] {
         const std::int64_t limit = arguments::checked_limit(options.limit);
@@ -214,7 +215,7 @@ bool queue::cancel(transaction& tx, std::int64_t id) const
     return runtime::run_in(tx.open_, *state_->engine(), state_->cancel(id));
 }
 
-asio::awaitable<std::size_t> queue::cancel_many(job_filter filter,
+asio::awaitable<std::size_t> queue::cancel_many(const job_filter& filter,
                                                 const progress_callback& on_progress) const
 {
     return runtime::await_verb(state_->engine(), [&] {
@@ -224,20 +225,20 @@ asio::awaitable<std::size_t> queue::cancel_many(job_filter filter,
     });
 }
 
-asio::awaitable<bool> queue::change(std::int64_t id, job_change changes) const
+asio::awaitable<bool> queue::change(std::int64_t id, const job_change& changes) const
 {
     return runtime::await_verb(state_->engine(), [&] {
         return state_->change(id, arguments::checked_change(*state_, changes));
     });
 }
 
-bool queue::change(transaction& tx, std::int64_t id, job_change changes) const
+bool queue::change(transaction& tx, std::int64_t id, const job_change& changes) const
 {
     return runtime::run_in(tx.open_, *state_->engine(),
                            state_->change(id, arguments::checked_change(*state_, changes)));
 }
 
-asio::awaitable<std::size_t> queue::change_many(job_filter filter, job_change changes,
+asio::awaitable<std::size_t> queue::change_many(const job_filter& filter, const job_change& changes,
                                                 const progress_callback& on_progress) const
 {
     return runtime::await_verb(state_->engine(), [&] {
@@ -318,7 +319,7 @@ asio::awaitable<key_settings> queue::settings(std::string_view key) const
     });
 }
 
-asio::awaitable<list_page<configured_key>> queue::configured_keys(list_options options) const
+asio::awaitable<list_page<configured_key>> queue::configured_keys(const list_options& options) const
 {
     return runtime::await_verb(state_->engine(), [&] {
         const std::int64_t limit = arguments::checked_limit(options.limit);

@@ -191,7 +191,7 @@ results::results(std::shared_ptr<const backend::results> state) noexcept
 {
 }
 
-asio::awaitable<void> results::save(std::int64_t job_id, const awaited_payload& text,
+asio::awaitable<void> results::save(std::int64_t job_id, const new_payload& text,
                                     time_to_live ttl) const
 {
     return runtime::await_verb(state_->engine(), [&] {

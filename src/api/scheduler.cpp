@@ -129,7 +129,7 @@ scheduler::scheduler(std::shared_ptr<const backend::scheduler> state) noexcept
 }
 
 asio::awaitable<void> scheduler::add(std::string_view name, std::string_view queue,
-                                     std::string_view expression, const awaited_payload& payload,
+                                     std::string_view expression, const new_payload& payload,
                                      schedule_options options) const
 {
     return runtime::await_verb(state_->engine(), [&] {
@@ -151,13 +151,13 @@ void scheduler::add(transaction& tx, std::string_view name, std::string_view que
                                                    payload.text(encoded), options)));
 }
 
-asio::awaitable<bool> scheduler::change(std::string_view name, schedule_change changes) const
+asio::awaitable<bool> scheduler::change(std::string_view name, const schedule_change& changes) const
 {
     return runtime::await_verb(state_->engine(),
                                [&] { return update_request(*state_, name, changes); });
 }
 
-bool scheduler::change(transaction& tx, std::string_view name, schedule_change changes) const
+bool scheduler::change(transaction& tx, std::string_view name, const schedule_change& changes) const
 {
     return run_in(tx.open_, *state_, update_request(*state_, name, changes));
 }
@@ -211,8 +211,8 @@ asio::awaitable<std::vector<schedule>> scheduler::list() const
     return runtime::await_verb(state_->engine(), [&] { return state_->list(); });
 }
 
-asio::awaitable<list_page<schedule>> scheduler::list(schedule_filter filter,
-                                                     list_options options) const
+asio::awaitable<list_page<schedule>> scheduler::list(const schedule_filter& filter,
+                                                     const list_options& options) const
 {
     return runtime::await_verb(state_->engine(), [&] {
         const std::int64_t limit = arguments::checked_limit(options.limit);
@@ -249,7 +249,7 @@ bool scheduler::operator==(const scheduler& other) const noexcept
 }
 
 std::vector<clock::wall_time> scheduler::occurrences(std::string_view expression, std::size_t count,
-                                                     clock::wall_time after)
+                                                     clamped_time after)
 {
     return arguments::checked([&] {
         const core::cron_expression cron =
@@ -258,7 +258,8 @@ std::vector<clock::wall_time> scheduler::occurrences(std::string_view expression
         std::vector<clock::wall_time> times;
         std::optional<std::int64_t> occurrence = runtime::to_seconds(after);
         while (times.size() < count &&
-               (occurrence = core::next_occurrence(cron, zone, *occurrence))) {
+               (occurrence = core::next_occurrence(cron, zone, *occurrence)) &&
+               *occurrence <= runtime::to_seconds(clock::wall_time::max())) {
             times.push_back(runtime::from_seconds(*occurrence));
         }
         return times;

@@ -56,15 +56,15 @@ std::string_view stream::topic() const noexcept
     return state_->name();
 }
 
-asio::awaitable<std::int64_t> stream::publish(const awaited_payload& payload,
-                                              event_options options) const
+asio::awaitable<std::int64_t> stream::publish(const new_payload& payload,
+                                              const event_options& options) const
 {
     return runtime::await_verb(state_->engine(), runtime::only_one(),
                                [&] { return publish_request(*state_, payload, options); });
 }
 
 std::int64_t stream::publish(transaction& tx, const new_payload& payload,
-                             event_options options) const
+                             const event_options& options) const
 {
     return runtime::run_in(tx.open_, *state_->engine(), publish_request(*state_, payload, options))
         .front();
@@ -81,7 +81,7 @@ std::vector<std::int64_t> stream::publish_many(transaction& tx, range_of<new_eve
 }
 
 asio::awaitable<list_page<stream_event, std::int64_t>>
-stream::read_since(std::int64_t offset, std::size_t max_count, event_filter filter) const
+stream::read_since(std::int64_t offset, std::size_t max_count, const event_filter& filter) const
 {
     return runtime::await_verb(state_->engine(),
                                [&] { return read_request(*state_, offset, filter, max_count); });
@@ -89,7 +89,7 @@ stream::read_since(std::int64_t offset, std::size_t max_count, event_filter filt
 
 list_page<stream_event, std::int64_t> stream::read_since(transaction& tx, std::int64_t offset,
                                                          std::size_t max_count,
-                                                         event_filter filter) const
+                                                         const event_filter& filter) const
 {
     return runtime::run_in(tx.open_, *state_->engine(),
                            read_request(*state_, offset, filter, max_count));

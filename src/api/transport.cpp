@@ -105,15 +105,15 @@ transport::transport(std::shared_ptr<const backend::transport> state) noexcept
 {
 }
 
-asio::awaitable<void> transport::publish(std::string_view group, const awaited_payload& payload,
-                                         publish_options options) const
+asio::awaitable<void> transport::publish(std::string_view group, const new_payload& payload,
+                                         const publish_options& options) const
 {
     return runtime::await_verb(state_->engine(),
                                [&] { return publish_request(*state_, group, payload, options); });
 }
 
 void transport::publish(transaction& tx, std::string_view group, const new_payload& payload,
-                        publish_options options) const
+                        const publish_options& options) const
 {
     runtime::run_in(tx.open_, *state_->engine(), publish_request(*state_, group, payload, options));
 }
@@ -129,36 +129,38 @@ void transport::publish_many(transaction& tx, range_of<new_message> messages) co
     runtime::run_in(tx.open_, *state_->engine(), publish_request(*state_, messages));
 }
 
-asio::awaitable<message> transport::claim(message_claim_options options) const
+asio::awaitable<message> transport::claim(const message_claim_options& options) const
 {
     return claim_messages<runtime::only_one>(state_, 1, options, std::nullopt);
 }
 
 asio::awaitable<message> transport::claim(std::string_view worker) const
 {
-    return claim({.worker = worker});
+    return detail::defer_errors(
+        [&] { return claim({.worker = std::string(arguments::checked_short("worker", worker))}); });
 }
 
-asio::awaitable<std::optional<message>> transport::try_claim(message_claim_options options) const
+asio::awaitable<std::optional<message>>
+transport::try_claim(const message_claim_options& options) const
 {
     return claim_within(duration::zero(), options);
 }
 
-asio::awaitable<std::optional<message>> transport::claim_within(duration limit,
-                                                                message_claim_options options) const
+asio::awaitable<std::optional<message>>
+transport::claim_within(duration limit, const message_claim_options& options) const
 {
     return claim_messages<runtime::one_or_none>(state_, 1, options, limit);
 }
 
-asio::awaitable<std::vector<message>> transport::claim_many(std::size_t max_count,
-                                                            message_claim_options options) const
+asio::awaitable<std::vector<message>>
+transport::claim_many(std::size_t max_count, const message_claim_options& options) const
 {
     return claim_messages<runtime::whole_result>(state_, max_count, options, std::nullopt);
 }
 
 asio::awaitable<std::vector<message>>
 transport::claim_many_within(duration limit, std::size_t max_count,
-                             message_claim_options options) const
+                             const message_claim_options& options) const
 {
     return claim_messages<runtime::whole_result>(state_, max_count, options, limit);
 }
@@ -207,8 +209,8 @@ asio::awaitable<transport_counts> transport::counts() const
     return runtime::await_verb(state_->engine(), [&] { return state_->counts(); });
 }
 
-asio::awaitable<list_page<transport_group>> transport::groups(group_filter filter,
-                                                              list_options options) const
+asio::awaitable<list_page<transport_group>> transport::groups(const group_filter& filter,
+                                                              const list_options& options) const
 {
     return runtime::await_verb(state_->engine(), [&] {
         return state_->groups(checked_groups(*state_->engine(), filter, options));

@@ -25,16 +25,16 @@ std::string encoded(const headers& values)
 
 } // namespace
 
-std::optional<std::string> header_text(const headers* values)
+std::optional<std::string> header_text(const headers& values)
 {
-    if (values == nullptr || values->empty()) {
+    if (values.empty()) {
         return std::nullopt;
     }
-    if (values->contains("")) {
+    if (values.contains("")) {
         throw error(errc::invalid_argument,
                     "headers: a header has no name; names must not be empty");
     }
-    std::string text = encoded(*values);
+    std::string text = encoded(values);
     if (text.size() > core::max_headers_bytes) {
         throw error(errc::invalid_argument,
                     core::format("headers: {} bytes of JSON; up to {} are accepted", text.size(),

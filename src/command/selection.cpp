@@ -84,7 +84,7 @@ job_filter job_conditions::filter() const
 page_reader live_job_reader(const skein::database& db, const selection_arguments& selection,
                             const job_conditions& conditions)
 {
-    return [&](list_options options) {
+    return [&](const list_options& options) {
         return db.queue(selection.queue.value()).list(conditions.filter(), options);
     };
 }

@@ -27,9 +27,9 @@ struct job_conditions {
     std::optional<std::string> unique_key;
     std::optional<std::string> concurrency_key;
     std::optional<std::int64_t> min_priority;
-    std::optional<clock::wall_time> created_before;
-    std::optional<clock::wall_time> created_since;
-    std::optional<clock::wall_time> due_before;
+    std::optional<clamped_time> created_before;
+    std::optional<clamped_time> created_since;
+    std::optional<clamped_time> due_before;
     bool is_retrying = false;
 
     /// Returns the conditions as views, valid as long as this object. The state must be a live one.

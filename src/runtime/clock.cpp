@@ -164,7 +164,7 @@ private:
     std::shared_ptr<std::uint64_t> number_ = std::make_shared<std::uint64_t>(0);
 };
 
-manual_clock::manual_clock(wall_time start) : state_(std::make_shared<state>())
+manual_clock::manual_clock(clamped_time start) : state_(std::make_shared<state>())
 {
     state_->wall = start;
 }
@@ -203,7 +203,7 @@ void manual_clock::advance(std::chrono::nanoseconds step)
     }
 }
 
-void manual_clock::set_wall(wall_time now)
+void manual_clock::set_wall(clamped_time now)
 {
     const std::lock_guard lock(state_->mutex);
     state_->wall = now;

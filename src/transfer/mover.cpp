@@ -134,9 +134,9 @@ void mover::wait_for_workers()
     source_.refuse_claims("everything is about to be moved to " + target_.name());
     at_source.commit();
 
-    const auto deadline = std::chrono::steady_clock::now() +
-                          std::chrono::duration_cast<std::chrono::milliseconds>(options_.patience);
-    while (std::chrono::steady_clock::now() < deadline && source_.count_leases(prefixes) != 0) {
+    const auto start = std::chrono::steady_clock::now();
+    while (std::chrono::steady_clock::now() - start < options_.patience &&
+           source_.count_leases(prefixes) != 0) {
         check_cancelled_();
         std::this_thread::sleep_for(lease_poll_interval);
     }

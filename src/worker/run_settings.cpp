@@ -57,7 +57,7 @@ run_settings checked_settings(const worker_options& options, run_mode mode)
     return {
         .concurrency = concurrency,
         .prefetch = options.prefetch,
-        .worker = std::string(arguments::checked_key("worker", options.worker)),
+        .worker = std::string(arguments::checked_short("worker", options.worker)),
         .visibility = options.visibility,
         .retry_policy = checked_backoff(options.backoff),
         .deadlines = arguments::checked_deadlines(options.time_limit, options.soft_deadline,

@@ -40,7 +40,7 @@ TEST(BatchHandler, MayBeAThrottledMoveOnlyFunctionOnAThreadPool)
     };
     asio::thread_pool pool(3);
     const auto limit = db.rate_limit("calls", skein::paced(200, std::chrono::seconds{1}));
-    auto handler = skein::batched(skein::throttled(limit, skein::blocking(pool, skein::moved(add))),
+    auto handler = skein::batched(skein::throttled(limit, skein::blocking(pool, std::move(add))),
                                   {.max_size = 10});
     const auto report =
         skein::sync_wait(skein::testing::drain(summands, std::move(handler), {.concurrency = 3}));

@@ -70,10 +70,10 @@ protected:
         database.run(jobs.enqueue("2", {.concurrency = {.key = "c"}}));
         job running = database.run(jobs.claim());
         EXPECT_TRUE(database.run(jobs.request_stop(first.id)));
-        database.run(jobs.enqueue("3", {.headers = &about}));
+        database.run(jobs.enqueue("3", {.headers = about}));
         EXPECT_TRUE(database.run(running.ack()));
-        database.run(database.database().stream("s").publish("1", {.headers = &about}));
-        database.run(database.database().channel("c").notify("1", {.headers = &about}));
+        database.run(database.database().stream("s").publish("1", {.headers = about}));
+        database.run(database.database().channel("c").notify("1", {.headers = about}));
         database.run(jobs.enqueue("4", {.due = std::chrono::hours{1}}));
         const auto do_nothing = [](job& /*held*/) -> asio::awaitable<void> { co_return; };
         const rate_limit limit =
@@ -109,7 +109,7 @@ TEST_F(Schema, TransportStatementsCreateWhatSkeinCreates)
 {
     manual_database database(by_skein_);
     const headers about{{"name", "text"}};
-    database.run(database.database().transport().publish("g", "m", {.headers = &about}));
+    database.run(database.database().transport().publish("g", "m", {.headers = about}));
     migrate(schema::create(tables::transport));
     EXPECT_EQ(definitions(owner_), definitions(skeins_));
     expect_same({"SELECT * FROM _skein_meta ORDER BY name"});

@@ -36,7 +36,7 @@ using ::testing::HasSubstr;
 
 const headers about{{"tenant", "7"}};
 const enqueue_options with_keys{
-    .unique = {.key = "u"}, .concurrency = {.key = "c", .limit = 1}, .headers = &about};
+    .unique = {.key = "u"}, .concurrency = {.key = "c", .limit = 1}, .headers = about};
 
 /// A database with some of everything, and user triggers on all tables that refuse the change named
 /// by `refuse`. They use RAISE(FAIL), which leaves in place what the statement has done so far.
@@ -44,7 +44,7 @@ class world {
 public:
     world()
     {
-        db.run(jobs.enqueue("1", {.due = 1h, .unique = {.key = "other"}, .headers = &about}));
+        db.run(jobs.enqueue("1", {.due = 1h, .unique = {.key = "other"}, .headers = about}));
         db.run(jobs.enqueue("2", {.due = 1h, .concurrency = {.key = "c", .limit = 1}}));
         db.run(db.database().results().save(99, "1"));
         db.run(messages.publish("first", "1"));

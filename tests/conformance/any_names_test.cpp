@@ -176,7 +176,7 @@ TEST_P(AnyName, RoutingKeySelectsItsGroups)
     db_.run(transport_.publish("other", "1", {.routing_key = twin_}));
     db_.run(transport_.publish("g", "2", {.routing_key = name_}));
     EXPECT_EQ(db_.run(transport_.groups({.routing_key = name_})).at(0).routing_key, name_);
-    const std::vector<std::string_view> keys{name_};
+    const std::vector<std::string> keys{name_};
     const std::vector<message> claimed =
         db_.run(transport_.claim_many(2, {.routing = {.keys = keys}}));
     ASSERT_THAT(claimed, SizeIs(1));
@@ -365,13 +365,13 @@ TEST_F(AnyBytes, LengthOfAnAttemptErrorCountsBytes)
 TEST_F(AnyBytes, ProgressAndHeadersKeepNulBytes)
 {
     const headers about{{with_nul_, with_nul_}};
-    job held = new_claim({.headers = &about});
+    job held = new_claim({.headers = about});
     EXPECT_EQ(held.headers(), about);
     held.set_progress(0.5, with_nul_ + '\xFF');
     EXPECT_TRUE(db_.run(held.extend(1min)));
     EXPECT_EQ(db_.run(queue_.find(held.id())).value().progress.value().text,
               with_nul_ + "\xEF\xBF\xBD");
-    db_.run(transport_.publish("g", "1", {.headers = &about}));
+    db_.run(transport_.publish("g", "1", {.headers = about}));
     EXPECT_EQ(db_.run(transport_.claim()).headers(), about);
 }
 

@@ -160,9 +160,9 @@ TEST_F(AwaitedFailure, InvalidTransportArgumentReachesTheCallback)
 {
     message held = claim_new_message();
     const std::vector<message> empty(1);
-    const std::vector<new_message> invalid{{"g", "1", {.headers = &nameless_}}};
+    const std::vector<new_message> invalid{{"g", "1", {.headers = nameless_}}};
     expect_code(errc::invalid_argument,
-                {{"publish", transport_.publish("g", "1", {.headers = &nameless_})},
+                {{"publish", transport_.publish("g", "1", {.headers = nameless_})},
                  {"publish_many", transport_.publish_many(invalid)},
                  {"claim", transport_.claim({.visibility = not_a_number})},
                  {"try_claim", transport_.try_claim({.visibility = not_a_number})},
@@ -185,14 +185,14 @@ TEST_F(AwaitedFailure, InvalidArgumentOfOtherHandlesReachesTheCallback)
     listener hearer = db_.run(channel_.listen());
     const skein::rate_limit limit = database_.rate_limit("r", fixed_window(1, 1s));
     expect_code(errc::invalid_argument,
-                {{"publish", topic_.publish("1", {.headers = &nameless_})},
+                {{"publish", topic_.publish("1", {.headers = nameless_})},
                  {"read_since", topic_.read_since(0, 0)},
                  {"stream prune", topic_.prune({})},
                  {"relay", topic_.relay("r", take_event, {.backoff = {.initial = 0s}})},
                  {"consumer next_within", reader.next_within(not_a_number)},
                  {"next_many", reader.next_many(0)},
                  {"next_many_within", reader.next_many_within(1s, 0)},
-                 {"notify", channel_.notify("1", {.headers = &nameless_})},
+                 {"notify", channel_.notify("1", {.headers = nameless_})},
                  {"listener next_within", hearer.next_within(not_a_number)},
                  {"acquire_within", database_.lock("l").acquire_within(not_a_number)},
                  {"take_within", limit.take_within(not_a_number)},

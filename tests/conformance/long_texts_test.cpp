@@ -54,6 +54,14 @@ protected:
         support::throw_if_refused(std::move(operation));
     }
 
+    /// Options own their texts, so they get a string of that size, whose pages are never written.
+    static std::string owned()
+    {
+        std::string text;
+        text.resize_and_overwrite(size, [](char* /*bytes*/, std::size_t count) { return count; });
+        return text;
+    }
+
     const support::unbacked_text text_{size, support::unbacked_text::on_read::crash};
     const std::string_view long_ = text_.view();
     support::manual_database db_;
@@ -81,16 +89,16 @@ TEST_F(LongTexts, AreRefusedByNameInQueues)
 {
     const queue jobs = database_.queue("q");
     expect_refused("payload", [&] { drop(jobs.enqueue(long_)); });
-    expect_refused("payload", [&] { drop(jobs.change(1, {.payload = long_})); });
-    expect_refused("unique.key", [&] { drop(jobs.enqueue("1", {.unique = {.key = long_}})); });
+    expect_refused("payload", [&] { drop(jobs.change(1, {.payload = owned()})); });
+    expect_refused("unique.key", [&] { drop(jobs.enqueue("1", {.unique = {.key = owned()}})); });
     expect_refused("concurrency.key",
-                   [&] { drop(jobs.enqueue("1", {.concurrency = {.key = long_}})); });
+                   [&] { drop(jobs.enqueue("1", {.concurrency = {.key = owned()}})); });
     expect_refused("worker", [&] { drop(jobs.claim(long_)); });
-    expect_refused("last_error", [&] { drop(jobs.dead_letters().list({.last_error = long_})); });
+    expect_refused("last_error", [&] { drop(jobs.dead_letters().list({.last_error = owned()})); });
     expect_refused("last_error",
-                   [&] { drop(jobs.dead_letters().purge_many({.last_error = long_})); });
-    expect_refused("unique_key", [&] { drop(jobs.list({.unique_key = long_})); });
-    expect_refused("payload_contains", [&] { drop(jobs.list({.payload_contains = long_})); });
+                   [&] { drop(jobs.dead_letters().purge_many({.last_error = owned()})); });
+    expect_refused("unique_key", [&] { drop(jobs.list({.unique_key = owned()})); });
+    expect_refused("payload_contains", [&] { drop(jobs.list({.payload_contains = owned()})); });
     expect_refused("payload", [&] { drop(database_.results().save(1, long_)); });
 }
 
@@ -100,21 +108,22 @@ TEST_F(LongTexts, AreRefusedByNameInTransports)
     expect_refused("payload", [&] { drop(messages.publish("g", long_)); });
     expect_refused("group", [&] { drop(messages.publish(long_, "1")); });
     expect_refused("routing_key",
-                   [&] { drop(messages.publish("g", "1", {.routing_key = long_})); });
+                   [&] { drop(messages.publish("g", "1", {.routing_key = owned()})); });
     expect_refused("worker", [&] { drop(messages.claim(long_)); });
-    expect_refused("routing.keys",
-                   [&] { drop(messages.claim({.routing = {.keys = std::span(&long_, 1)}})); });
+    message_claim_options routed;
+    routed.routing.keys.emplace().push_back(owned());
+    expect_refused("routing.keys", [&] { drop(messages.claim(routed)); });
     expect_refused("group", [&] { drop(messages.unpark(long_)); });
-    expect_refused("after", [&] { drop(messages.groups({}, {.after = long_})); });
-    expect_refused("name_prefix", [&] { drop(messages.groups({.name_prefix = long_})); });
-    expect_refused("routing_key", [&] { drop(messages.groups({.routing_key = long_})); });
+    expect_refused("after", [&] { drop(messages.groups({}, {.after = owned()})); });
+    expect_refused("name_prefix", [&] { drop(messages.groups({.name_prefix = owned()})); });
+    expect_refused("routing_key", [&] { drop(messages.groups({.routing_key = owned()})); });
 }
 
 TEST_F(LongTexts, AreRefusedByNameInStreamsAndChannels)
 {
     const stream events = database_.stream("t");
     expect_refused("payload", [&] { drop(events.publish(long_)); });
-    expect_refused("key", [&] { drop(events.publish("1", {.key = long_})); });
+    expect_refused("key", [&] { drop(events.publish("1", {.key = owned()})); });
     expect_refused("payload", [&] { drop(database_.channel("c").notify(long_)); });
 }
 
@@ -126,7 +135,7 @@ TEST_F(LongTexts, AreRefusedByNameInSchedulers)
     expect_refused("expression", [&] { drop(schedules.add("s", "q", long_, "1")); });
     expect_refused("payload", [&] { drop(schedules.add("s", "q", "@daily", long_)); });
     expect_refused("name", [&] { drop(schedules.change(long_, {.payload = "1"})); });
-    expect_refused("expression", [&] { drop(schedules.change("s", {.expression = long_})); });
+    expect_refused("expression", [&] { drop(schedules.change("s", {.expression = owned()})); });
     expect_refused("name", [&] { drop(schedules.remove(long_)); });
     expect_refused("name", [&] { drop(schedules.pause(long_)); });
     expect_refused("name", [&] { drop(schedules.resume(long_)); });
@@ -151,7 +160,7 @@ TEST_F(LongTexts, AreRefusedByNameInOutboxes)
     expect_refused("group", [&] { box.publish(long_, "1"); });
     expect_refused("channel", [&] { box.notify(long_, "1"); });
     expect_refused("topic", [&] { box.publish_event(long_, "1"); });
-    expect_refused("key", [&] { box.publish_event("t", "1", {.key = long_}); });
+    expect_refused("key", [&] { box.publish_event("t", "1", {.key = owned()}); });
     expect_refused("payload", [&] { box.publish("g", long_); });
 }
 

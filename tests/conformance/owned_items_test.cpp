@@ -59,7 +59,7 @@ TEST_F(OwnedItems, JobsKeepTheirPayloadKeysAndHeaders)
 {
     const auto make = [](int number, const std::string& key, const headers& about) -> new_job {
         return {std::vector{number},
-                {.unique = {.key = key}, .concurrency = {.key = key}, .headers = &about}};
+                {.unique = {.key = key}, .concurrency = {.key = key}, .headers = about}};
     };
     db_.run(jobs_.enqueue_many(three_items<new_job>(make)));
 
@@ -72,11 +72,11 @@ TEST_F(OwnedItems, JobsKeepTheirPayloadKeysAndHeaders)
 TEST_F(OwnedItems, MessagesKeepTheirGroupPayloadKeyAndHeaders)
 {
     const auto make = [](int number, const std::string& key, const headers& about) -> new_message {
-        return {"of " + key, std::to_string(number), {.routing_key = key, .headers = &about}};
+        return {"of " + key, std::to_string(number), {.routing_key = key, .headers = about}};
     };
     db_.run(messages_.publish_many(three_items<new_message>(make)));
 
-    const std::vector<std::string_view> keys{"key-1"};
+    const std::vector<std::string> keys{"key-1"};
     const message claimed = db_.run(messages_.try_claim({.routing = {.keys = keys}})).value();
     EXPECT_EQ(claimed.group(), "of key-1");
     EXPECT_EQ(claimed.payload(), "1");
@@ -86,7 +86,7 @@ TEST_F(OwnedItems, MessagesKeepTheirGroupPayloadKeyAndHeaders)
 TEST_F(OwnedItems, EventsKeepTheirPayloadKeyAndHeaders)
 {
     const auto make = [](int number, const std::string& key, const headers& about) -> new_event {
-        return {number, {.headers = &about, .key = key}};
+        return {number, {.headers = about, .key = key}};
     };
     db_.run(events_.publish_many(three_items<new_event>(make)));
 

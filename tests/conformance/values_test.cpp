@@ -142,8 +142,6 @@ TEST_F(Values, EncodingErrorFailsTheOperation)
 
 TEST_F(Values, ChangeAcceptsStringsValuesAndOptionals)
 {
-    static_assert(std::is_trivially_destructible_v<job_change> &&
-                  std::is_trivially_destructible_v<schedule_change>);
     const std::int64_t job = db_.run(jobs_.enqueue("0")).id;
     const auto after = [&](const job_change& change) {
         EXPECT_TRUE(db_.run(jobs_.change(job, change)));

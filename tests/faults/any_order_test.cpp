@@ -72,8 +72,7 @@ asio::awaitable<void> work_on_jobs(service* at)
 asio::awaitable<void> take_message_under_lock(service* at)
 {
     const lock_guard guard = co_await at->lock.acquire();
-    const std::string_view key = at->name;
-    const message_claim_options routed{.routing = {.keys = std::span(&key, 1)}};
+    const message_claim_options routed{.routing = {.keys = {at->name}}};
     message held = co_await at->messages.claim(routed);
     const bool is_ours = co_await held.ack();
     EXPECT_TRUE(is_ours);

@@ -53,7 +53,7 @@ void use_jobs(const skein::database& db)
     const skein::headers about{{"from", "ann"}};
     const skein::queue queue = db.queue("q");
     try_to([&] { sync_wait(queue.replace_settings({.keep_finished = 60s})); });
-    try_to([&] { sync_wait(queue.enqueue("1", {.headers = &about})); });
+    try_to([&] { sync_wait(queue.enqueue("1", {.headers = about})); });
     try_to([&] { sync_wait(queue.enqueue("2", {.unique = {.key = "u", .period = 60s}})); });
     try_to([&] { sync_wait(queue.enqueue("3", {.concurrency = {.key = "l", .limit = 2}})); });
     try_to([&] { sync_wait(queue.enqueue("4", {.due = 60s, .expires_in = 90s})); });

@@ -161,7 +161,7 @@ void player::claim_jobs()
     const auto max_count = has_concurrency_keys()
                                ? 1000
                                : static_cast<std::size_t>(pick(2) == 0 ? 1 : pick("most", 2, 4));
-    const claim_options options{.worker = pick_name("worker", 2),
+    const claim_options options{.worker = std::string(pick_name("worker", 2)),
                                 .visibility = pick_seconds("lease", 0, 8)};
     said_ << ':';
     std::vector<job> batch = run(jobs().claim_many_within(duration::zero(), max_count, options));
@@ -292,7 +292,8 @@ void player::move_jobs()
     for (const job_info& info : arrived) {
         said_ << describe(info);
         if (is_round_trip) {
-            said_ << " back: " << run(other.change(info.id, {.queue = queue_names.at(0)}));
+            said_ << " back: "
+                  << run(other.change(info.id, {.queue = std::string(queue_names.at(0))}));
         }
     }
 }

@@ -28,7 +28,8 @@ message_claim_options player::choose_message_claim()
     if (pick(3) == 0) {
         const auto first = static_cast<std::size_t>(pick("first_key", 0, 1));
         const auto count = static_cast<std::size_t>(pick("keys", 0, 2));
-        options.routing.keys = std::span(short_names).subspan(first, count);
+        const auto keys = std::span(short_names).subspan(first, count);
+        options.routing.keys.emplace(keys.begin(), keys.end());
         options.routing.or_without_key = pick("or_none", 0, 1) == 1;
     }
     return options;

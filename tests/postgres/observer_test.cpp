@@ -75,7 +75,7 @@ TEST_F(PostgresObserver, ReportsJobsAsWithAFile)
     const std::vector<std::string> told =
         compare([](const handles& on, skein::testing::manual_clock&) {
             const headers about{{"tenant", "7"}};
-            sync_wait(on.queue.enqueue("1", {.headers = &about}));
+            sync_wait(on.queue.enqueue("1", {.headers = about}));
             std::optional<job> held = sync_wait(on.queue.try_claim({.worker = "w"}));
             EXPECT_TRUE(sync_wait(held->ack()));
             EXPECT_FALSE(sync_wait(held->ack()));
@@ -114,7 +114,7 @@ TEST_F(PostgresObserver, ReportsMessagesAsWithAFile)
     const std::vector<std::string> told =
         compare([](const handles& on, skein::testing::manual_clock& time) {
             const headers about{{"tenant", "7"}};
-            sync_wait(on.transport.publish("a", "1", {.headers = &about}));
+            sync_wait(on.transport.publish("a", "1", {.headers = about}));
             const message lost =
                 *sync_wait(on.transport.try_claim({.worker = "w", .visibility = 30s}));
             time.advance(1h);
@@ -134,9 +134,9 @@ TEST_F(PostgresObserver, ReportsEventsAndNotificationsAsWithAFile)
     const std::vector<std::string> told =
         compare([](const handles& on, skein::testing::manual_clock&) {
             const headers about{{"tenant", "7"}};
-            const std::vector<new_event> both{{"1"}, {"2", {.headers = &about}}};
+            const std::vector<new_event> both{{"1"}, {"2", {.headers = about}}};
             sync_wait(on.stream.publish_many(both));
-            sync_wait(on.channel.notify("1", {.headers = &about}));
+            sync_wait(on.channel.notify("1", {.headers = about}));
             sync_wait(on.channel.notify("2"));
         });
     EXPECT_EQ(told.size(), 4U);
@@ -147,7 +147,7 @@ TEST_F(PostgresObserver, ReportsScheduledJobsAsWithAFile)
     const std::vector<std::string> told =
         compare([](const handles& on, skein::testing::manual_clock& time) {
             const headers about{{"tenant", "7"}};
-            sync_wait(on.scheduler.add("s", "q", "@every 10s", "1", {.headers = &about}));
+            sync_wait(on.scheduler.add("s", "q", "@every 10s", "1", {.headers = about}));
             EXPECT_TRUE(sync_wait(on.scheduler.run_now("s")));
             EXPECT_TRUE(sync_wait(sync_wait(on.queue.try_claim({.worker = "w"}))->ack()));
             std::stop_source stop;

@@ -7,7 +7,6 @@
 #include <skein/postgres/outbox.hpp>
 #include <skein/postgres/schema_text.hpp>
 
-#include <array>
 #include <filesystem>
 #include <fstream>
 #include <functional>
@@ -224,7 +223,7 @@ protected:
 
     void leave_job_operations_open()
     {
-        const std::array<std::int64_t, 4> awaited{1, 6, 11, 13};
+        const std::vector<std::int64_t> awaited{1, 6, 11, 13};
         const enqueue_options options{.concurrency = {.key = "own", .limit = 99}, .after = awaited};
         const std::vector<new_job> batch(20, new_job{"1"});
         leave_open("queue::enqueue", [&](auto& tx) { jobs_.enqueue(tx, "1", options); });
@@ -375,7 +374,7 @@ TEST_F(PostgresOpenCall, OutboxOperationsDelayNoOtherWork)
 {
     set_scene(roomy_limits, R"({"concurrency":99})");
     const postgres::outbox outbox(other_.handle(), {.schema = schema_});
-    const std::array<std::int64_t, 2> awaited{6, 11};
+    const std::vector<std::int64_t> awaited{6, 11};
     const std::vector<new_job> batch(20, {"1", {.concurrency = {.key = "own"}}});
     const std::vector<std::pair<std::string, std::function<void()>>> calls{
         {"enqueue", [&] { outbox.enqueue("q", "1", {.after = awaited}); }},

@@ -49,9 +49,9 @@ TEST_F(PostgresOutbox, PublishesEventsAndNotificationsWithTheTransactionOrNotAtA
     outbox_.notify("orders", "1");
     outbox_.publish_event("orders", "1");
     other_.sql("ROLLBACK; BEGIN");
-    const std::int64_t id = outbox_.notify("orders", "2", {.headers = &about});
+    const std::int64_t id = outbox_.notify("orders", "2", {.headers = about});
     const std::int64_t first =
-        outbox_.publish_event("orders", "2", {.headers = &about, .key = "key"});
+        outbox_.publish_event("orders", "2", {.headers = about, .key = "key"});
     const std::array<new_event, 2> both{new_event{"3"}, new_event{"4"}};
     const std::vector<std::int64_t> rest = outbox_.publish_events("orders", both);
     EXPECT_FALSE(sync_wait(inbox.try_next()));

@@ -9,10 +9,10 @@
 #include <skein/postgres/schema_text.hpp>
 #include <skein/postgres/transfer.hpp>
 
-#include <array>
 #include <chrono>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace {
 
@@ -67,7 +67,7 @@ protected:
     static void use_workflows(const database& db)
     {
         const queue jobs = db.queue("q");
-        const std::array first{sync_wait(jobs.enqueue("1")).id};
+        const std::vector first{sync_wait(jobs.enqueue("1")).id};
         sync_wait(jobs.enqueue("2", {.after = first}));
         const std::string signal = "after " + std::to_string(first[0]);
         EXPECT_TRUE(sync_wait(db.signal(signal)));

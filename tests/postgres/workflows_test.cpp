@@ -277,8 +277,8 @@ TEST_F(PostgresWorkflows, ReplaceTheUndeliveredCopyOfASignalFromSql)
 
 TEST_F(PostgresWorkflows, AreServedByClaimsInSql)
 {
-    const std::array first{outbox_.enqueue("children", "1").id};
-    const std::array second{outbox_.enqueue("parents", "2", {.after = first}).id};
+    const std::vector first{outbox_.enqueue("children", "1").id};
+    const std::vector second{outbox_.enqueue("parents", "2", {.after = first}).id};
     const std::int64_t third = outbox_.enqueue("parents", "3", {.after = second}).id;
     EXPECT_EQ(other_.sql("SELECT count(*) FROM skein_claim('parents', 'w')"), "0");
     other_.sql("SELECT skein_ack(id, 'w', claim_number) FROM skein_claim('children', 'w')");
@@ -306,8 +306,8 @@ TEST_F(PostgresWorkflows, TakeSignalsAndDependenciesOfAnOutboxOnlyWithItsCommit)
     EXPECT_FALSE(outbox_.signal("go", "2"));
     other_.sql("ROLLBACK; BEGIN");
     EXPECT_TRUE(postgres::outbox(other_.handle()).signal("go", "3"));
-    const std::array first{outbox_.enqueue("children", "1").id};
-    const std::array unknown{first[0] + 1000};
+    const std::vector first{outbox_.enqueue("children", "1").id};
+    const std::vector unknown{first[0] + 1000};
     EXPECT_THROW(outbox_.enqueue("parents", "2", {.after = unknown}), error);
     outbox_.enqueue("parents", "2", {.after = first});
     EXPECT_EQ(support::error_of(parents_.enqueue("3", {.after = first})).code(),
@@ -334,7 +334,7 @@ TEST_F(PostgresWorkflows, DependencyOnAJobNewerThanTheSnapshotFailsWithBusy)
 {
     for (const bool is_cancelled : {false, true}) {
         other_.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
-        const std::array unseen{sync_wait(children_.enqueue("1")).id};
+        const std::vector unseen{sync_wait(children_.enqueue("1")).id};
         if (is_cancelled) {
             EXPECT_TRUE(sync_wait(children_.cancel(unseen[0])));
         }
@@ -347,7 +347,7 @@ TEST_F(PostgresWorkflows, DependencyOnAJobNewerThanTheSnapshotFailsWithBusy)
 TEST_F(PostgresWorkflows, WaitForALockedJobThatIsNewerThanTheSnapshot)
 {
     other_.sql("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1");
-    const std::array unseen{sync_wait(children_.enqueue("1")).id};
+    const std::vector unseen{sync_wait(children_.enqueue("1")).id};
     third_.sql("BEGIN; SELECT skein_claim('children', 'w')");
     outbox_.enqueue("parents", "2", {.after = unseen});
     other_.sql("COMMIT");
@@ -358,7 +358,7 @@ TEST_F(PostgresWorkflows, WaitForALockedJobThatIsNewerThanTheSnapshot)
 
 TEST_F(PostgresWorkflows, DoNotRefuseAFinishedJobBecauseOfALargeOpenTransaction)
 {
-    const std::array finished{sync_wait(children_.enqueue("1")).id};
+    const std::vector finished{sync_wait(children_.enqueue("1")).id};
     EXPECT_TRUE(sync_wait(sync_wait(children_.claim()).ack()));
     third_.sql("BEGIN; SELECT skein_enqueue('children', '1') FROM generate_series(1, 20)");
     for (const std::string level : {"READ COMMITTED", "REPEATABLE READ"}) {
@@ -385,7 +385,7 @@ TEST_F(PostgresWorkflows, WaitForAJobOfALargeOpenTransaction)
 TEST_F(PostgresWorkflows, LoseNoEndOfAJobThatAnOpenEnqueueWaitsFor)
 {
     const auto race = [&](const std::string& level, std::string_view order, bool is_cancelled) {
-        const std::array awaited{sync_wait(children_.enqueue("1")).id};
+        const std::vector awaited{sync_wait(children_.enqueue("1")).id};
         const std::string cancel = "SELECT skein_cancel_job(" + std::to_string(awaited[0]) + ')';
         third_.sql("SELECT skein_claim('children', 'w')");
         for (const char event : order) {

@@ -1,5 +1,5 @@
-# The compiler must refuse a mistake, or code that it would miscompile, and say what to write
-# instead. The test runs only the compiler's front end.
+# The compiler must refuse a mistake, and say what to write instead. The test runs only the
+# compiler's front end.
 if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     return()
 endif()
@@ -45,14 +45,7 @@ refusal(step_with_exception_type -DSTEP_WITH_EXCEPTION_TYPE "cannot convert")
 refusal(coroutine_reading -DAWAITABLE_READING "${lost}")
 refusal(coroutine_log -DAWAITABLE_LOG "${lost}")
 refusal(plain_sink -DPLAIN_SINK "a sink is a coroutine")
-refusal(view_of_key -DVIEW_OF_TEMPORARY_KEY "use of deleted function")
-refusal(view_of_optional_key -DVIEW_OF_TEMPORARY_OPTIONAL_KEY "deleted function|is ambiguous")
 refusal(checked_ack -DCHECKED_ACK_IN_TRANSACTION "could not convert.*void.* to .*bool")
-refusal(dangling_optional -DDANGLING_OPTIONAL "Name the string first")
-refusal(dangling_destination -DDANGLING_DESTINATION "Name the string first")
-refusal(dangling_expression -DDANGLING_EXPRESSION "Name the string first")
-refusal(dangling_list -DDANGLING_LIST "Name the list first")
-refusal(dangling_payload -DDANGLING_PAYLOAD "Name the value first")
 refusal(limit_key -DNUMBER_AS_LIMIT_KEY "the key of skein::throttled must be a string")
 refusal(limit_key_type -DLIMIT_KEY_OF_OTHER_TYPE "is for another type than the handler")
 refusal(limit_key_kinds -DLIMIT_KEY_OF_SEVERAL_KINDS "does not fit handlers of several kinds")
@@ -75,6 +68,9 @@ refusal(
     "std::bind_front do not fit its function.*such as std::bind, in a lambda"
 )
 refusal(handler_of_other_asio -DHANDLER_OF_OTHER_ASIO "assertion failed: This skein was built for")
+refusal(handler_copy -DCOPIED_HANDLER "pass it as std::move")
+refusal(callback_copy -DCOPIED_CALLBACK "pass it as std::move.callback.")
+refusal(expected_bool -DEXPECTED_BOOL_AS_CONDITION "write has_value.. or value..")
 refusal(handler_by_value -DHANDLER_BY_VALUE "a handler takes the job")
 refusal(payload_of_kind -DPAYLOAD_OF_KIND "the last parameter of this handler is not a T")
 refusal(codec_format -DCODEC_WITHOUT_FORMAT "a payload_codec says what it makes")
@@ -104,36 +100,6 @@ refusal(
     "batched takes skein::batch.*a transport has no batches.*goes outermost.*so it has no key"
 )
 refusal(task -DTASK_WITHOUT_TOKEN "a task takes a std::stop_token")
-
-# Only g++ 12 destroys these temporaries twice.
-if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
-    refusal(transaction -DTEMPORARY_TRANSACTION "Name the callback")
-    refusal(progress_callback -DTEMPORARY_PROGRESS_CALLBACK "Name the callback")
-    refusal(read -DTEMPORARY_READING "Name the callback")
-    refusal(step -DTEMPORARY_STEP "Capture by reference, which is safe in a step")
-    refusal(publish -DTEMPORARY_PAYLOAD "Name the value first")
-    refusal(sync_wait -DTEMPORARY_IN_SYNC_WAIT "Name the value first.*also in sync_wait")
-    refusal(enqueue -DTEMPORARY_JOB "Name the value first")
-    refusal(change -DTEMPORARY_CHANGE "Name the value first")
-    refusal(array_of_jobs -DTEMPORARY_ARRAY "Name the array first")
-    refusal(save -DTEMPORARY_RESULT "Name the value first")
-    refusal(publish_event -DTEMPORARY_EVENT "Name the value first")
-    refusal(handler -DTEMPORARY_HANDLER "Name the handler first")
-    refusal(handler_copy -DCOPIED_HANDLER "pass it as skein::moved")
-    refusal(handler_of_kind -DTEMPORARY_HANDLER_OF_KIND "Name the handler first")
-    refusal(relay -DTEMPORARY_SINK "Name the sink first")
-    # This text is the compiler's: the guide quotes it, so that a search finds it.
-    refusal(braced_list -DBRACED_LIST "array used as initializer")
-endif()
-
-skein_test(
-    refusals.returned_options EXTENDED NEEDS clang
-    COMMAND
-        ${SKEIN_CLANG} -std=c++20 @refusals.flags -DASIO_HAS_CO_AWAIT=1 -fsyntax-only
-        ${CMAKE_CURRENT_SOURCE_DIR}/refusals/returned_options.cpp
-    PROPERTIES
-        PASS_REGULAR_EXPRESSION "'local_ids'.*\n1 warning generated"
-)
 
 # These depend on the order of the includes, so they do without the precompiled headers.
 set(preprocess ${compiler} -M ${CMAKE_CURRENT_SOURCE_DIR}/refusals/wrong_asio.cpp)

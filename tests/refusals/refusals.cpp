@@ -1,7 +1,8 @@
-// What g++ 12 would destroy twice is refused at compile time; see CMakeLists.txt.
+// Mistakes that are refused at compile time; see refusals.cmake.
 
 #include <skein/batch.hpp>
 #include <skein/database.hpp>
+#include <skein/expected.hpp>
 #include <skein/handlers.hpp>
 #include <skein/middleware.hpp>
 #include <skein/postgres/open.hpp>
@@ -10,12 +11,10 @@
 #include <skein/throttled.hpp>
 #include <skein/worker.hpp>
 
-#include <array>
 #include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <stop_token>
 #include <string>
 #include <string_view>
@@ -79,12 +78,7 @@ asio::awaitable<void> record(measurement value);
 asio::awaitable<void> use(skein::database database, std::string owned)
 {
     const skein::transport queue = database.transport();
-#if defined(TEMPORARY_TRANSACTION)
-    co_await database.transaction([owned](skein::transaction&) {});
-#elif defined(TEMPORARY_STEP)
-    skein::job held;
-    co_await held.step("charge", [owned] {});
-#elif defined(STEP_OF_VIEW)
+#if defined(STEP_OF_VIEW)
     skein::job held;
     co_await held.step("charge", [&] { return std::string_view(owned); });
 #elif defined(STEP_WITH_EXCEPTION_TYPE)
@@ -93,27 +87,6 @@ asio::awaitable<void> use(skein::database database, std::string owned)
 #elif defined(AWAITABLE_TRANSACTION_STEP)
     skein::job held;
     co_await held.step("book", [&](skein::transaction&) { return database.close(); });
-#elif defined(TEMPORARY_PROGRESS_CALLBACK)
-    co_await database.queue("q").cancel_many({.all = true}, [owned](std::size_t) {});
-#elif defined(BRACED_LIST)
-    co_await queue.unpark(std::vector<std::string>{owned, "g"}.front());
-#elif defined(TEMPORARY_READING)
-    co_await database.read([owned](const SQLite::Database&) {});
-#elif defined(TEMPORARY_PAYLOAD)
-    co_await queue.publish("g", reading{owned});
-#elif defined(TEMPORARY_IN_SYNC_WAIT)
-    skein::sync_wait(queue.publish("g", reading{owned}));
-#elif defined(TEMPORARY_JOB)
-    co_await database.queue("q").enqueue(reading{owned});
-#elif defined(TEMPORARY_CHANGE)
-    co_await database.queue("q").change(7, {.payload = reading{owned}});
-#elif defined(TEMPORARY_RESULT)
-    co_await database.results().save(7, reading{owned});
-#elif defined(TEMPORARY_EVENT)
-    co_await database.stream("t").publish(reading{owned}, {.key = "key"});
-#elif defined(TEMPORARY_HANDLER)
-    co_await skein::run(database.queue("q"),
-                        [owned](skein::job&) -> asio::awaitable<void> { co_return; });
 #elif defined(GENERIC_HANDLER)
     const auto handler = [](auto) -> asio::awaitable<void> { co_return; };
     co_await skein::run(database.queue("q"), handler);
@@ -170,10 +143,12 @@ asio::awaitable<void> use(skein::database database, std::string owned)
         co_return;
     };
     co_await skein::run(database.queue("q"), handler);
-#elif defined(TEMPORARY_HANDLER_OF_KIND)
-    co_await skein::run(database.queue("q"),
-                        skein::handlers(skein::on<reading>(
-                            "r", [owned](reading) -> asio::awaitable<void> { co_return; })));
+#elif defined(COPIED_CALLBACK)
+    auto work = [own = std::make_unique<int>(7)](skein::transaction&) {};
+    co_await database.transaction(work);
+#elif defined(EXPECTED_BOOL_AS_CONDITION)
+    if (co_await skein::as_expected(database.queue("q").cancel(7))) {
+    }
 #elif defined(PAYLOAD_OF_KIND)
     const auto handler = [](reading) -> asio::awaitable<void> { co_return; };
     co_await skein::run(database.queue("q"), skein::handlers(skein::on<int>("r", handler)));
@@ -194,11 +169,6 @@ asio::awaitable<void> use(skein::database database, std::string owned)
 #elif defined(TASK_WITHOUT_TOKEN)
     skein::task_group tasks;
     tasks.start([&] { return database.scheduler().run(); });
-#elif defined(TEMPORARY_SINK)
-    co_await database.stream("t").relay(
-        "r", [owned](std::string_view, const skein::stream_event&) -> asio::awaitable<void> {
-            co_return;
-        });
 #elif defined(AWAITABLE_TRANSACTION)
     const auto work = [](skein::transaction&) -> asio::awaitable<void> { co_return; };
     co_await database.transaction(work);
@@ -211,27 +181,8 @@ asio::awaitable<void> use(skein::database database, std::string owned)
     skein::database_options options;
     options.log = [](skein::log_level, std::string_view) -> asio::awaitable<void> { co_return; };
     co_await database.close();
-#elif defined(VIEW_OF_TEMPORARY_KEY)
-    const skein::new_job job("1");
-    const std::string_view key = *job.options().unique.key;
-#elif defined(VIEW_OF_TEMPORARY_OPTIONAL_KEY)
-    const skein::new_job job("1");
-    const std::optional<std::string_view> key = job.options().unique.key;
 #elif defined(CHECKED_ACK_IN_TRANSACTION)
     const auto settle = [](skein::transaction& tx, skein::job& job) { return !job.ack(tx); };
-#elif defined(DANGLING_OPTIONAL)
-    const skein::list_options options{.after = std::optional(owned)};
-#elif defined(DANGLING_DESTINATION)
-    const skein::message_destination destination = skein::to_dead_letters{owned + "-dead"};
-#elif defined(DANGLING_EXPRESSION)
-    const skein::schedule_change change{.expression = "@every " + owned};
-#elif defined(DANGLING_LIST)
-    const skein::message_claim_options options{
-        .routing = {.keys = std::vector<std::string_view>(1)}};
-#elif defined(DANGLING_PAYLOAD)
-    const skein::schedule_change change{.payload = '"' + owned + '"'};
-#elif defined(TEMPORARY_ARRAY)
-    co_await database.queue("q").enqueue_many(std::array{skein::new_job(owned)});
 #elif defined(NUMBER_AS_LIMIT_KEY)
     const skein::rate_limit limit = database.rate_limit("r", skein::paced(1, skein::duration(1)));
     const auto id_of = [](skein::job& job) { return job.id(); };
@@ -282,7 +233,7 @@ asio::awaitable<void> use(skein::database database, std::string owned)
                         skein::around(middleware, skein::handlers(skein::on<reading>("r", handler),
                                                                   skein::on("s", handler))));
     auto unique = [own = std::make_unique<int>(7)](reading) -> asio::awaitable<void> { co_return; };
-    co_await skein::run(database.queue("q"), skein::moved(unique));
+    co_await skein::run(database.queue("q"), std::move(unique));
     const auto work = [owned](skein::transaction&) {};
     co_await database.transaction(work);
     co_await database.transaction([&owned](skein::transaction&) { owned.clear(); });

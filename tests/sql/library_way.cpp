@@ -28,9 +28,9 @@ const std::string& text(const json& value)
     return value.get_ref<const std::string&>();
 }
 
-std::optional<skein::text_ref> optional_text(const json& value)
+std::optional<std::string> optional_text(const json& value)
 {
-    return value.is_null() ? std::nullopt : std::optional<skein::text_ref>(text(value));
+    return value.is_null() ? std::nullopt : std::optional<std::string>(text(value));
 }
 
 std::optional<std::int64_t> number(const json& value)
@@ -102,7 +102,7 @@ skein::new_job job_of(const std::string& payload, json& given)
                    .max_wait = length(given["unique_max_wait_s"])},
         .concurrency = {.key = optional_text(given["concurrency_key"]),
                         .limit = value_or(given["concurrency_limit"], 1)},
-        .headers = &headers,
+        .headers = headers,
         .after = after,
         .even_if_failed = given["even_if_failed"] == true};
     if (given.contains("run_at")) {
@@ -293,11 +293,10 @@ json claim_messages(const skein::database& db, json& call)
     json& given = call[2];
     const auto prefix = value_or<std::string>(given["prefix"], "harel");
     const auto names = value_or<std::vector<std::string>>(given["routing_keys"]);
-    const std::vector<std::string_view> keys(names.begin(), names.end());
     skein::message_claim_options options{.worker = text(call[0]),
                                          .min_priority = value_or(given["min_priority"], 0)};
     if (!given["routing_keys"].is_null()) {
-        options.routing = {.keys = keys, .or_without_key = given["or_without_key"] == true};
+        options.routing = {.keys = names, .or_without_key = given["or_without_key"] == true};
     }
     json rows = json::array();
     for (skein::message& message :
@@ -318,7 +317,7 @@ void add_messages(function_table& table, const skein::database& db)
         const auto prefix = value_or<std::string>(given["prefix"], "harel");
         const auto headers = value_or<skein::headers>(given["headers"]);
         const skein::publish_options options{value_or(given["priority"], 0),
-                                             optional_text(given["routing_key"]), &headers};
+                                             optional_text(given["routing_key"]), headers};
         sync_wait(db.transport({.prefix = prefix}).publish(text(call[0]), text(call[1]), options));
         return single(true);
     };
@@ -348,7 +347,7 @@ void add_logs(function_table& table, const skein::database& db, skein::listener&
     table["publish_event"] = [&](json& call) {
         const auto headers = value_or<skein::headers>(call[3]);
         return single(sync_wait(
-            db.stream(text(call[0])).publish(text(call[1]), {&headers, optional_text(call[2])})));
+            db.stream(text(call[0])).publish(text(call[1]), {headers, optional_text(call[2])})));
     };
     table["read_events"] = [&](json& call) {
         json rows = json::array();
@@ -369,7 +368,7 @@ void add_logs(function_table& table, const skein::database& db, skein::listener&
     };
     table["notify"] = [&](json& call) {
         const auto headers = value_or<skein::headers>(call[2]);
-        return single(sync_wait(db.channel(text(call[0])).notify(text(call[1]), {&headers})));
+        return single(sync_wait(db.channel(text(call[0])).notify(text(call[1]), {headers})));
     };
     table["listen"] = [&](json& call) {
         listener = sync_wait(db.channel(text(call[0])).listen());
@@ -417,7 +416,7 @@ void add_schedules(function_table& table, const skein::scheduler& scheduler)
         skein::schedule_options options{.max_attempts = number(given["max_attempts"]),
                                         .match_both_days = given["match_both_days"] == true,
                                         .runs = number(given["runs"]),
-                                        .headers = &headers};
+                                        .headers = headers};
         if (given.contains("ends_at")) {
             options.ends_at = moment(given["ends_at"]);
         }

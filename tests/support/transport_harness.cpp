@@ -42,28 +42,14 @@ database_options database_options_for(usage table_usage)
                                                     : manual_database::quick();
 }
 
-/// `options`, and the values it refers to.
-struct options_of {
-    explicit options_of(const claim_request& request)
-    {
-        options.worker = request.worker;
-        options.min_priority = request.min_priority;
-        if (request.routing_keys) {
-            keys.assign(request.routing_keys->begin(), request.routing_keys->end());
-            options.routing.keys = std::span<const std::string_view>(keys);
-        }
-        if (request.visibility) {
-            options.visibility = duration(*request.visibility);
-        }
-        options.routing.or_without_key = request.or_without_key;
-    }
-
-    options_of(const options_of&) = delete;
-    options_of& operator=(const options_of&) = delete;
-
-    std::vector<std::string_view> keys;
-    message_claim_options options;
-};
+message_claim_options options_of(const claim_request& request)
+{
+    return {.worker = request.worker,
+            .min_priority = request.min_priority,
+            .routing = {.keys = request.routing_keys, .or_without_key = request.or_without_key},
+            .visibility =
+                request.visibility.transform([](double length) { return duration(length); })};
+}
 
 } // namespace
 
@@ -102,8 +88,9 @@ void transport_harness::take_fair_turns()
 void transport_harness::publish(std::string_view group, std::string_view payload, int priority,
                                 std::optional<std::string_view> routing_key)
 {
-    database_->run(
-        transport_->publish(group, payload, {.priority = priority, .routing_key = routing_key}));
+    database_->run(transport_->publish(
+        group, payload,
+        {.priority = priority, .routing_key = std::optional<std::string>(routing_key)}));
 }
 
 held transport_harness::hold(skein::message claimed)
@@ -122,18 +109,16 @@ held transport_harness::hold(skein::message claimed)
 
 std::optional<held> transport_harness::claim(const claim_request& request)
 {
-    const options_of converted(request);
     std::optional<skein::message> claimed =
-        database_->run(transport_->try_claim(converted.options));
+        database_->run(transport_->try_claim(options_of(request)));
     return claimed ? std::optional<held>(hold(*std::move(claimed))) : std::nullopt;
 }
 
 std::vector<std::string> transport_harness::claim_payloads(std::size_t max_count,
                                                            const claim_request& request)
 {
-    const options_of converted(request);
     std::vector<message> claimed = database_->run(
-        transport_->claim_many_within(duration::zero(), max_count, converted.options));
+        transport_->claim_many_within(duration::zero(), max_count, options_of(request)));
     std::vector<std::string> payloads;
     for (message& claimed_message : claimed) {
         payloads.push_back(hold(std::move(claimed_message)).payload);
@@ -162,8 +147,7 @@ std::vector<std::string> transport_harness::serve(int count, const claim_request
 
 operation<message> transport_harness::start_claim(const claim_request& request)
 {
-    const options_of converted(request);
-    auto started = database_->start(transport_->claim(converted.options));
+    auto started = database_->start(transport_->claim(options_of(request)));
     database_->settle();
     return started;
 }
@@ -171,8 +155,7 @@ operation<message> transport_harness::start_claim(const claim_request& request)
 operation<std::optional<message>>
 transport_harness::start_claim_within(double limit, const claim_request& request)
 {
-    const options_of converted(request);
-    auto started = database_->start(transport_->claim_within(duration(limit), converted.options));
+    auto started = database_->start(transport_->claim_within(duration(limit), options_of(request)));
     database_->settle();
     return started;
 }

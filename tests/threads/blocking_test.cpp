@@ -122,9 +122,9 @@ TEST_F(BlockingHandler, ComposesWithKindsMiddlewareAndMoved)
         ++calls_;
     };
     const asio::any_io_executor pool = pool_->get_executor();
-    auto run = db_.launch(
-        skein::run(queue_, around(count, handlers(on<int>("twice", blocking(pool, doubled)),
-                                                  on<int>("sum", blocking(pool, moved(add)))))));
+    auto run = db_.launch(skein::run(
+        queue_, around(count, handlers(on<int>("twice", blocking(pool, doubled)),
+                                       on<int>("sum", blocking(pool, std::move(add)))))));
     run_functions();
     EXPECT_EQ(result_of(twice), "8");
     EXPECT_EQ(result_of(sum), "7");
@@ -265,7 +265,7 @@ TEST_F(BlockingHandler, AbandonedHandlerKeepsItsJobArgumentsAndCaptures)
         EXPECT_EQ(payload, text);
         calls_ += *owned;
     };
-    run = db_.launch(skein::run(queue_, blocking(*pool_, moved(function))));
+    run = db_.launch(skein::run(queue_, blocking(*pool_, std::move(function))));
     run_functions();
     EXPECT_EQ(calls_, 7);
     EXPECT_EQ(state_of(id), "gone");

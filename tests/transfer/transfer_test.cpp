@@ -80,7 +80,7 @@ TEST_F(PostgresTransfer, KeepsJobsWithTheirAttemptsErrorsAndCheckpoints)
     const headers about{{"tenant", "7"}};
     const auto fill = [&](const database& db) {
         const queue mail = db.queue("mail");
-        sync_wait(mail.enqueue("1", {.headers = &about}));
+        sync_wait(mail.enqueue("1", {.headers = about}));
         sync_wait(mail.enqueue("\"a\\\\b\\n\"", {.priority = 5}));
         sync_wait(mail.enqueue("3", {.due = 1h, .max_attempts = 7}));
         job tried = sync_wait(mail.claim());
@@ -333,7 +333,7 @@ TEST_F(PostgresTransfer, KeepsTheOrderOfMessagesAndTheTurnsOfGroups)
         sync_wait(orders.publish("ann", "a1"));
         sync_wait(orders.publish("ben", "b1"));
         sync_wait(orders.publish("cid", "c1", {.routing_key = "k"}));
-        sync_wait(orders.publish("ann", "a\t2\r\n\\N", {.headers = &about}));
+        sync_wait(orders.publish("ann", "a\t2\r\n\\N", {.headers = about}));
         message ann = sync_wait(orders.claim({.counts_attempt = true}));
         message ben = sync_wait(orders.claim());
         sync_wait(ann.nack());
@@ -358,9 +358,7 @@ TEST_F(PostgresTransfer, KeepsTheOrderOfMessagesAndTheTurnsOfGroups)
         sync_wait(orders.publish("eve", "e1"));
         EXPECT_EQ(sync_wait(orders.claim()).seq(), 5);
         sync_wait(cid.nack());
-        const std::string_view key = "k";
-        EXPECT_EQ(sync_wait(orders.claim({.routing = {.keys = std::span(&key, 1)}})).payload(),
-                  "c1");
+        EXPECT_EQ(sync_wait(orders.claim({.routing = {.keys = {"k"}}})).payload(), "c1");
         EXPECT_EQ(sync_wait(db.transport({.prefix = "other"}).claim()).payload(), "d1");
     });
 }
@@ -371,11 +369,11 @@ TEST_F(PostgresTransfer, LetsConsumersGoOnWhereTheyStopped)
     const auto fill = [&](const database& db) {
         const stream orders = db.stream("orders");
         sync_wait(orders.publish("1"));
-        sync_wait(orders.publish("2", {.headers = &about, .key = "key"}));
+        sync_wait(orders.publish("2", {.headers = about, .key = "key"}));
         consumer reader = sync_wait(orders.consumer("reader"));
         sync_wait(reader.next());
         sync_wait(reader.save());
-        sync_wait(db.channel("news").notify("1", {.headers = &about}));
+        sync_wait(db.channel("news").notify("1", {.headers = about}));
     };
     expect_both_ways(fill, [&](const auto& db, auto& /*time*/) {
         const stream orders = db.stream("orders");
@@ -435,7 +433,8 @@ TEST_F(PostgresTransfer, IsRefusedWhileAWorkerHoldsSomethingUnlessItMayWait)
     EXPECT_TRUE(sync_wait(held.extend(1h))) << "nothing has changed";
 
     transfer_counts moved;
-    std::thread waiting([&] { moved = sync_wait(with("app.db", {.patience = 1h}).to_server()); });
+    std::thread waiting(
+        [&] { moved = sync_wait(with("app.db", {.patience = forever}).to_server()); });
     std::string refusal; // of claims, but the worker can finish its job
     while (refusal.empty()) {
         try {

@@ -6,7 +6,6 @@
 #include <skein/testing/drain.hpp>
 #include <skein/testing/manual_clock.hpp>
 
-#include <array>
 #include <chrono>
 #include <memory>
 #include <stdexcept>
@@ -201,8 +200,8 @@ TEST_P(TransferOfWorkflows, WakesAParentWhoseLastChildHasJustEnded)
 TEST_P(TransferOfWorkflows, KeepsTheDelaysPausesAndKeysOfJobsThatRunAfterOthers)
 {
     const database before = source();
-    const std::array<std::int64_t, 1> live{sync_wait(before.queue("first").enqueue("1")).id};
-    const std::array<std::int64_t, 1> done{sync_wait(before.queue("done").enqueue("2")).id};
+    const std::vector<std::int64_t> live{sync_wait(before.queue("first").enqueue("1")).id};
+    const std::vector<std::int64_t> done{sync_wait(before.queue("done").enqueue("2")).id};
     const queue jobs = before.queue("q");
     sync_wait(jobs.enqueue("3", {.concurrency = {.key = "tenant"}, .after = live}));
     sync_wait(jobs.enqueue("4", {.due = 2h, .after = live}));
@@ -227,9 +226,9 @@ TEST_P(TransferOfWorkflows, FailsTheJobsWhoseDependenciesFailBeforeOrAfterTheMov
 {
     const database before = source();
     const queue first = before.queue("first");
-    const std::array<std::int64_t, 1> dead{sync_wait(first.enqueue("1")).id};
-    const std::array<std::int64_t, 1> cancelled{sync_wait(first.enqueue("2")).id};
-    const std::array<std::int64_t, 1> live{sync_wait(first.enqueue("3")).id};
+    const std::vector<std::int64_t> dead{sync_wait(first.enqueue("1")).id};
+    const std::vector<std::int64_t> cancelled{sync_wait(first.enqueue("2")).id};
+    const std::vector<std::int64_t> live{sync_wait(first.enqueue("3")).id};
     const queue jobs = before.queue("q");
     sync_wait(jobs.enqueue("4", {.after = dead}));
     sync_wait(jobs.enqueue("5", {.concurrency = {.key = "tenant"}, .after = cancelled}));
@@ -281,7 +280,7 @@ TEST_P(TransferOfWorkflows, LetsDeadLettersGoOnWhereTheyFailed)
         }
     };
     const database before = source();
-    const std::array<std::int64_t, 1> cause{sync_wait(before.queue("q").enqueue("1")).id};
+    const std::vector<std::int64_t> cause{sync_wait(before.queue("q").enqueue("1")).id};
     sync_wait(before.queue("q").enqueue("2", {.after = cause}));
     drain_all(before, handler);
     ASSERT_EQ(sync_wait(before.queue("q").counts()).dead, 2U);
@@ -300,7 +299,7 @@ TEST_P(TransferOfWorkflows, KeepsFailuresResultsLineageAndTheLimitOfAWaitForJobs
 {
     const database before = source();
     const std::vector<new_job> three(3, new_job{"0"});
-    const std::array<std::int64_t, 2> awaited{2, 3};
+    const std::vector<std::int64_t> awaited{2, 3};
     int runs = 0;
     const auto go_to_wait = [&](const database& db, job& held) {
         const auto refuse = [&] { throw permanent_failure("run " + std::to_string(++runs)); };

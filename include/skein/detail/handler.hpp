@@ -2,7 +2,6 @@
 
 #include <skein/asio.hpp>
 #include <skein/clock.hpp>
-#include <skein/detail/await_argument.hpp>
 #include <skein/detail/handler_kinds.hpp>
 #include <skein/detail/plain_callback.hpp>
 #include <skein/detail/signature.hpp>
@@ -116,8 +115,8 @@ using raw_handler = std::function<asio::awaitable<handled>(Held&, payload_part)>
 ///     template <class Held> raw_handler<Held> into_raw() &&;
 ///     using payload_type = …; // what the innermost handler takes
 ///
-/// and a constructor, so that g++ 12 destroys a temporary only once. Those that may contain
-/// others also have `kind_names` and `list_limits`; see `kind_names_of` and `list_limits_of`.
+/// Those that may contain others also have `kind_names` and `list_limits`; see `kind_names_of` and
+/// `list_limits_of`.
 class composed_handler {};
 
 template <class Handler>
@@ -326,23 +325,17 @@ asio::awaitable<handled> call(std::shared_ptr<Handler> handler, Held& held, payl
         expect_result(held);
     }
     handled outcome;
-    auto work = invoke_handler(*handler, held, value, stop);
-    co_await record_outcome(std::move(work), outcome);
+    co_await record_outcome(invoke_handler(*handler, held, value, stop), outcome);
     require_uninterrupted(held);
     co_return outcome;
 }
 
-/// Refuses an argument that cannot be passed safely, and says how to pass it.
+/// Refuses a handler that would have to be copied and cannot be, and says how to pass it.
 template <class Argument>
 consteval void require_passable()
 {
-    using handler = std::decay_t<Argument>;
-    static_assert(composed<handler> || is_safe_await_argument<Argument>,
-                  SKEIN_DETAIL_REFUSED_TEMPORARY(
-                      "Name the handler first, and pass that variable, or skein::moved(handler) if "
-                      "it cannot be copied: auto handler = [...](T payload) {...};"));
-    static_assert(std::constructible_from<handler, Argument>,
-                  "this handler cannot be copied: pass it as skein::moved(handler)");
+    static_assert(std::constructible_from<std::decay_t<Argument>, Argument>,
+                  "this handler cannot be copied: pass it as std::move(handler)");
 }
 
 /// Refuses a coroutine or plain function that cannot be called, and says what can.

@@ -1,8 +1,8 @@
 #pragma once
 
 #include <skein/asio.hpp>
-#include <skein/detail/await_argument.hpp>
 #include <skein/detail/plain_callback.hpp>
+#include <skein/detail/shared_function.hpp>
 #include <skein/export.hpp>
 #include <skein/payload_codec.hpp>
 #include <skein/transaction.hpp>
@@ -61,11 +61,6 @@ template <class Argument>
 consteval void require_step()
 {
     using function = std::decay_t<Argument>;
-    static_assert(is_safe_await_argument<Argument>,
-                  SKEIN_DETAIL_REFUSED_TEMPORARY(
-                      "Capture by reference, which is safe in a step: job.step(name, [&] {...});"));
-    static_assert(std::copy_constructible<function>,
-                  "the function of a step is copied: capture by reference");
     static_assert(std::invocable<function&> || std::invocable<function&, transaction&>,
                   "the function of a step takes nothing, or a skein::transaction&");
     if constexpr (!std::invocable<function&>) {
@@ -94,7 +89,7 @@ template <class Value>
 template <class Function, class... Arguments>
 [[nodiscard]] std::string call_step(Function& function, Arguments&... arguments)
 {
-    if constexpr (std::is_void_v<step_value_of<Function>>) {
+    if constexpr (std::is_void_v<std::invoke_result_t<Function&, Arguments&...>>) {
         function(arguments...);
         return {};
     } else {
@@ -115,20 +110,20 @@ asio::awaitable<std::string> encode_awaited(asio::awaitable<Value> work)
     co_return text;
 }
 
-/// Wraps the user's function. The result keeps `function` alive, because a coroutine lambda refers
+/// Wraps the user's function. The result keeps it alive, because a coroutine lambda refers
 /// to its own captures.
-template <class Function>
-[[nodiscard]] step_function make_step_function(Function function)
+template <class Argument>
+[[nodiscard]] step_function make_step_function(Argument&& argument)
 {
+    using owned = std::decay_t<Argument>;
+    auto function = shared_function(std::forward<Argument>(argument));
     step_function made;
-    if constexpr (!std::invocable<Function&>) {
-        made.in_transaction = [function](transaction& tx) mutable {
-            return call_step(function, tx);
-        };
-    } else if constexpr (is_awaitable<std::invoke_result_t<Function&>>) {
-        made.coroutine = [function]() mutable { return encode_awaited(function()); };
+    if constexpr (!std::invocable<owned&>) {
+        made.in_transaction = [function](transaction& tx) { return call_step(function, tx); };
+    } else if constexpr (is_awaitable<std::invoke_result_t<owned&>>) {
+        made.coroutine = [function] { return encode_awaited(function()); };
     } else {
-        made.plain = [function]() mutable { return call_step(function); };
+        made.plain = [function] { return call_step(function); };
     }
     return made;
 }

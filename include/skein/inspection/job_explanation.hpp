@@ -3,6 +3,7 @@
 /// \file
 /// Everything in this header is provisional: a minor release may change it. See COMPATIBILITY.md.
 
+#include <skein/detail/enum_formatter.hpp>
 #include <skein/export.hpp>
 #include <skein/job_info.hpp>
 

@@ -5,10 +5,10 @@
 
 #include <skein/job_info.hpp>
 #include <skein/list_page.hpp>
-#include <skein/parameters.hpp>
 
 #include <cstddef>
 #include <optional>
+#include <string>
 
 namespace skein::inline v1_0 {
 
@@ -20,7 +20,7 @@ namespace skein::inline v1_0 {
 struct job_search {
     /// Matches the id of the job, or a substring of its kind, a key, a header, an error or its
     /// payload.
-    std::optional<text_ref> text = {};
+    std::optional<std::string> text = {};
 
     /// Keeps the search from matching payloads, headers and unique keys, for a viewer who may not
     /// see those. It cannot be combined with `header_contains` or `payload_contains`. The jobs that
@@ -28,25 +28,25 @@ struct job_search {
     bool ignores_contents = false;
 
     /// Matches exactly this queue. The search still reads the jobs of the other queues.
-    std::optional<text_ref> queue = {};
+    std::optional<std::string> queue = {};
 
     /// Matches jobs in this state. The search still reads the jobs in the other states.
     std::optional<job_state> state = {};
 
     /// Matches exactly this kind; see `job_info::kind`.
-    std::optional<text_ref> kind = {};
+    std::optional<std::string> kind = {};
 
     /// Matches a substring of the unique key or the concurrency key. A finished job has no keys.
-    std::optional<text_ref> key_contains = {};
+    std::optional<std::string> key_contains = {};
 
     /// Matches a substring of a header, which is written as `name=value`.
-    std::optional<text_ref> header_contains = {};
+    std::optional<std::string> header_contains = {};
 
     /// Matches a substring of `job_info::last_error`, or of one of `job_info::errors`.
-    std::optional<text_ref> error_contains = {};
+    std::optional<std::string> error_contains = {};
 
     /// Matches a substring of the payload; see `job_filter::payload_contains`.
-    std::optional<text_ref> payload_contains = {};
+    std::optional<std::string> payload_contains = {};
 };
 
 /// One page of the results of a search. The search is complete only when `next` is absent.

@@ -5,7 +5,6 @@
 
 #include <skein/clock.hpp>
 #include <skein/job_info.hpp>
-#include <skein/parameters.hpp>
 
 #include <array>
 #include <chrono>
@@ -122,14 +121,14 @@ enum class history_span {
     month, ///< 120 intervals of 6 hours
 };
 
-/// What `database::history` reads besides the sum of all queues. The call copies the names.
+/// What `database::history` reads besides the sum of all queues.
 struct history_options {
     /// How far the history reaches back.
     history_span span = history_span::hour;
 
-    list_ref<std::string> queues = {};
-    list_ref<std::string> transports = {}; ///< their prefixes, in lower case
-    bool includes_kinds = false;           ///< whether to fill `source_history::kinds`
+    std::vector<std::string> queues = {};
+    std::vector<std::string> transports = {}; ///< their prefixes, in lower case
+    bool includes_kinds = false;              ///< whether to fill `source_history::kinds`
 };
 
 /// What workers have reported in one interval.

@@ -4,6 +4,7 @@
 /// Everything in this header is provisional: a minor release may change it. See COMPATIBILITY.md.
 
 #include <skein/clock.hpp>
+#include <skein/detail/enum_formatter.hpp>
 #include <skein/export.hpp>
 #include <skein/job_state.hpp>
 

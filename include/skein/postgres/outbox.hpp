@@ -4,7 +4,6 @@
 #include <skein/clock.hpp>
 #include <skein/export.hpp>
 #include <skein/job_keys.hpp>
-#include <skein/parameters.hpp>
 #include <skein/payload.hpp>
 #include <skein/queue.hpp>
 #include <skein/range_of.hpp>
@@ -23,11 +22,11 @@ namespace skein::postgres::inline v1_0 {
 /// How an outbox writes.
 struct outbox_options {
     /// The schema that holds skein's tables, as in `postgres_options::schema`.
-    text_ref schema = {};
+    std::string schema = {};
 
     /// The transport that messages are published to, and its option for new groups; see
     /// `transport_options`.
-    text_ref prefix = "harel";
+    std::string prefix = "harel";
     bool fair_turns = false;
 
     /// Whether the commit wakes waiting workers and readers. It uses NOTIFY only if a waiter is
@@ -76,7 +75,7 @@ public:
 
     /// Appends a message to a group; see `transport::publish`.
     void publish(std::string_view group, const new_payload& payload,
-                 publish_options options = {}) const;
+                 const publish_options& options = {}) const;
 
     /// Appends messages; see `transport::publish_many`.
     void publish_many(range_of<new_message> messages) const;
@@ -86,13 +85,13 @@ public:
     /// Cost: other transactions that notify this channel wait until yours ends, to keep the
     /// notifications in order. So make this the last call of your transaction.
     std::int64_t notify(std::string_view channel, const new_payload& payload,
-                        notification_options options = {}) const;
+                        const notification_options& options = {}) const;
 
     /// Appends an event to a topic; see `stream::publish`.
     ///
     /// Cost: other transactions that publish to this topic wait until yours ends.
     std::int64_t publish_event(std::string_view topic, const new_payload& payload,
-                               event_options options = {}) const;
+                               const event_options& options = {}) const;
 
     /// Appends events to a topic; see `stream::publish_many`.
     ///

@@ -101,7 +101,7 @@ namespace skein::testing::inline v1_0 {
 /// Cancellation: the same as for `run`; returns the outcomes until then.
 template <class Handler>
 [[nodiscard]] asio::awaitable<drain_report> drain(const queue_choice& from, Handler&& handler,
-                                                  worker_options options = {})
+                                                  const worker_options& options = {})
 {
     return detail::defer_errors([&] {
         return detail::drain_jobs(from, detail::make_handler<job>(std::forward<Handler>(handler)),
@@ -110,7 +110,7 @@ template <class Handler>
 }
 template <class Handler>
 [[nodiscard]] asio::awaitable<drain_report> drain(const transport& from, Handler&& handler,
-                                                  message_worker_options options = {})
+                                                  const message_worker_options& options = {})
 {
     return detail::defer_errors([&] {
         return detail::drain_messages(

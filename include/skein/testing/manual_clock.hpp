@@ -24,23 +24,27 @@ namespace skein::testing::inline v1_0 {
 class SKEIN_EXPORT manual_clock final : public clock {
 public:
     /// Starts at the given wall-clock time; by default 100 s after the epoch.
-    explicit manual_clock(wall_time start = wall_time{std::chrono::seconds{100}});
+    explicit manual_clock(clamped_time start = wall_time{std::chrono::seconds{100}});
     ~manual_clock() override;
 
     /// Moves the wall clock and the steady clock forward, and fires the alarms that are due.
     void advance(std::chrono::nanoseconds step);
 
-    /// Advances by a length with fractions, such as a `skein::duration`, rounded to nanoseconds.
+    /// Advances by a length in another unit. Fractions, as of a `skein::duration`, are rounded to
+    /// nanoseconds.
     ///
     /// Throws: `errc::invalid_argument` unless the length is between zero and 100 years.
-    template <std::floating_point Number, class Period>
+    template <class Number, class Period>
     void advance(std::chrono::duration<Number, Period> step)
     {
-        advance(checked_step(step));
+        const std::chrono::nanoseconds rounded = checked_step(step);
+        // A double cannot hold a long step exactly.
+        advance(std::floating_point<Number> ? rounded
+                                            : std::chrono::round<std::chrono::nanoseconds>(step));
     }
 
     /// Sets the wall clock alone, forward or back, as an administrator would.
-    void set_wall(wall_time now);
+    void set_wall(clamped_time now);
 
     /// Returns how many alarms are set.
     [[nodiscard]] std::size_t alarms() const;

@@ -122,10 +122,10 @@ void require_counted_length(std::string_view argument, std::string_view name, st
     }
 }
 
-std::string owned_worker(const runtime::engine& database, const text_copy& worker)
+std::string owned_worker(const runtime::engine& database, const std::string& worker)
 {
     return worker.empty() ? database.process_name()
-                          : owned_text(database, "worker", checked_key("worker", worker));
+                          : owned_text(database, "worker", checked_short("worker", worker));
 }
 
 std::string owned_name(std::string_view argument, std::string_view name)
@@ -224,10 +224,3 @@ backend::lock_settings checked_lock(const runtime::engine& database, std::string
 }
 
 } // namespace skein::arguments
-
-void skein::detail::refuse_long_key(std::string_view argument, std::size_t size)
-{
-    throw error(errc::invalid_argument, std::string(argument) + ": " + std::to_string(size) +
-                                            " bytes; at most " +
-                                            std::to_string(text_copy::max_size) + " are accepted");
-}

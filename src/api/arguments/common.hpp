@@ -11,7 +11,6 @@
 #include <skein/error.hpp>
 #include <skein/maintenance.hpp>
 #include <skein/named_lock.hpp>
-#include <skein/text_copy.hpp>
 
 #include <cstddef>
 #include <cstdint>
@@ -87,23 +86,24 @@ inline void require_name(std::string_view argument, std::string_view name,
     }
 }
 
-/// Checks the length of a key or a worker's name in options, and returns a view of it.
-[[nodiscard]] inline std::string_view checked_key(std::string_view argument, const text_copy& key)
+/// Checks the size of a key or of a worker's name, and returns it.
+[[nodiscard]] inline std::string_view checked_short(std::string_view argument, std::string_view key)
 {
-    if (key.size() > text_copy::max_size) {
-        detail::refuse_long_key(argument, key.size());
+    if (key.size() > core::max_name_bytes) {
+        require_counted_length(argument, key, core::max_name_bytes);
     }
     return key;
 }
 
-[[nodiscard]] inline std::optional<std::string_view> checked_key(std::string_view argument,
-                                                                 const optional_key& key)
+/// Checks the size of a key in options, and returns a view of it.
+[[nodiscard]] inline std::optional<std::string_view>
+checked_key(std::string_view argument, const std::optional<std::string>& key)
 {
-    return key ? std::optional(checked_key(argument, *key)) : std::nullopt;
+    return key ? std::optional(checked_short(argument, *key)) : std::nullopt;
 }
 
 /// Checks and copies the name of a worker. An empty one stands for that of the process.
-[[nodiscard]] std::string owned_worker(const runtime::engine& database, const text_copy& worker);
+[[nodiscard]] std::string owned_worker(const runtime::engine& database, const std::string& worker);
 
 /// Checks a name with `require_name`, and copies it.
 [[nodiscard]] std::string owned_name(std::string_view argument, std::string_view name);

@@ -77,7 +77,7 @@ std::optional<std::int64_t> seconds_of(const std::optional<clock::wall_time>& ti
 }
 
 std::optional<std::string> owned_key(const backend::queue& queue, std::string_view argument,
-                                     const optional_key& key)
+                                     const std::optional<std::string>& key)
 {
     return owned_condition(*queue.engine(), argument, checked_key(argument, key));
 }
@@ -280,10 +280,9 @@ core::new_signal checked_signal(std::size_t limit, std::string_view name, const 
 
 core::job_change checked_change(const backend::queue& queue, const job_change& changes)
 {
-    std::string encoded;
     core::job_change change{.priority = changes.priority, .starts_over = changes.starts_over};
     if (changes.payload) {
-        const std::string_view payload = changes.payload->text(encoded);
+        const std::string& payload = changes.payload->text();
         require_room(*queue.engine(), payload, {{"queue", queue.name()}});
         change.payload = payload;
     }

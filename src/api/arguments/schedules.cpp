@@ -96,7 +96,7 @@ unless_unlimited(const std::optional<std::int64_t>& value)
 }
 
 /// Copies the keys and headers, since the schedule outlives the call.
-core::job_options to_core(const core::job_keys& keys, const headers* job_headers)
+core::job_options to_core(const core::job_keys& keys, const headers& job_headers)
 {
     core::job_options jobs = core::copy_of(keys);
     jobs.headers = backend::header_text(job_headers);
@@ -127,7 +127,7 @@ core::schedule_change to_core(const schedule_change& change, const core::job_opt
     if (change.concurrency) {
         result.limit = jobs.limit;
     }
-    if (change.headers != nullptr) {
+    if (change.headers) {
         result.headers = jobs.headers;
     }
     return result;
@@ -183,10 +183,9 @@ backend::schedule_change checked_change(const runtime::engine& database, std::st
         checked_overlap(change.overlap.value_or(overlap_policy::allow)).unique;
     const concurrency_options concurrency = change.concurrency.value_or(no_concurrency_key);
     const std::optional<std::string_view> expression = expression_of(change);
-    std::string encoded;
     std::optional<std::string_view> payload;
     if (change.payload) {
-        payload = change.payload->text(encoded);
+        payload = change.payload->text();
     }
     const core::job_keys keys = stored_keys(unique, concurrency);
     require_room(database, payload.value_or(""),
@@ -202,7 +201,7 @@ backend::schedule_change checked_change(const runtime::engine& database, std::st
                            std::holds_alternative<match_both_days>(*change.expression));
         checked([&] { core::require_fitting_steps(*expression); });
     }
-    const core::job_options jobs = to_core(keys, change.headers);
+    const core::job_options jobs = to_core(keys, change.headers.value_or(headers()));
     backend::schedule_change result{.expression = copy_of(expression),
                                     .payload = copy_of(payload),
                                     .options = to_core(change, jobs)};

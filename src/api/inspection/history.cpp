@@ -92,7 +92,7 @@ asio::awaitable<work_history> read_work_history(std::shared_ptr<const backend::d
 
 namespace skein::inline v1_0 {
 
-asio::awaitable<work_history> database::history(history_options options) const
+asio::awaitable<work_history> database::history(const history_options& options) const
 {
     return runtime::await_verb(owner_->driver()->engine(), [&] {
         return api::read_work_history(owner_->driver(), api::to_history_request(options));

@@ -205,21 +205,22 @@ asio::awaitable<std::size_t> prune_topic(const std::shared_ptr<const backend::to
 
 namespace skein::inline v1_0 {
 
-asio::awaitable<std::size_t> queue::count(job_filter filter) const
+asio::awaitable<std::size_t> queue::count(const job_filter& filter) const
 {
     return runtime::await_verb(state_->engine(), [&] {
         return api::count_jobs(state_, arguments::checked_filter(*state_, filter));
     });
 }
 
-asio::awaitable<std::size_t> dead_letters::count(dead_letter_filter filter) const
+asio::awaitable<std::size_t> dead_letters::count(const dead_letter_filter& filter) const
 {
     return runtime::await_verb(state_->engine(), [&] {
         return api::count_jobs(state_, arguments::checked_filter(*state_, filter));
     });
 }
 
-asio::awaitable<std::vector<error_group>> dead_letters::errors(dead_letter_filter filter) const
+asio::awaitable<std::vector<error_group>>
+dead_letters::errors(const dead_letter_filter& filter) const
 {
     return runtime::await_verb(state_->engine(), [&] {
         return api::group_errors(state_, arguments::checked_filter(*state_, filter));

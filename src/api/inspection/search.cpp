@@ -105,12 +105,13 @@ public:
     }
 
 private:
-    static std::optional<std::string> owned(const char* name, const std::optional<text_ref>& part)
+    static std::optional<std::string> owned(const char* name,
+                                            const std::optional<std::string>& part)
     {
         if (part && part->empty()) {
             throw error(errc::invalid_argument, std::string(name) + ": must not be empty");
         }
-        return std::optional<std::string>(part);
+        return part;
     }
 
     [[nodiscard]] bool is_anywhere(const backend::job_texts& stored, std::string_view part) const
@@ -198,7 +199,8 @@ asio::awaitable<search_page> run_search_step(std::shared_ptr<const backend::driv
 
 namespace skein::inline v1_0 {
 
-asio::awaitable<search_page> database::search_jobs(job_search search, list_options options) const
+asio::awaitable<search_page> database::search_jobs(const job_search& search,
+                                                   const list_options& options) const
 {
     return runtime::await_verb(owner_->driver()->engine(), [&] {
         return api::run_search_step(owner_->driver(), api::search_conditions(search),

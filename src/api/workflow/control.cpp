@@ -192,7 +192,7 @@ asio::awaitable<workflow_info> database::find_workflow(std::int64_t id) const
     return runtime::await_verb(impl.engine(), [&] { return impl.make_workflows()->find(id); });
 }
 
-asio::awaitable<bool> database::signal(std::string_view name, const awaited_payload& value,
+asio::awaitable<bool> database::signal(std::string_view name, const new_payload& value,
                                        time_to_live ttl) const
 {
     const driver& impl = driver::of(*this);
@@ -207,7 +207,7 @@ bool database::signal(skein::transaction& tx, std::string_view name, const new_p
     return runtime::run_in(tx.open_, *impl.engine(), signal_request(impl, name, value, ttl));
 }
 
-asio::awaitable<void> database::replace_signal(std::string_view name, const awaited_payload& value,
+asio::awaitable<void> database::replace_signal(std::string_view name, const new_payload& value,
                                                time_to_live ttl) const
 {
     const driver& impl = driver::of(*this);

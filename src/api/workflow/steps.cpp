@@ -247,11 +247,9 @@ struct fan_out {
 new_job inherit(const backend::job_lease& parent, const new_job& child)
 {
     enqueue_options options = child.options();
-    headers merged = options.headers != nullptr ? *options.headers : headers();
-    merged.insert(parent.headers.begin(), parent.headers.end());
-    options.headers = &merged;
+    options.headers.insert(parent.headers.begin(), parent.headers.end());
     options.priority = options.priority.value_or(parent.steps->priority());
-    return {child.payload(), options};
+    return {child.payload(), std::move(options)};
 }
 
 void record_children(std::int64_t parent_id, const std::vector<enqueued_job>& children,

@@ -180,7 +180,7 @@ CLI::Option& add_duration(CLI::App& command, const std::string& name,
 }
 
 CLI::Option& add_time(CLI::App& command, const std::string& name,
-                      std::optional<clock::wall_time>& value, const std::string& description)
+                      std::optional<clamped_time>& value, const std::string& description)
 {
     const auto read = [&value](const std::string& text) { value = parse_time(text); };
     return add_parsed(command, name, "DATETIME", read, description);

@@ -38,12 +38,12 @@ CLI::Option& add_duration(CLI::App& command, const std::string& name, duration& 
 CLI::Option& add_duration(CLI::App& command, const std::string& name,
                           std::optional<duration>& value, const std::string& description);
 CLI::Option& add_time(CLI::App& command, const std::string& name,
-                      std::optional<clock::wall_time>& value, const std::string& description);
+                      std::optional<clamped_time>& value, const std::string& description);
 
 /// The values of `--delay` and `--at`.
 struct due_arguments {
     std::optional<duration> delay;
-    std::optional<clock::wall_time> moment;
+    std::optional<clamped_time> moment;
 
     /// Returns the one that was given, if any. Throws `failure` if both were.
     [[nodiscard]] std::optional<due_time> time() const;

@@ -28,8 +28,8 @@ struct dead_arguments {
     std::optional<std::string> payload;
     std::optional<std::string> unique_key;
     std::optional<std::string> concurrency_key;
-    std::optional<clock::wall_time> since;
-    std::optional<clock::wall_time> before;
+    std::optional<clamped_time> since;
+    std::optional<clamped_time> before;
     std::optional<std::string> new_payload;
 };
 
@@ -58,7 +58,7 @@ asio::awaitable<exit_code> list_dead(session ctx, dead_arguments args)
 {
     const skein::database db = co_await ctx.open(intent::read);
     const skein::dead_letters dead_jobs = db.queue(args.selection.queue.value()).dead_letters();
-    const page_reader read = [&](list_options options) {
+    const page_reader read = [&](const list_options& options) {
         return dead_jobs.list(dead_filter_of(args), options,
                               args.is_newest_first ? dead_letter_order::newest_first
                                                    : dead_letter_order::oldest_first);
@@ -130,7 +130,7 @@ asio::awaitable<selected_jobs> select_dead_letters(output out, skein::database d
                                                    dead_arguments args)
 {
     const job_rule rule{.objection = objection_unless_dead, .prefers_dead_letter = true};
-    const page_reader read = [&](list_options options) {
+    const page_reader read = [&](const list_options& options) {
         return db.queue(args.selection.queue.value())
             .dead_letters()
             .list(dead_filter_of(args), options);

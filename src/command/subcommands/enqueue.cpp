@@ -50,7 +50,7 @@ enqueue_options options_of(const enqueue_arguments& args)
     options.unique.holds_while_running = args.is_unique_while_processing;
     options.concurrency.key = args.concurrency_key;
     options.concurrency.limit = args.limit;
-    options.headers = args.headers.empty() ? nullptr : &args.headers;
+    options.headers = args.headers;
     options.after = args.after;
     options.even_if_failed = args.even_if_failed;
     return options;

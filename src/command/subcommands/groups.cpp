@@ -33,7 +33,7 @@ publish_batch(skein::transport transport, std::shared_ptr<const publish_argument
     publish_options options;
     options.priority = args->priority;
     options.routing_key = args->routing_key;
-    options.headers = args->headers.empty() ? nullptr : &args->headers;
+    options.headers = args->headers;
     std::vector<new_message> messages;
     messages.reserve(payloads.size());
     for (const std::string& payload : payloads) {

@@ -32,8 +32,9 @@ asio::awaitable<list_page<job_info>> as_list_page(asio::awaitable<search_page> s
     co_return static_cast<list_page<job_info>&&>(page);
 }
 
-asio::awaitable<list_page<job_info>>
-read_job_page(const skein::database& db, const job_list_arguments& args, list_options options)
+asio::awaitable<list_page<job_info>> read_job_page(const skein::database& db,
+                                                   const job_list_arguments& args,
+                                                   const list_options& options)
 {
     const skein::queue queue = db.queue(args.queue);
     const job_filter filter = args.conditions.filter();
@@ -66,7 +67,9 @@ read_job_page(const skein::database& db, const job_list_arguments& args, list_op
 asio::awaitable<exit_code> list_queue_jobs(session ctx, job_list_arguments args)
 {
     const skein::database db = co_await ctx.open(intent::read);
-    const page_reader read = [&](list_options options) { return read_job_page(db, args, options); };
+    const page_reader read = [&](const list_options& options) {
+        return read_job_page(db, args, options);
+    };
     const exit_code code = co_await print_pages(ctx.out, args.limit, read);
     if (code == exit_code::nothing) {
         co_await warn_if_unknown(db, args.queue);

@@ -28,7 +28,7 @@ asio::awaitable<std::vector<sent_payload>>
 notify_batch(skein::database db, std::shared_ptr<const notify_arguments> args,
              std::vector<std::string> payloads)
 {
-    const notification_options options{.headers = args->headers.empty() ? nullptr : &args->headers};
+    const notification_options options{.headers = args->headers};
     const skein::channel channel = db.channel(args->channel);
     const auto notify_all = [&](transaction& tx) {
         std::vector<sent_payload> receipts;

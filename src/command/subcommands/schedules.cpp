@@ -51,7 +51,7 @@ asio::awaitable<exit_code> add_schedule(session ctx, schedule_arguments args)
     const auto* const missed = std::ranges::find(missed_names, args.missed);
     args.options.missed = static_cast<missed_occurrences>(missed - missed_names.begin());
     args.options.overlap = args.skips_overlap ? overlap_policy::skip : overlap_policy::allow;
-    args.options.headers = args.headers.empty() ? nullptr : &args.headers;
+    args.options.headers = args.headers;
     const first_write add = [&](const skein::database& target) {
         return target.scheduler().add(args.name, args.queue, args.expression, args.payload,
                                       args.options);

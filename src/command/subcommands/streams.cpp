@@ -41,11 +41,10 @@ asio::awaitable<std::vector<sent_payload>>
 publish_events(skein::stream stream, std::shared_ptr<const event_arguments> args,
                std::vector<std::string> payloads)
 {
-    const skein::headers* const headers = args->headers.empty() ? nullptr : &args->headers;
     std::vector<new_event> events;
     events.reserve(payloads.size());
     for (const std::string& payload : payloads) {
-        events.push_back({payload, {.headers = headers, .key = args->key}});
+        events.push_back({payload, {.headers = args->headers, .key = args->key}});
     }
     const std::vector<std::int64_t> offsets = co_await stream.publish_many(events);
     std::vector<sent_payload> sent;
@@ -82,7 +81,7 @@ struct read_arguments {
     std::string topic;
     std::optional<std::int64_t> after;
     std::optional<std::string> key;
-    std::optional<clock::wall_time> since;
+    std::optional<clamped_time> since;
     std::optional<std::string> consumer;
     std::vector<std::string> command;
     std::size_t count = std::numeric_limits<std::size_t>::max();

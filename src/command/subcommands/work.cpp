@@ -380,11 +380,10 @@ asio::awaitable<exit_code> work_on_groups(session ctx, group_work_arguments args
     const service_manager manager;
     const on_outage policy = args.runs.until_empty ? on_outage::fail : manager.start_policy();
     const skein::database db = co_await ctx.open(intent::change, policy);
-    const std::vector<std::string_view> keys(args.routing_keys.begin(), args.routing_keys.end());
     auto options = options_of<message_worker_options>(args.runs);
     options.min_priority = args.min_priority;
-    if (!keys.empty()) {
-        options.routing.keys = keys;
+    if (!args.routing_keys.empty()) {
+        options.routing.keys = args.routing_keys;
     }
     if (!args.dead_letters_of.empty()) {
         options.failures = {.destination = to_dead_letters{args.dead_letters_of},

@@ -133,7 +133,7 @@ bool outbox::signal(std::string_view name, const new_payload& value, time_to_liv
 }
 
 void outbox::publish(std::string_view group, const new_payload& payload,
-                     publish_options options) const
+                     const publish_options& options) const
 {
     std::string encoded;
     store_messages({connection_, schema_, wakes_waiters_}, prefix_,
@@ -148,7 +148,7 @@ void outbox::publish_many(range_of<new_message> messages) const
 }
 
 std::int64_t outbox::notify(std::string_view channel, const new_payload& payload,
-                            notification_options options) const
+                            const notification_options& options) const
 {
     std::string encoded;
     backend::new_events checked;
@@ -160,7 +160,7 @@ std::int64_t outbox::notify(std::string_view channel, const new_payload& payload
 }
 
 std::int64_t outbox::publish_event(std::string_view topic, const new_payload& payload,
-                                   event_options options) const
+                                   const event_options& options) const
 {
     std::string encoded;
     const backend::new_events checked =

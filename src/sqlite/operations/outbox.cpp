@@ -297,7 +297,8 @@ bool outbox::signal(std::string_view name, const new_payload& value, time_to_liv
     });
 }
 
-void outbox::publish(std::string_view group, const new_payload& payload, publish_options options)
+void outbox::publish(std::string_view group, const new_payload& payload,
+                     const publish_options& options)
 {
     std::string encoded;
     write_messages(*state_,
@@ -312,7 +313,7 @@ void outbox::publish_many(range_of<new_message> messages)
 }
 
 std::int64_t outbox::notify(std::string_view channel, const new_payload& payload,
-                            notification_options options)
+                            const notification_options& options)
 {
     std::string encoded;
     const backend::new_event checked = arguments::checked_notification(
@@ -325,7 +326,7 @@ std::int64_t outbox::notify(std::string_view channel, const new_payload& payload
 }
 
 std::int64_t outbox::publish_event(std::string_view topic, const new_payload& payload,
-                                   event_options options)
+                                   const event_options& options)
 {
     std::string encoded;
     const backend::new_events checked =

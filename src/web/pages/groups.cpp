@@ -235,7 +235,8 @@ asio::awaitable<reply> show_groups(context_ptr ctx)
 {
     const std::string prefix = transport_of(*ctx);
     const skein::transport transport = ctx->monitor->db.transport({.prefix = prefix});
-    const list_options options{.limit = 100, .after = ctx->request.query.find("after")};
+    const list_options options{
+        .limit = 100, .after = std::optional<std::string>(ctx->request.query.find("after"))};
     const list_page<transport_group> groups =
         co_await transport.groups(group_filter_of(ctx->request.query), options);
     const markup next =
@@ -278,8 +279,9 @@ asio::awaitable<reply> show_group(context_ptr ctx)
     const std::optional<message_info> first = co_await transport.peek(name);
     // A name sorts before all others that begin with it.
     const list_page<transport_group> groups =
-        co_await transport.groups({.name_prefix = name}, {.limit = 1});
-    const list_options options{.limit = 50, .after = ctx->request.query.find("after")};
+        co_await transport.groups({.name_prefix = std::string(name)}, {.limit = 1});
+    const list_options options{
+        .limit = 50, .after = std::optional<std::string>(ctx->request.query.find("after"))};
     const list_page<message_info> messages = co_await transport.messages(name, options);
     const markup content =
         first && !groups.empty() && groups.front().name == name

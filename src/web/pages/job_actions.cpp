@@ -367,7 +367,7 @@ asio::awaitable<list_page<job_info>> find_jobs(context_ptr ctx, list_options opt
 
 asio::awaitable<std::vector<std::int64_t>> find_job_ids(context_ptr ctx)
 {
-    const job_finder find = [&](list_options options) {
+    const job_finder find = [&](const list_options& options) {
         return find_jobs(ctx, options, dead_letter_order::oldest_first);
     };
     co_return co_await list_ids(find);

@@ -266,7 +266,7 @@ reply begin_task(const context_ptr& ctx, const job_command& command, const count
     task->queue = ctx->request.query["name"];
     task->back = ctx->address();
     task->audit = describe_change(*ctx, command.name, selection_of(*ctx));
-    const auto find = [ctx, among](list_options options) {
+    const auto find = [ctx, among](const list_options& options) {
         return find_jobs(ctx, options, dead_letter_order::oldest_first, among);
     };
     const std::int64_t id = ctx->monitor->begin(

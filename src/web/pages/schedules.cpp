@@ -213,7 +213,8 @@ asio::awaitable<std::string> do_with_schedules(context_ptr ctx)
 asio::awaitable<reply> show_schedules(context_ptr ctx)
 {
     const scheduler handle = ctx->monitor->db.scheduler();
-    const list_options options{.limit = 100, .after = ctx->request.query.find("after")};
+    const list_options options{
+        .limit = 100, .after = std::optional<std::string>(ctx->request.query.find("after"))};
     const schedule_filter no_filter;
     const list_page<schedule> schedules = co_await handle.list(no_filter, options);
     const markup next =

@@ -21,7 +21,7 @@ namespace {
 struct search_field {
     std::string_view name;
     std::string_view label;
-    std::optional<text_ref> job_search::* condition;
+    std::optional<std::string> job_search::* condition;
     bool is_content = false; ///< whether it is hidden together with payloads
 };
 

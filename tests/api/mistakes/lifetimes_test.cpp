@@ -13,29 +13,11 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <type_traits>
-#include <utility>
 #include <vector>
 
 namespace lifetime_mistakes {
 
 using namespace skein;
-
-static_assert(detail::outlives_statement<const std::string&> &&
-              detail::outlives_statement<std::string_view> &&
-              detail::outlives_statement<const char*> && detail::outlives_statement<char*>);
-static_assert(!detail::outlives_statement<std::string> &&
-              !detail::outlives_statement<const std::string> && !detail::outlives_statement<int>);
-static_assert(!std::constructible_from<text_ref, std::nullptr_t>);
-static_assert(std::is_trivially_copyable_v<text_ref> &&
-              std::is_trivially_copyable_v<list_ref<std::string_view>>);
-
-template <class Item>
-concept lends_options = requires(Item&& item) { std::forward<Item>(item).options(); };
-
-static_assert(lends_options<const new_job&> && lends_options<new_message&> &&
-              lends_options<new_event&>);
-static_assert(!lends_options<new_job> && !lends_options<new_message> && !lends_options<new_event>);
 
 template <class Range>
 concept is_enqueued = requires(const queue& jobs, Range& range) { jobs.enqueue_many(range); };

@@ -5,12 +5,13 @@
 
 #include <gtest/gtest.h>
 
-#include <array>
 #include <chrono>
 #include <concepts>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <type_traits>
+#include <vector>
 
 // Whether a braced list, or another expression, initializes these options. The lambda makes the
 // type dependent, so that a wrong initializer gives false instead of an error.
@@ -23,7 +24,7 @@ namespace skein::wrong_options {
 
 using namespace std::chrono_literals;
 
-constexpr std::array<std::string_view, 1> keys{"gpu"};
+const std::vector<std::string> keys{"gpu"};
 constexpr clock::wall_time moment{100s};
 
 // Queues do not take what only transports have, and the other way round.
@@ -133,12 +134,11 @@ static_assert(INITIALIZES(schedule_change, {.expression = match_both_days{"0 0 1
 static_assert(!INITIALIZES(schedule_change, {.match_both_days = true}));
 static_assert(!INITIALIZES(schedule_change, {.removes_concurrency_key = true}));
 
-// g++ 12 would destroy anything else twice inside `co_await`.
-template <class... Options>
-constexpr bool are_trivially_destructible = (std::is_trivially_destructible_v<Options> && ...);
-static_assert(are_trivially_destructible<message_claim_options, message_worker_options,
-                                         message_destination, enqueue_options, schedule_options,
-                                         consumer_options, event_retention, notification_options>);
+// What would only refer to a variable is not an option's value.
+const headers about;
+static_assert(INITIALIZES(enqueue_options, {.headers = about}));
+static_assert(!INITIALIZES(enqueue_options, {.headers = &about}));
+static_assert(!INITIALIZES(schedule_change, {.headers = &about}));
 
 TEST(RequiredOption, IsUsedLikeItsValue)
 {

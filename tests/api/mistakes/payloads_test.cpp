@@ -23,9 +23,12 @@ static_assert(!has_codec<std::string>);
 // Concepts can tell that a type has no codec.
 struct without_codec {};
 static_assert(std::convertible_to<const int&, skein::new_payload> &&
-              std::convertible_to<const int&, skein::awaited_payload>);
+              std::convertible_to<const int&, skein::encoded_payload>);
 static_assert(!std::convertible_to<const without_codec&, skein::new_payload> &&
-              !std::convertible_to<const without_codec&, skein::awaited_payload>);
+              !std::convertible_to<const without_codec&, skein::encoded_payload>);
+
+// In a change, an empty optional means no change, and is never encoded as null.
+static_assert(!std::convertible_to<std::optional<int>, skein::encoded_payload>);
 
 // The forms of a backoff that do not compile are in refusals/.
 constexpr auto in_seconds = [](std::int64_t failures) { return std::chrono::seconds(failures); };

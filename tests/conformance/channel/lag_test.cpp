@@ -11,8 +11,6 @@ using support::expect_refused;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-static_assert(std::is_trivially_destructible_v<retention>);
-
 class Lag : public support::channel_fixture {};
 
 TEST_F(Lag, ReportsTheMissingRangeAndContinues)

@@ -126,7 +126,7 @@ TEST_F(NotificationHeaders, TravelWithTheNotificationAndWithNoOther)
 {
     listener inbox = listen();
     auto wait = db_.launch(inbox.next());
-    db_.run(orders_.notify("1", {.headers = &about_}));
+    db_.run(orders_.notify("1", {.headers = about_}));
     EXPECT_EQ(wait.result().headers, about_);
     notify("2");
     EXPECT_THAT(db_.run(inbox.next()).headers, IsEmpty());
@@ -136,13 +136,13 @@ TEST_F(NotificationHeaders, ArePartOfATransaction)
 {
     listener inbox = listen();
     const auto undone = [&](transaction& tx) {
-        orders_.notify(tx, "1", {.headers = &about_});
+        orders_.notify(tx, "1", {.headers = about_});
         throw std::runtime_error("undo");
     };
     EXPECT_THROW(db_.run(db_.database().transaction(undone)), std::runtime_error);
     const auto done = [&](transaction& tx) {
         orders_.notify(tx, "2");
-        orders_.notify(tx, "3", {.headers = &about_});
+        orders_.notify(tx, "3", {.headers = about_});
     };
     db_.run(db_.database().transaction(done));
     EXPECT_THAT(next(inbox), IsEmpty());
@@ -152,7 +152,7 @@ TEST_F(NotificationHeaders, ArePartOfATransaction)
 TEST_F(NotificationHeaders, InvalidHeadersAreRefused)
 {
     const headers nameless{{"", "x"}};
-    EXPECT_THROW(support::throw_if_refused(orders_.notify("1", {.headers = &nameless})), error);
+    EXPECT_THROW(support::throw_if_refused(orders_.notify("1", {.headers = nameless})), error);
 }
 
 class NotificationInATransaction : public support::channel_fixture {

@@ -33,14 +33,14 @@ TEST_F(ObservedJobs, AreReportedWhenTheyAreEnqueued)
 TEST_F(ObservedJobs, AreReportedWithTheirHeaders)
 {
     const headers about{{"tenant", "7"}};
-    const std::int64_t id = enqueue("1", {.headers = &about});
+    const std::int64_t id = enqueue("1", {.headers = about});
     job claimed = claim({.worker = "w"});
     EXPECT_THAT(take_deeds(), ElementsAre("enqueued q#1 by program with tenant=7",
                                           "claimed q#1 attempt 1/3 by w after 0 s with tenant=7"));
     EXPECT_TRUE(db_.run(claimed.fail("no")));
     static_cast<void>(take());
     EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(id)));
-    transact([&](transaction& tx) { queue_.enqueue(tx, "3", {.headers = &about}); });
+    transact([&](transaction& tx) { queue_.enqueue(tx, "3", {.headers = about}); });
     EXPECT_THAT(take_deeds(), ElementsAre("enqueued q#1 by dead letter with tenant=7",
                                           "enqueued q#2 by program with tenant=7"));
 }

@@ -167,7 +167,7 @@ protected:
     ParkedGroup()
     {
         const headers trace{{"trace", "7"}};
-        db_.run(orders_.publish("g", "1", {.headers = &trace}));
+        db_.run(orders_.publish("g", "1", {.headers = trace}));
         db_.run(orders_.publish("g", "2"));
     }
 

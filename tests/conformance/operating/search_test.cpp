@@ -80,7 +80,7 @@ TEST_F(JobSearch, MatchesEachFieldAloneOrAllAtOnce)
     static_cast<void>(db_.run(claim().retry(1h, "no a\"é here")));
     enqueue("null", {.unique = {.key = "a\"é"}});
     enqueue("null", {.concurrency = {.key = "a\"é"}});
-    enqueue("null", {.headers = &tenant});
+    enqueue("null", {.headers = tenant});
     enqueue(R"({"kind":"a\"\u00e9","payload":"secret"})");
 
     for (const bool are_dead : {false, true}) {

@@ -24,7 +24,7 @@ protected:
 TEST_F(JobClaim, ReturnsTheFieldsOfTheJob)
 {
     const headers about{{"tenant", "7"}};
-    const std::int64_t id = enqueue(R"({"to":"ann"})", {.headers = &about});
+    const std::int64_t id = enqueue(R"({"to":"ann"})", {.headers = about});
     const job claimed = claim({.worker = "w1", .visibility = 1500ms});
     EXPECT_TRUE(claimed);
     EXPECT_FALSE(job());

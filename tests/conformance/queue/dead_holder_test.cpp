@@ -48,7 +48,7 @@ protected:
         return end.died_at ? end.last_error.value_or("NULL") : "it is not dead";
     }
 
-    static constexpr unique_options to_the_end{.key = "k", .holds_while_running = true};
+    static inline const unique_options to_the_end{.key = "k", .holds_while_running = true};
 };
 
 TEST_F(DeadHolder, IsDeadLetteredByAClaimThatWaits)

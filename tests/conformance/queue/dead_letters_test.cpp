@@ -23,13 +23,6 @@ using support::expect_refused;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-// As arguments of a `co_await` these are safe with every compiler.
-static_assert(std::is_trivially_destructible_v<dead_letter_filter> &&
-              std::is_trivially_destructible_v<list_options> &&
-              std::is_trivially_destructible_v<retention> &&
-              std::is_trivially_destructible_v<job_filter> &&
-              std::is_trivially_destructible_v<skein::group_filter>);
-
 class DeadLetters : public conformance::dead_letter_fixture {
 protected:
     /// This many jobs die, seven in each second; those with the lower ids later.

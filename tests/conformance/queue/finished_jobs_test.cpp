@@ -58,7 +58,7 @@ TEST_F(FinishedJobs, AreFoundByIdWithTheirFieldsIntact)
 TEST_F(FinishedJobs, KeepTheirHeadersAndErrors)
 {
     const headers about{{"trace", "7"}};
-    const std::int64_t id = enqueue("1", {.headers = &about});
+    const std::int64_t id = enqueue("1", {.headers = about});
     EXPECT_EQ(db_.run(claim().retry(0s, "not yet")), retry_outcome::waiting);
     EXPECT_TRUE(db_.run(claim().ack()));
     const auto found = db_.run(queue_.find(id));

@@ -24,7 +24,7 @@ protected:
 
 TEST_F(JobHeaders, ReachTheWorkerAndWhoeverLooksAtTheJob)
 {
-    const std::int64_t id = enqueue("1", {.headers = &trace_headers});
+    const std::int64_t id = enqueue("1", {.headers = trace_headers});
     EXPECT_EQ(found(id), trace_headers);
     EXPECT_EQ(db_.run(queue_.list({.state = live_state::pending})).at(0).headers, trace_headers);
     EXPECT_EQ(db_.run(db_.database().find_job(id))->headers, trace_headers);
@@ -35,7 +35,7 @@ TEST_F(JobHeaders, AreKeptSeparatelyForEachJob)
 {
     const headers other{{"tenant", "8"}};
     const std::vector<new_job> jobs{
-        {"1", {.headers = &trace_headers}}, {"2"}, {"3", {.headers = &other}}, {"4"}};
+        {"1", {.headers = trace_headers}}, {"2"}, {"3", {.headers = other}}, {"4"}};
     db_.run(queue_.enqueue_many(jobs));
     const std::vector<job> claimed = db_.run(queue_.claim_many_within(duration::zero(), 4));
     ASSERT_EQ(claimed.size(), 4U);
@@ -47,7 +47,7 @@ TEST_F(JobHeaders, AreKeptSeparatelyForEachJob)
 
 TEST_F(JobHeaders, ReadingThemDoesNotMakeTheAttemptCount)
 {
-    const std::int64_t id = enqueue("1", {.headers = &trace_headers});
+    const std::int64_t id = enqueue("1", {.headers = trace_headers});
     {
         const job dropped = claim();
         EXPECT_EQ(dropped.headers(), trace_headers);
@@ -60,14 +60,14 @@ TEST_F(JobHeaders, ReadingThemDoesNotMakeTheAttemptCount)
 TEST_F(JobHeaders, AreWrittenWithTheTransactionOrNotAtAll)
 {
     const auto enqueue_and_fail = [&](transaction& tx) {
-        queue_.enqueue(tx, "1", {.headers = &trace_headers});
+        queue_.enqueue(tx, "1", {.headers = trace_headers});
         throw std::runtime_error("no");
     };
     EXPECT_THROW(db_.run(db_.database().transaction(enqueue_and_fail)), std::runtime_error);
     EXPECT_EQ(live_jobs(), 0U);
 
     const auto enqueue_inside = [&](transaction& tx) {
-        return queue_.enqueue(tx, "1", {.headers = &trace_headers}).id;
+        return queue_.enqueue(tx, "1", {.headers = trace_headers}).id;
     };
     const std::int64_t id = db_.run(db_.database().transaction(enqueue_inside));
     EXPECT_EQ(found(id), trace_headers);
@@ -75,7 +75,7 @@ TEST_F(JobHeaders, AreWrittenWithTheTransactionOrNotAtAll)
 
 TEST_F(JobHeaders, SurviveDeathAndRedrive)
 {
-    const std::int64_t id = enqueue("1", {.headers = &trace_headers});
+    const std::int64_t id = enqueue("1", {.headers = trace_headers});
     EXPECT_TRUE(db_.run(claim().fail("no")));
     EXPECT_EQ(found(id), trace_headers);
     EXPECT_EQ(db_.run(letters_.find(id))->headers, trace_headers);
@@ -91,11 +91,11 @@ TEST_F(JobHeaders, SurviveDeathAndRedrive)
 TEST_F(JobHeaders, AreReplacedWithThePayloadOfAUniqueJob)
 {
     const headers newer{{"tenant", "8"}};
-    const std::int64_t id = enqueue("1", {.unique = {.key = "k"}, .headers = &trace_headers});
-    enqueue("2", {.unique = {.key = "k"}, .headers = &newer});
+    const std::int64_t id = enqueue("1", {.unique = {.key = "k"}, .headers = trace_headers});
+    enqueue("2", {.unique = {.key = "k"}, .headers = newer});
     EXPECT_EQ(found(id), trace_headers) << "it was skipped";
     const unique_options replacing{.key = "k", .replaces_payload = true};
-    enqueue("3", {.unique = replacing, .headers = &newer});
+    enqueue("3", {.unique = replacing, .headers = newer});
     EXPECT_EQ(found(id), newer);
     enqueue("4", {.unique = replacing});
     EXPECT_EQ(found(id), headers());
@@ -105,7 +105,7 @@ TEST_F(JobHeaders, InvalidHeadersAreRefused)
 {
     const auto refusal_of = [&](const headers& wrong) -> std::string {
         try {
-            support::throw_if_refused(queue_.enqueue("1", {.headers = &wrong}));
+            support::throw_if_refused(queue_.enqueue("1", {.headers = wrong}));
         } catch (const error& refused) {
             EXPECT_EQ(refused.code(), make_error_code(errc::invalid_argument));
             return refused.what();

@@ -105,7 +105,7 @@ TEST_F(JobLease, DetachingKeepsTheLease)
 TEST_F(JobLease, FenceKeepsEveryByteOfTheWorkerName)
 {
     const std::int64_t id = enqueue();
-    const job_fence fence = claim({.worker = std::string_view("a\0:b", 4)}).detach();
+    const job_fence fence = claim({.worker = std::string("a\0:b", 4)}).detach();
     EXPECT_EQ(fence.worker(), std::string("a\0:b", 4));
     EXPECT_EQ(db_.run(queue_.attach(fence)).value().id(), id);
 }
@@ -178,7 +178,7 @@ protected:
 TEST_F(AttachedJob, HasTheFieldsOfTheOriginalClaim)
 {
     const headers about{{"trace", "7"}};
-    enqueue("1", {.headers = &about});
+    enqueue("1", {.headers = about});
     job first = claim();
     EXPECT_TRUE(db_.run(first.save_checkpoint("2")));
     EXPECT_EQ(db_.run(first.retry(0s)), retry_outcome::waiting);

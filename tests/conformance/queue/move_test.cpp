@@ -41,7 +41,7 @@ TEST_F(Moving, AJobKeepsAllThatIsStoredWithIt)
                                           .expires_in = 1h,
                                           .unique = {.key = "u"},
                                           .concurrency = {.key = "c"},
-                                          .headers = &trace});
+                                          .headers = trace});
     job first = claim();
     db_.run(first.save_checkpoint("5"));
     db_.run(first.retry(1500ms, "busy"));

@@ -63,7 +63,7 @@ TEST_F(SetsOfJobs, CarryTheHeadersOfEachJob)
 {
     for (int index = 0; index < 40; ++index) {
         const headers about{{"number", std::to_string(index)}};
-        enqueue(std::to_string(index), {.headers = index % 3 == 0 ? &about : nullptr});
+        enqueue(std::to_string(index), {.headers = index % 3 == 0 ? about : headers()});
     }
     for (const job& claimed_job : db_.run(queue_.claim_many(40))) {
         const int number = std::stoi(std::string(claimed_job.payload()));

@@ -48,8 +48,8 @@ TEST_F(UniqueJobs, AnEmptyKeyIsAKeyAndAJobWithoutOneIsNotUnique)
 {
     EXPECT_TRUE(add("1", {.key = ""}).is_created());
     EXPECT_FALSE(add("2", {.key = ""}).is_created());
-    EXPECT_TRUE(add("3", {.key = std::optional<text_ref>()}).is_created());
-    EXPECT_TRUE(add("4", {.key = std::optional<text_ref>()}).is_created());
+    EXPECT_TRUE(add("3", {.key = std::optional<std::string>()}).is_created());
+    EXPECT_TRUE(add("4", {.key = std::optional<std::string>()}).is_created());
 }
 
 TEST_F(UniqueJobs, ClaimFreesTheKeyByDefault)

@@ -16,9 +16,6 @@ using namespace skein;
 using support::expect_refused;
 using ::testing::HasSubstr;
 
-// They may be temporaries inside a co_await.
-static_assert(std::is_trivially_destructible_v<rate_limit_options>);
-
 static_assert(std::is_nothrow_move_constructible_v<rate_limit>);
 
 class RateLimits : public conformance::rate_limit_fixture {

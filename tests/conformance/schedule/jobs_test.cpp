@@ -17,7 +17,7 @@ using ::testing::HasSubstr;
 /// Keys and headers that a schedule gives to its jobs.
 class ScheduledKeys : public conformance::schedule_fixture {
 protected:
-    static constexpr unique_options report{.key = "report", .holds_while_running = true};
+    static inline const unique_options report{.key = "report", .holds_while_running = true};
 };
 
 TEST_F(ScheduledKeys, LeaveAnOccurrenceOutWhileAJobOfTheKeyRuns)
@@ -109,7 +109,7 @@ TEST_F(ScheduledKeys, ReportTheirConflictOptions)
 TEST_F(ScheduledKeys, CanBeCombinedWithHeaders)
 {
     const headers about{{"tenant", "7"}};
-    add("s", "@every 10s", {.headers = &about});
+    add("s", "@every 10s", {.headers = about});
     EXPECT_EQ(find("s").headers, about);
     const auto running = serve();
     db_.advance(10s);
@@ -117,7 +117,7 @@ TEST_F(ScheduledKeys, CanBeCombinedWithHeaders)
     ASSERT_TRUE(claimed);
     EXPECT_EQ(claimed->headers(), about);
     const headers none;
-    EXPECT_TRUE(db_.run(scheduler_.change("s", {.headers = &none})));
+    EXPECT_TRUE(db_.run(scheduler_.change("s", {.headers = none})));
     EXPECT_TRUE(find("s").headers.empty());
 }
 

@@ -15,7 +15,7 @@ using ::testing::IsEmpty;
 
 class StreamFilter : public support::topic_fixture {
 protected:
-    std::int64_t publish_about(std::optional<std::string_view> key)
+    std::int64_t publish_about(const std::optional<std::string>& key)
     {
         return db_.run(stream_.publish("null", {.key = key}));
     }
@@ -45,7 +45,7 @@ protected:
 TEST_F(StreamFilter, SelectsTheEventsOfAKey)
 {
     const headers about{{"tenant", "7"}};
-    const std::int64_t first = db_.run(stream_.publish("[1]", {.headers = &about, .key = "ann"}));
+    const std::int64_t first = db_.run(stream_.publish("[1]", {.headers = about, .key = "ann"}));
     publish_about("bob");
     publish_about(std::nullopt);
     const std::int64_t empty = publish_about("");

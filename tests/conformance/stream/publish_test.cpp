@@ -53,10 +53,10 @@ TEST_F(StreamPublishing, KeepsEventsByteForByteInTheirOrder)
 TEST_F(StreamPublishing, TakesKeysOfAnyKindOfText)
 {
     const std::string text = "text";
-    const std::optional<std::string_view> view = "view";
+    const std::string_view view = "view";
     const std::optional<std::string> owned = "owned";
     db_.run(stream_.publish("1", {.key = text}));
-    db_.run(stream_.publish("1", {.key = view}));
+    db_.run(stream_.publish("1", {.key = std::string(view)}));
     db_.run(stream_.publish("1", {.key = owned}));
     const std::string long_key(1000, 'k');
     db_.run(stream_.publish("1", {.key = long_key}));
@@ -211,8 +211,8 @@ protected:
 TEST_F(StreamHeaders, TravelWithTheEventAndWithNoOther)
 {
     publish();
-    db_.run(stream_.publish("1", {.headers = &about_}));
-    db_.run(stream_.publish("2", {.headers = &other_, .key = "key"}));
+    db_.run(stream_.publish("1", {.headers = about_}));
+    db_.run(stream_.publish("2", {.headers = other_, .key = "key"}));
     publish();
     const std::vector<stream_event> events = read();
     ASSERT_EQ(events.size(), 4U);
@@ -227,14 +227,14 @@ TEST_F(StreamHeaders, ReachConsumersThatWait)
 {
     consumer who = consume();
     auto wait = db_.launch(who.next());
-    db_.run(stream_.publish("1", {.headers = &about_}));
+    db_.run(stream_.publish("1", {.headers = about_}));
     EXPECT_EQ(wait.result().headers, about_);
 }
 
 TEST_F(StreamHeaders, AreStoredPerEventByPublishMany)
 {
-    const std::array<new_event, 3> events{new_event{"1", {.headers = &about_}}, new_event{"2"},
-                                          new_event{"3", {.headers = &other_}}};
+    const std::array<new_event, 3> events{new_event{"1", {.headers = about_}}, new_event{"2"},
+                                          new_event{"3", {.headers = other_}}};
     db_.run(stream_.publish_many(events));
     const std::vector<stream_event> got = read();
     ASSERT_EQ(got.size(), 3U);
@@ -249,7 +249,7 @@ TEST_F(StreamHeaders, ReachAnotherDatabaseThatHasSeenTheFileWithoutTheirTable)
     publish();
     consumer who = second.run(second.database().stream("orders").consumer("c"));
     EXPECT_TRUE(second.run(who.try_next()));
-    db_.run(stream_.publish("1", {.headers = &about_}));
+    db_.run(stream_.publish("1", {.headers = about_}));
     const std::optional<stream_event> event = second.run(who.try_next());
     ASSERT_TRUE(event);
     EXPECT_EQ(event->headers, about_);
@@ -258,14 +258,14 @@ TEST_F(StreamHeaders, ReachAnotherDatabaseThatHasSeenTheFileWithoutTheirTable)
 TEST_F(StreamHeaders, ArePartOfATransaction)
 {
     const auto undone = [&](transaction& tx) {
-        stream_.publish(tx, "1", {.headers = &about_});
+        stream_.publish(tx, "1", {.headers = about_});
         throw std::runtime_error("undo");
     };
     EXPECT_THROW(db_.run(db_.database().transaction(undone)), std::runtime_error);
     publish();
     EXPECT_THAT(read().at(0).headers, IsEmpty()) << "a file gives the offset again";
     const auto done = [&](transaction& tx) {
-        stream_.publish(tx, "2", {.headers = &about_, .key = "key"});
+        stream_.publish(tx, "2", {.headers = about_, .key = "key"});
         return stream_.read_since(tx, 0).at(1).headers;
     };
     EXPECT_EQ(db_.run(db_.database().transaction(done)), about_);
@@ -278,11 +278,11 @@ TEST_F(StreamHeaders, InvalidHeadersAreRefused)
     const headers endless{{"x", std::string(9000, 'x')}};
     const headers bytes{{"x", "\xff"}};
     for (const headers* bad_headers : {&nameless, &endless, &bytes}) {
-        EXPECT_EQ(code_of([&] { return stream_.publish("1", {.headers = bad_headers}); }),
+        EXPECT_EQ(code_of([&] { return stream_.publish("1", {.headers = *bad_headers}); }),
                   errc::invalid_argument);
     }
     const headers none;
-    db_.run(stream_.publish("1", {.headers = &none}));
+    db_.run(stream_.publish("1", {.headers = none}));
     EXPECT_THAT(left(), ElementsAre(1));
 }
 

@@ -253,7 +253,7 @@ TEST_F(Relay, SaysHowFarItIsBehind)
 TEST_F(Relay, PassesHeadersOn)
 {
     const headers about{{"traceparent", "00-1"}};
-    db_.run(stream_.publish("1", {.headers = &about}));
+    db_.run(stream_.publish("1", {.headers = about}));
     headers got;
     const auto take = [&](std::string_view /*id*/,
                           const stream_event& event) -> asio::awaitable<void> {

@@ -204,10 +204,9 @@ TEST_F(TransportBadInput, ArgumentsAreOwnedFromTheCallOn)
         std::string payload = "a payload whose text is not short at all";
         std::string key = "a routing key whose text is not short at all";
         publish.emplace(db_.start(transport_.publish(group, payload, {.routing_key = key})));
-        const std::string_view keys[] = {key};
         const std::string worker = "a worker whose name is not short at all";
         claim.emplace(
-            db_.start(transport_.claim_within(1s, {.worker = worker, .routing = {.keys = keys}})));
+            db_.start(transport_.claim_within(1s, {.worker = worker, .routing = {.keys = {key}}})));
         group.assign(group.size(), '#');
         payload.assign(payload.size(), '#');
     }
@@ -273,7 +272,7 @@ TEST_F(TransportPrefix, MustBeAShortIdentifier)
          {std::string_view(""), std::string_view("1abc"), std::string_view("has-dash"),
           std::string_view("has space"), std::string_view("a;drop"), std::string_view(too_long),
           std::string_view("a\0b", 3), std::string_view("SQLite_x")}) {
-        expect_refused("prefix", [&] { return database.database().transport({.prefix = prefix}); });
+        expect_refused("prefix", [&] { return database.database().transport(prefix); });
     }
     EXPECT_THAT(database.run(database.database().inspect()).transports, IsEmpty());
 }
@@ -283,7 +282,7 @@ TEST_F(TransportPrefix, MayBeAnyShortIdentifier)
     manual_database database;
     const std::string longest(30, 'x');
     for (const std::string_view prefix : {"a", "_", "_1", "Z9", longest.c_str(), "select"}) {
-        const auto transport = database.database().transport({.prefix = prefix});
+        const auto transport = database.database().transport(prefix);
         database.run(transport.publish("g", prefix));
         EXPECT_EQ(claim(database, transport), prefix);
     }

@@ -263,7 +263,7 @@ class Delivery : public conformance::transport_fixture {};
 TEST_F(Delivery, ReturnsTheFieldsOfTheMessage)
 {
     const headers about{{"tenant", "7"}};
-    publish("a", "some text", {.headers = &about});
+    publish("a", "some text", {.headers = about});
     const message claimed = claim({.visibility = 7s});
     EXPECT_EQ(claimed.payload(), "some text");
     EXPECT_EQ(claimed.group(), "a");

@@ -59,7 +59,7 @@ TEST_F(FailedMessage, IsRedrivenToTheEndOfItsGroupAsItWas)
 {
     const skein::headers about{{"tenant", "7"}};
     const std::string bytes("\xff\0a", 3);
-    db_.run(transport_.publish("g", bytes, {.headers = &about}));
+    db_.run(transport_.publish("g", bytes, {.headers = about}));
     publish("g", "2");
     publish("g", "3");
     EXPECT_TRUE(db_.run(claim({.counts_attempt = true}).fail("no", to_dead_letters{"q"})));
@@ -123,7 +123,7 @@ TEST_F(FailedMessage, MovesBehindTheMessagesOfAnotherGroup)
 {
     const skein::headers about{{"tenant", "7"}};
     publish("failed", "before");
-    db_.run(transport_.publish("g", "not JSON", {.headers = &about}));
+    db_.run(transport_.publish("g", "not JSON", {.headers = about}));
     publish("g", "next");
     message before = claim();
     message failing = claim();
@@ -154,10 +154,9 @@ TEST_F(FailedMessage, GivesTheNewGroupItsRoutingKey)
 {
     publish("g", "m");
     EXPECT_TRUE(db_.run(claim().fail("no", to_group{.group = "failed", .routing_key = "inspect"})));
-    const std::vector<std::string_view> others{"x"};
     EXPECT_FALSE(
-        db_.run(transport_.try_claim({.routing = {.keys = others, .or_without_key = true}})));
-    const std::vector<std::string_view> keys{"inspect"};
+        db_.run(transport_.try_claim({.routing = {.keys = {"x"}, .or_without_key = true}})));
+    const std::vector<std::string> keys{"inspect"};
     EXPECT_TRUE(db_.run(transport_.try_claim({.routing = {.keys = keys}})));
 }
 

@@ -50,7 +50,7 @@ TEST_F(GroupMessages, AreListedInTheirOrderPageByPage)
 {
     EXPECT_THAT(listed(), IsEmpty());
     const headers trace{{"trace", "7"}};
-    publish("g", "0", {.headers = &trace});
+    publish("g", "0", {.headers = trace});
     publish("other", "x");
     fill(2);
     const message in_flight = claim();

@@ -271,7 +271,7 @@ protected:
 TEST_F(AttachedMessage, HasTheFieldsOfTheOriginalClaim)
 {
     const headers about{{"trace", "7"}};
-    publish("a", "1", {.headers = &about});
+    publish("a", "1", {.headers = about});
     const clock::wall_time end = db_.now() + 10s;
     const message_fence fence = claim({.visibility = 10s, .counts_attempt = true}).detach();
     db_.advance(1s);

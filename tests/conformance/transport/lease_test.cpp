@@ -36,7 +36,9 @@ protected:
 
     message_fence claim_and_detach(std::string_view worker = "w1")
     {
-        return db_.run(harness_.transport().try_claim({.worker = worker})).value().detach();
+        return db_.run(harness_.transport().try_claim({.worker = std::string(worker)}))
+            .value()
+            .detach();
     }
 
     std::optional<message> attach(const message_fence& fence)

@@ -81,9 +81,8 @@ TEST_F(TransportJson, TakesOptionsLikeText)
 {
     const parcel sent{"ann", 7};
     db_.run(transport_.publish("g", sent, {.priority = 3, .routing_key = "a"}));
-    const std::string_view keys[] = {"a"};
     const auto claimed =
-        db_.run(transport_.try_claim({.min_priority = 3, .routing = {.keys = keys}}));
+        db_.run(transport_.try_claim({.min_priority = 3, .routing = {.keys = {"a"}}}));
     ASSERT_TRUE(claimed);
     EXPECT_EQ(claimed->payload<parcel>(), sent);
 }

@@ -232,7 +232,7 @@ protected:
 
 TEST_F(MessageWaiting, WaitForARoutingKeyEndsWhenAMessageOfThatKeyComes)
 {
-    const std::vector<std::string_view> keys{"red", "green"};
+    const std::vector<std::string> keys{"red", "green"};
     message_claim_options choosy;
     choosy.routing.keys = keys;
     auto waiting = db_.launch(transport_.claim(choosy));

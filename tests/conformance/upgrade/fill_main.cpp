@@ -117,7 +117,7 @@ void add_schedules(const skein::database& db, skein::testing::manual_clock& cloc
                              .missed = skein::missed_occurrences::once,
                              .overlap = skein::unique_options{.key = "tick"},
                              .concurrency = {.key = "ticks"},
-                             .headers = &tenant}));
+                             .headers = tenant}));
     sync_wait(scheduler.add("paused", "paused ticks", "* * * * *", R"("paused")",
                             {.overlap = skein::overlap_policy::skip}));
     sync_wait(scheduler.pause("paused"));
@@ -134,7 +134,7 @@ void add_waiting_jobs(const skein::database& db)
 {
     const skein::queue queue = db.queue("waiting");
     sync_wait(queue.enqueue(R"("ordinary")"));
-    sync_wait(queue.enqueue(R"("urgent")", {.priority = 5, .headers = &tenant}));
+    sync_wait(queue.enqueue(R"("urgent")", {.priority = 5, .headers = tenant}));
     sync_wait(queue.enqueue(R"("later")", {.due = 1h}));
     sync_wait(queue.enqueue(R"("expiring")", {.due = 20min, .expires_in = 30min}));
 }
@@ -171,7 +171,7 @@ void add_ended_jobs(const skein::database& db)
     };
     const skein::queue kept = db.queue("kept");
     sync_wait(kept.replace_settings({.keep_finished = 24h}));
-    sync_wait(db.results().save(enqueue(kept, "kept", {.headers = &tenant}), "42", 24h));
+    sync_wait(db.results().save(enqueue(kept, "kept", {.headers = tenant}), "42", 24h));
     sync_wait(sync_wait(kept.claim()).ack());
 
     const skein::queue ended = db.queue("ended");
@@ -182,7 +182,7 @@ void add_ended_jobs(const skein::database& db)
     sync_wait(sync_wait(ended.claim()).fail("hopeless"));
     sync_wait(ended.dead_letters().purge(purged));
     enqueue(ended, "dead",
-            {.unique = {.key = "u"}, .concurrency = {.key = "c"}, .headers = &tenant});
+            {.unique = {.key = "u"}, .concurrency = {.key = "c"}, .headers = tenant});
     sync_wait(sync_wait(ended.claim()).fail("broken"));
 }
 
@@ -227,7 +227,7 @@ void add_messages(const skein::database& db)
     sync_wait(transport.publish("leased", "l2"));
     const std::string fence = to_string(sync_wait(transport.claim("old")).detach());
     sync_wait(db.stream("fence").publish("null", {.key = fence}));
-    sync_wait(transport.publish("free", "f1", {.headers = &tenant}));
+    sync_wait(transport.publish("free", "f1", {.headers = tenant}));
     sync_wait(transport.publish("free", "f2"));
     sync_wait(transport.publish("routed", "r1", {.priority = 3, .routing_key = "mail"}));
 
@@ -244,12 +244,12 @@ void add_events(const skein::database& db)
     sync_wait(orders.publish("2"));
     skein::consumer billing = sync_wait(orders.consumer("billing"));
     sync_wait(billing.save(sync_wait(orders.publish("3"))));
-    sync_wait(orders.publish("4", {.headers = &tenant, .key = "k"}));
+    sync_wait(orders.publish("4", {.headers = tenant, .key = "k"}));
     sync_wait(orders.prune({.keep = 2}));
 
     const skein::channel news = db.channel("news");
     sync_wait(news.notify("1"));
-    sync_wait(news.notify("2", {.headers = &tenant}));
+    sync_wait(news.notify("2", {.headers = tenant}));
     sync_wait(db.prune_notifications({.keep = 1}));
 }
 

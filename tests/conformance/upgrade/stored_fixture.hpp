@@ -87,7 +87,8 @@ protected:
     /// The id of a job that has ended.
     std::int64_t id_of(std::string_view name)
     {
-        const auto events = db_.run(database_.stream("ids").read_since(0, 1, {.key = name}));
+        const auto events =
+            db_.run(database_.stream("ids").read_since(0, 1, {.key = std::string(name)}));
         return std::stoll(events.at(0).payload);
     }
 

@@ -80,8 +80,8 @@ void use_every_feature(support::manual_database& db)
     const database& handles = db.database();
     const queue jobs = handles.queue("new");
     db.run(jobs.replace_settings({.keep_finished = 1h}));
-    db.run(jobs.enqueue(
-        "1", {.unique = {.key = "u"}, .concurrency = {.key = "c"}, .headers = &headers}));
+    db.run(jobs.enqueue("1",
+                        {.unique = {.key = "u"}, .concurrency = {.key = "c"}, .headers = headers}));
     job claimed = db.run(jobs.claim());
     db.run(jobs.request_stop(claimed.id()));
     db.run(handles.results().save(claimed.id(), "1"));
@@ -90,11 +90,11 @@ void use_every_feature(support::manual_database& db)
     db.run(jobs.enqueue("2", {.due = 1h + 250ms}));
     db.run(handles.queue("new orders").enqueue(R"("children")"));
     EXPECT_EQ(drain_stored_orders(db, "new orders"), 0U);
-    db.run(handles.transport().publish("new", "1", {.headers = &headers}));
+    db.run(handles.transport().publish("new", "1", {.headers = headers}));
     db.run(handles.transport({.prefix = "second"}).publish("new", "1"));
-    db.run(handles.stream("new").publish("1", {.headers = &headers}));
-    db.run(handles.channel("new").notify("1", {.headers = &headers}));
-    db.run(handles.scheduler().add("new", "new", "* * * * *", "1", {.headers = &headers}));
+    db.run(handles.stream("new").publish("1", {.headers = headers}));
+    db.run(handles.channel("new").notify("1", {.headers = headers}));
+    db.run(handles.scheduler().add("new", "new", "* * * * *", "1", {.headers = headers}));
     EXPECT_TRUE(db.run(handles.lock("new").try_acquire()));
     EXPECT_TRUE(db.run(handles.rate_limit("new", fixed_window(1, 1h)).try_take()));
     auto worker = db.launch(skein::run(jobs, do_nothing));

@@ -126,7 +126,7 @@ TEST_F(Handler, MayBeMovedInWhenItCannotBeCopied)
             **own = ++calls; // all calls share its state
             co_return;
         };
-        co_await skein::testing::drain(queue_, moved(counting));
+        co_await skein::testing::drain(queue_, std::move(counting));
 
         auto timed = [own = part()](job&, const auto& next) -> asio::awaitable<void> {
             co_await next();
@@ -134,9 +134,9 @@ TEST_F(Handler, MayBeMovedInWhenItCannotBeCopied)
         };
         auto other = [own = part()](int) -> asio::awaitable<void> { co_return; };
         auto another = [own = part()](int) -> asio::awaitable<void> { co_return; };
-        auto all = handlers(on<int>("other", moved(other)), on("another", moved(another)));
+        auto all = handlers(on<int>("other", std::move(other)), on("another", std::move(another)));
         co_await queue_.enqueue(of_kind("other", "3"));
-        co_await skein::testing::drain(queue_, around(moved(timed), moved(all)));
+        co_await skein::testing::drain(queue_, around(std::move(timed), std::move(all)));
     };
     enqueue("1");
     enqueue("2");

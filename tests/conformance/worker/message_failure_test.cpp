@@ -216,14 +216,13 @@ TEST_F(MessageFailure, WorkerTakesOnlyMessagesThatMatchItsFilter)
     };
     support::operation<void> run = [&] {
         std::vector<std::string> keys{"a"}; // owned from the call on
-        const std::vector<std::string_view> views(keys.begin(), keys.end());
         return db_.start(
-            skein::run(mails_, handler, {.min_priority = 1, .routing = {.keys = views}}));
+            skein::run(mails_, handler, {.min_priority = 1, .routing = {.keys = keys}}));
     }();
     db_.settle();
     EXPECT_THAT(seen_, ElementsAre("high"));
     stop(run);
-    const std::vector<std::string_view> nothing;
+    const std::vector<std::string> nothing;
     EXPECT_THAT(taken({.routing = {.keys = nothing}}), IsEmpty());
     EXPECT_THAT(taken({.routing = {.keys = nothing, .or_without_key = true}}), ElementsAre("none"));
     EXPECT_THAT(taken({}), ElementsAre("low", "other"));

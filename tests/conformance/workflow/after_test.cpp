@@ -70,7 +70,7 @@ TEST_F(AfterOtherJobs, JobDiesAndNamesTheFailedDependency)
     const std::int64_t before = enqueue("1", {.after = both_});
     fail_other();
     const std::int64_t afterwards = enqueue("2", {.after = both_});
-    const std::int64_t of_second = enqueue("3", {.after = std::span(both_).last(1)});
+    const std::int64_t of_second = enqueue("3", {.after = {both_.back()}});
     EXPECT_TRUE(is_empty());
     EXPECT_EQ(state_of(before), death_by(both_[0]));
     EXPECT_EQ(state_of(afterwards), death_by(both_[0]));
@@ -107,7 +107,7 @@ TEST_F(AfterOtherJobs, DeathByAFailedDependencyReachesObserverAndResultWait)
     EXPECT_THAT(events->take_deeds(), Contains(HasSubstr("dependency failed")));
     EXPECT_EQ(db_.run(db_.database().results().wait(id)).outcome, job_outcome::dead);
 
-    const std::int64_t unclaimed = enqueue("2", {.after = std::span(both_).last(1)});
+    const std::int64_t unclaimed = enqueue("2", {.after = {both_.back()}});
     auto wait = db_.launch(db_.database().results().wait(unclaimed));
     fail_other();
     db_.settle();
@@ -117,7 +117,7 @@ TEST_F(AfterOtherJobs, DeathByAFailedDependencyReachesObserverAndResultWait)
 TEST_F(AfterOtherJobs, JobWithAFailedDependencyHoldsNoUniqueKeyAndIsNotReady)
 {
     const std::int64_t doomed =
-        enqueue("1", {.unique = {.key = "report"}, .after = std::span(both_).first(1)});
+        enqueue("1", {.unique = {.key = "report"}, .after = {both_.front()}});
     const job running = claim_other();
     EXPECT_TRUE(db_.run(others_.cancel(both_[0])));
     EXPECT_EQ(reason_of(doomed, reason_kind::queued), "");

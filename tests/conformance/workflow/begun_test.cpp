@@ -58,7 +58,7 @@ protected:
     job_info info_of(std::int64_t id) { return db_.run(queue_.find(id)).value(); }
     bool is_live(std::int64_t id) { return db_.run(queue_.find(id)).has_value(); }
 
-    static constexpr concurrency_options tenant{.key = "tenant"};
+    static inline const concurrency_options tenant{.key = "tenant"};
     std::vector<job> taken_;
 };
 

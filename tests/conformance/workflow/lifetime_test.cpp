@@ -80,9 +80,9 @@ TEST_F(WorkflowLifetime, ChildrenInheritThePriorityAndHeadersThatTheyDoNotSet)
 {
     const headers inherited{{"tenant", "7"}, {"traceparent", "00-abc"}};
     const headers own{{"tenant", "8"}};
-    enqueue("2", {.priority = 5, .headers = &inherited});
+    enqueue("2", {.priority = 5, .headers = inherited});
     job urgent = claim();
-    const std::vector<new_job> children{{"1"}, {"2", {.priority = 0, .headers = &own}}};
+    const std::vector<new_job> children{{"1"}, {"2", {.priority = 0, .headers = own}}};
     const job_ids ids = db_.run(urgent.enqueue_children("pages", others_, children));
     EXPECT_EQ(info_of(ids[0]).priority, 5);
     EXPECT_EQ(info_of(ids[0]).headers, inherited);

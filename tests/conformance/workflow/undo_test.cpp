@@ -169,7 +169,7 @@ protected:
         effects_.clear();
     }
 
-    bool start_over_from(std::string_view step)
+    bool start_over_from(const std::string& step)
     {
         return db_.run(queue_.change(id_, {.starts_over_from = step}));
     }

@@ -125,16 +125,15 @@ protected:
     /// Leases a message with this key for 10 s, and drops the handle.
     void lease(std::string_view key)
     {
-        finish(queue_.publish(key, "leased", {.routing_key = key}));
-        const std::array keys{key};
-        message leased = finish(queue_.claim({.routing = {.keys = keys}, .visibility = 10s}));
+        finish(queue_.publish(key, "leased", {.routing_key = std::string(key)}));
+        message leased =
+            finish(queue_.claim({.routing = {.keys = {std::string(key)}}, .visibility = 10s}));
         static_cast<void>(leased.detach());
     }
 
     operation<message> start_claim_of(std::string_view key)
     {
-        const std::array keys{key};
-        auto claim = start_claim({.routing = {.keys = keys}});
+        auto claim = start_claim({.routing = {.keys = {std::string(key)}}});
         db_.settle();
         return claim;
     }
@@ -152,7 +151,8 @@ protected:
                 db_.clock().advance(11s);
             }
         });
-        const auto publish = db_.start(queue_.publish(key, "new", {.routing_key = key}));
+        const auto publish =
+            db_.start(queue_.publish(key, "new", {.routing_key = std::string(key)}));
         db_.settle();
         return has_stepped;
     }

@@ -66,9 +66,9 @@ TEST_F(OutboxVerbs, EnqueueTakesHeaders)
     const headers about{{"tenant", "7"}};
     outbox box = make();
     begin();
-    box.enqueue("q", "1", {.headers = &about});
+    box.enqueue("q", "1", {.headers = about});
     roll_back();
-    box.enqueue("q", "2", {.headers = &about});
+    box.enqueue("q", "2", {.headers = about});
     const job claimed = db_.run(db_.database().queue("q").claim());
     EXPECT_EQ(claimed.payload(), "2");
     EXPECT_EQ(claimed.headers(), about);

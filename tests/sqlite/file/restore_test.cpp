@@ -12,12 +12,12 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <array>
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace {
 
@@ -94,7 +94,7 @@ TEST_F(RestoredBackup, KnowsNothingOfALostJob)
     EXPECT_EQ(outcome_of(restored, id), job_outcome::finished);
     EXPECT_EQ(outcome_of(restored, lost_id_), job_outcome::unknown);
     EXPECT_EQ(outcome_of(restored, id - 1), job_outcome::unknown);
-    const std::array lost{lost_id_};
+    const std::vector lost{lost_id_};
     EXPECT_THROW(sync_wait(jobs.enqueue("4", {.after = lost})), error);
 }
 

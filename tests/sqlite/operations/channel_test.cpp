@@ -148,14 +148,14 @@ TEST_F(NotificationHeaders, AreAlsoWrittenByAnOutbox)
 {
     listener inbox = listen();
     SQLite::Database own(db_.path().string(), SQLite::OPEN_READWRITE);
-    outbox(own).notify("orders", "1", {.headers = &about_});
+    outbox(own).notify("orders", "1", {.headers = about_});
     EXPECT_EQ(next(inbox), about_);
 }
 
 TEST_F(NotificationHeaders, AreRemovedWithTheNotificationWhoeverRemovesIt)
 {
     for (int iteration = 0; iteration < 3; ++iteration) {
-        db_.run(orders_.notify("1", {.headers = &about_}));
+        db_.run(orders_.notify("1", {.headers = about_}));
     }
     prune({.keep = 2});
     EXPECT_EQ(other_.value("SELECT count(*) FROM _skein_entry_headers"), "2");
@@ -169,12 +169,12 @@ TEST_F(NotificationHeaders, AreRefusedUntilTheOwnerCreatesTheirTable)
     other_.sql("DROP TABLE _skein_entry_headers");
     support::manual_database user_managed(db_.path(), support::manual_database::leaving_schema());
     const channel orders = user_managed.database().channel("orders");
-    auto refused = user_managed.start(orders.notify("1", {.headers = &about_}));
+    auto refused = user_managed.start(orders.notify("1", {.headers = about_}));
     user_managed.settle();
     EXPECT_EQ(refused.error(), errc::storage_failure);
     EXPECT_EQ(other_.value("SELECT count(*) FROM _honker_notifications"), "0");
     support::create(other_, {schema::tables::main});
-    EXPECT_EQ(user_managed.run(orders.notify("1", {.headers = &about_})), 1);
+    EXPECT_EQ(user_managed.run(orders.notify("1", {.headers = about_})), 1);
 }
 
 class NotificationPayload : public on_file::notification_fixture {};

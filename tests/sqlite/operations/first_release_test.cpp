@@ -89,7 +89,8 @@ TEST_F(FileOfFirstRelease, KeepsKeysAndHowJobsEnded)
             db_.run(database_.queue("unique").enqueue("1", {.unique = {.key = key}})).is_created());
     }
     const auto end_of = [&](std::string_view name) {
-        const auto events = db_.run(database_.stream("ids").read_since(0, 1, {.key = name}));
+        const auto events =
+            db_.run(database_.stream("ids").read_since(0, 1, {.key = std::string(name)}));
         return db_.run(database_.results().wait(std::stoll(events.at(0).payload)));
     };
     EXPECT_EQ(end_of("finished").result, "42");

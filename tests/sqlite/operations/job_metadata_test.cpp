@@ -29,7 +29,7 @@ protected:
 
 TEST_F(JobHeaders, AreRemovedWithTheirJobWhateverProgramEndsIt)
 {
-    const auto enqueue_one = [&] { return enqueue("1", {.headers = &trace_headers}); };
+    const auto enqueue_one = [&] { return enqueue("1", {.headers = trace_headers}); };
     enqueue_one();
     EXPECT_TRUE(db_.run(claim().ack()));
     EXPECT_EQ(kept(), "0");
@@ -46,7 +46,7 @@ TEST_F(JobHeaders, AreRemovedWithTheirJobWhateverProgramEndsIt)
 
 TEST_F(JobHeaders, HeadersAndCheckpointsLeaveNoRowBehind)
 {
-    const std::int64_t id = enqueue("1", {.headers = &trace_headers});
+    const std::int64_t id = enqueue("1", {.headers = trace_headers});
     job first = claim();
     EXPECT_TRUE(db_.run(first.save_checkpoint("1")));
     EXPECT_TRUE(db_.run(first.fail("no")));
@@ -60,7 +60,7 @@ TEST_F(JobHeaders, HeadersAndCheckpointsLeaveNoRowBehind)
 
 TEST_F(JobHeaders, StayWhenAnotherProgramMakesTheDeadLetter)
 {
-    const std::int64_t id = enqueue("1", {.headers = &trace_headers});
+    const std::int64_t id = enqueue("1", {.headers = trace_headers});
     other_.sql("BEGIN IMMEDIATE; INSERT INTO _honker_dead (id, queue, payload, last_error)"
                " SELECT id, queue, payload, 'e' FROM _honker_live; DELETE FROM _honker_live;"
                " COMMIT");
@@ -72,7 +72,7 @@ TEST_F(JobHeaders, StayWhenAnotherProgramMakesTheDeadLetter)
 /// Another program has copied the letter back into the queue, without deleting it.
 TEST_F(JobHeaders, FollowADeadLetterThatGetsANewId)
 {
-    const std::int64_t id = enqueue("1", {.headers = &trace_headers});
+    const std::int64_t id = enqueue("1", {.headers = trace_headers});
     EXPECT_TRUE(db_.run(claim().fail("first")));
     other_.sql("INSERT INTO _honker_live (id, queue, payload, run_at) SELECT id, queue, payload,"
                " run_at FROM _honker_dead");
@@ -90,7 +90,7 @@ TEST_F(JobHeaders, FollowADeadLetterThatGetsANewId)
 
 TEST_F(JobHeaders, AreOmittedIfAnotherProgramHasCorruptedThem)
 {
-    const std::int64_t id = enqueue("1", {.headers = &trace_headers});
+    const std::int64_t id = enqueue("1", {.headers = trace_headers});
     for (const std::string spoiled : {"'{'", "'[1]'", "x'ff'", "7"}) {
         other_.sql("UPDATE _skein_job_contents SET headers = " + spoiled);
         EXPECT_EQ(found(id), headers()) << spoiled;

@@ -48,25 +48,25 @@ TEST_F(MessageHeaders, ArePublishedByAnOutbox)
 {
     SQLite::Database own(db_.path().string(), SQLite::OPEN_READWRITE);
     outbox box(own);
-    box.publish("g", "m", {.headers = &about_});
+    box.publish("g", "m", {.headers = about_});
     EXPECT_EQ(claim_headers(transport_), about_);
 }
 
 TEST_F(MessageHeaders, AreRolledBackWithTheirTransaction)
 {
     auto undone = [&](transaction& tx) {
-        transport_.publish(tx, "g", "m", {.headers = &about_});
+        transport_.publish(tx, "g", "m", {.headers = about_});
         throw std::runtime_error("undo");
     };
     EXPECT_THROW(db_.run(db_.database().transaction(undone)), std::runtime_error);
-    db_.run(transport_.publish("g", "m", {.headers = &about_}));
+    db_.run(transport_.publish("g", "m", {.headers = about_}));
     EXPECT_EQ(claim_headers(transport_), about_);
     EXPECT_EQ(value("SELECT count(*) FROM _skein_harel_message_notes"), "0");
 }
 
 TEST_F(MessageHeaders, AreRemovedWithTheMessageWhoeverRemovesIt)
 {
-    db_.run(transport_.publish("g", "m", {.headers = &about_}));
+    db_.run(transport_.publish("g", "m", {.headers = about_}));
     const plain_connection older(db_.path());
     EXPECT_EQ(older.value("SELECT count(*) FROM _skein_harel_message_notes"), "1");
     older.sql("DELETE FROM harel_transport_messages; DELETE FROM harel_transport_groups");
@@ -79,7 +79,7 @@ constexpr const char* count_triggers =
 TEST_F(MessageHeaders, NeedNoTriggerAndNoWriteUntilTheyAreUsed)
 {
     const skein::headers empty;
-    db_.run(transport_.publish("g", "m", {.headers = &empty}));
+    db_.run(transport_.publish("g", "m", {.headers = empty}));
     EXPECT_THAT(claim_headers(transport_), IsEmpty());
     EXPECT_EQ(value(count_triggers), "0");
     support::statement_counter counter(db_.handle());
@@ -96,20 +96,20 @@ TEST_F(MessageHeaders, WorkWhereTheUserHasCreatedTheSchema)
     }
     manual_database user_managed(db_.path(), manual_database::leaving_schema());
     const auto own = user_managed.database().transport({.prefix = "own"});
-    user_managed.run(own.publish("g", "m", {.headers = &about_}));
+    user_managed.run(own.publish("g", "m", {.headers = about_}));
     EXPECT_EQ(user_managed.run(own.claim()).headers(), about_);
 }
 
 TEST_F(MessageHeaders, AreNotInheritedFromAnEarlierMessageWithTheSameId)
 {
-    db_.run(transport_.publish("g", "m", {.headers = &about_}));
+    db_.run(transport_.publish("g", "m", {.headers = about_}));
     const plain_connection other(db_.path());
     other.sql("DROP TABLE harel_transport_messages; DROP TABLE harel_transport_groups");
     db_.reopen();
     const auto anew = db_.database().transport();
     db_.run(anew.publish("g", "m"));
     EXPECT_THAT(claim_headers(anew), IsEmpty());
-    db_.run(anew.publish("g", "m", {.headers = &about_}));
+    db_.run(anew.publish("g", "m", {.headers = about_}));
     EXPECT_EQ(claim_headers(anew), about_);
     EXPECT_EQ(value("SELECT count(*) FROM _skein_harel_message_notes"), "0");
 }

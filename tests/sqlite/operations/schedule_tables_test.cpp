@@ -122,7 +122,7 @@ TEST_F(Changing, ScheduleOptionsSpecificToSkeinCanBeSetAndCleared)
 /// Keys and headers that a schedule gives to its jobs.
 class ScheduledKeys : public on_file::schedule_fixture {
 protected:
-    static constexpr unique_options report{.key = "report", .holds_while_running = true};
+    static inline const unique_options report{.key = "report", .holds_while_running = true};
 };
 
 TEST_F(ScheduledKeys, KeepTheScheduleOutOfTheSharedTable)

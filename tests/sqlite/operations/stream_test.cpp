@@ -46,7 +46,7 @@ TEST_F(StreamPublishing, ConcurrentPublishersGetDistinctOffsets)
         const headers about{{"number", text}};
         started.push_back(
             db_.start((index % 2 == 0 ? stream_ : second)
-                          .publish(text, {.headers = index == 9 ? &about : nullptr})));
+                          .publish(text, {.headers = index == 9 ? about : headers()})));
     }
     db_.settle();
     EXPECT_EQ(started[7].error(), errc::storage_failure);
@@ -147,9 +147,9 @@ protected:
 
 TEST_F(StreamHeaders, AreRemovedWithTheEventWhoeverRemovesIt)
 {
-    db_.run(stream_.publish("1", {.headers = &about_}));
-    db_.run(stream_.publish("2", {.headers = &about_}));
-    db_.run(stream_.publish("3", {.headers = &about_}));
+    db_.run(stream_.publish("1", {.headers = about_}));
+    db_.run(stream_.publish("2", {.headers = about_}));
+    db_.run(stream_.publish("3", {.headers = about_}));
     db_.run(stream_.prune({.keep = 2}));
     EXPECT_EQ(kept(), "2");
     support::plain_connection(db_.path()).sql("DELETE FROM _honker_stream WHERE offset = 2");
@@ -162,12 +162,12 @@ TEST_F(StreamHeaders, AreAlsoWrittenByAnOutbox)
     SQLite::Database own(db_.path().string(), SQLite::OPEN_READWRITE);
     outbox box(own);
     own.exec("BEGIN IMMEDIATE");
-    box.publish_event("orders", "1", {.headers = &about_});
+    box.publish_event("orders", "1", {.headers = about_});
     own.exec("ROLLBACK");
     own.exec("BEGIN IMMEDIATE");
-    box.publish_event("orders", "2", {.headers = &other_, .key = "key"});
+    box.publish_event("orders", "2", {.headers = other_, .key = "key"});
     own.exec("COMMIT");
-    outbox(own).publish_event("orders", "3", {.headers = &about_});
+    outbox(own).publish_event("orders", "3", {.headers = about_});
     const std::vector<stream_event> got = read();
     ASSERT_EQ(got.size(), 2U);
     EXPECT_EQ(got[0].headers, other_);
@@ -176,7 +176,7 @@ TEST_F(StreamHeaders, AreAlsoWrittenByAnOutbox)
 
 TEST_F(StreamHeaders, ForeignHeadersAreReadAsFarAsTheyAreValid)
 {
-    db_.run(stream_.publish("1", {.headers = &about_}));
+    db_.run(stream_.publish("1", {.headers = about_}));
     const support::plain_connection other(db_.path());
     other.sql("UPDATE _skein_entry_headers SET headers = '{\"a\":\"b\",\"n\":1}'");
     EXPECT_EQ(read().at(0).headers, (headers{{"a", "b"}}));
@@ -191,19 +191,19 @@ TEST_F(StreamHeaders, AreRefusedUntilTheOwnerCreatesTheirTable)
     file.sql("DROP TABLE _skein_entry_headers");
     manual_database owned(db_.path(), manual_database::leaving_schema());
     const skein::stream other_stream = owned.database().stream("orders");
-    auto refused = owned.start(other_stream.publish("1", {.headers = &about_}));
+    auto refused = owned.start(other_stream.publish("1", {.headers = about_}));
     owned.settle();
     EXPECT_EQ(refused.error(), errc::storage_failure);
     EXPECT_THAT(left(), IsEmpty()) << "nothing is half done";
     support::create(file, {schema::tables::main});
-    owned.run(other_stream.publish("1", {.headers = &about_}));
+    owned.run(other_stream.publish("1", {.headers = about_}));
     EXPECT_EQ(read().at(0).headers, about_);
 }
 
 TEST_F(StreamHeaders, CostNoRowAndNoStatementUntilTheyAreUsed)
 {
     const headers none;
-    db_.run(stream_.publish("1", {.headers = &none}));
+    db_.run(stream_.publish("1", {.headers = none}));
     EXPECT_EQ(value("SELECT count(*) FROM _skein_entry_headers"), "0");
     publish_many(3);
     consumer who = consume();
@@ -213,7 +213,7 @@ TEST_F(StreamHeaders, CostNoRowAndNoStatementUntilTheyAreUsed)
     EXPECT_EQ(statements.count("headers"), statements.count("FROM _honker_stream entry"))
         << "only the query that reads the events looks for headers";
     const auto of_reads = statements.count("headers");
-    db_.run(stream_.publish("1", {.headers = &about_}));
+    db_.run(stream_.publish("1", {.headers = about_}));
     EXPECT_GT(statements.count("headers"), of_reads);
     EXPECT_EQ(value("SELECT count(*) FROM _skein_entry_headers"), "1");
 }

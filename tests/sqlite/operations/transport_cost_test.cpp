@@ -115,7 +115,7 @@ TEST_F(TransportCostOfUse, LongGroupDoesNotSlowAClaim)
 TEST_F(TransportCostOfUse, ClaimOfTwoKeysCostsLessThanTwoClaimsOfOne)
 {
     insert_groups(database_, 20'000, "'key' || (i % 2)", "");
-    const auto cost = [&](std::vector<std::string_view> keys) {
+    const auto cost = [&](std::vector<std::string> keys) {
         return steps_of(database_.handle(), [&] {
             for (int iteration = 0; iteration < 5; ++iteration) {
                 auto claimed = database_.run(transport_.claim({.routing = {.keys = keys}}));

@@ -167,8 +167,7 @@ TEST_F(TransportTables, MigrateV3ToV4)
     plain_connection(path_).sql(before_routing_keys);
     manual_database database(path_);
     const auto transport = database.database().transport();
-    const std::string_view keys[] = {"a"};
-    EXPECT_EQ(claim(database, transport, {.routing = {.keys = keys}}), "none");
+    EXPECT_EQ(claim(database, transport, {.routing = {.keys = {"a"}}}), "none");
     const plain_connection file(path_);
     EXPECT_EQ(file.value("SELECT routing_key FROM harel_transport_groups"), "NULL");
     EXPECT_THAT(file.sql("SELECT name FROM sqlite_schema"

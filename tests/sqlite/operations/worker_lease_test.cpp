@@ -261,7 +261,7 @@ TEST_F(Handler, GetsJobsInBatchesAndNotOneByOne)
 /// Another process holds the write lock while a worker is stopped.
 class WorkerOnALockedFile : public on_file::worker_fixture {
 protected:
-    static constexpr worker_options deadlines{.soft_deadline = 10s, .hard_deadline = 20s};
+    static inline const worker_options deadlines{.soft_deadline = 10s, .hard_deadline = 20s};
 
     /// Lets time pass as a real clock does, in steps of the pauses between two tries.
     void pass(std::chrono::milliseconds time) { db_.pass(time, 5ms); }

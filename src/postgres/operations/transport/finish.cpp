@@ -51,7 +51,7 @@ core::moved_message to_moved(const backend::message_lease& failed, const message
     const core::claimed_message claimed{
         .fence = failed.fence,
         .payload = failed.payload,
-        .metadata = {backend::header_text(&failed.headers), failed.attempt.value_or(0)}};
+        .metadata = {backend::header_text(failed.headers), failed.attempt.value_or(0)}};
     return action.destination->dead_letter_queue != nullptr
                ? core::as_job(claimed)
                : core::as_message(claimed, core::storable_error_text(action.error));
