@@ -1,5 +1,6 @@
 #include "comparison.hpp"
 
+#include <format>
 #include <map>
 #include <set>
 
@@ -21,8 +22,8 @@ package_state find(const package_states& states, const std::string& package)
 std::string describe(const std::string& package, const package_state& replayed,
                      const std::string& other, const package_state& reference)
 {
-    return package + " is \"" + replayed.state + ' ' + replayed.version + "\" here and \"" +
-           reference.state + ' ' + reference.version + "\" according to " + other;
+    return std::format(R"({} is "{} {}" here and "{} {}" according to {})", package, replayed.state,
+                       replayed.version, reference.state, reference.version, other);
 }
 
 package_states replay(const log_file& log)

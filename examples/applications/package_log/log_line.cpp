@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <format>
 #include <vector>
 
 namespace package_log {
@@ -76,7 +77,7 @@ parsed_line parse_line(std::string_view text)
     }
     package_event event{
         .line = 0, .time = {}, .action = std::string(verb), .state = {}, .version = {}};
-    event.time = std::string(words[0]) + ' ' + std::string(words[1]);
+    event.time = std::format("{} {}", words[0], words[1]);
     if (is_status) {
         event.state = words[3];
         event.version = words[5];

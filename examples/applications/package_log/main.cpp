@@ -17,6 +17,7 @@
 
 #include <csignal>
 #include <filesystem>
+#include <format>
 #include <iostream>
 #include <set>
 #include <string>
@@ -45,7 +46,7 @@ std::size_t count_packages(const log_file& log)
 
 std::string several(std::size_t number, const std::string& noun)
 {
-    return std::to_string(number) + ' ' + noun + (number == 1 ? "" : "s");
+    return std::format("{} {}{}", number, noun, number == 1 ? "" : "s");
 }
 
 void introduce(const terminal& output, const log_file& log)

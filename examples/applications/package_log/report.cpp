@@ -1,9 +1,8 @@
 #include "report.hpp"
 
 #include <algorithm>
-#include <iomanip>
+#include <format>
 #include <iostream>
-#include <sstream>
 
 namespace package_log {
 namespace {
@@ -19,10 +18,8 @@ public:
 
     void row(const char* colour, const char* name, std::size_t number, const std::string& note = "")
     {
-        std::ostringstream padded;
-        padded << std::setw(7) << number;
-        std::cout << "  " << std::left << std::setw(13) << name
-                  << output_.paint(colour, padded.str());
+        std::cout << std::format("  {:13}", name)
+                  << output_.paint(colour, std::format("{:7}", number));
         if (!note.empty()) {
             std::cout << "   " << output_.paint(faint, note);
         }
@@ -53,8 +50,8 @@ private:
 std::string shares(const outcome& measured)
 {
     const auto& [first, second] = measured.progress.by_worker;
-    return "by " + ledger::workers[0] + ": " + std::to_string(first) + ", by " +
-           ledger::workers[1] + ": " + std::to_string(second);
+    return std::format("by {}: {}, by {}: {}", ledger::workers[0], first, ledger::workers[1],
+                       second);
 }
 
 std::string what_the_kill_did(const outcome& measured)
@@ -62,8 +59,8 @@ std::string what_the_kill_did(const outcome& measured)
     if (measured.in_hand == 0) {
         return "the work was over before a worker could be killed";
     }
-    std::string text = ledger::workers[measured.killed] + " was killed with " +
-                       std::to_string(measured.in_hand) + " events in hand";
+    std::string text = std::format("{} was killed with {} events in hand",
+                                   ledger::workers[measured.killed], measured.in_hand);
     if (measured.totals.redelivered > measured.in_hand) {
         text += "; the others outlived their leases";
     }
@@ -78,10 +75,8 @@ std::size_t speed(const outcome& measured)
 
 std::string duration(const outcome& measured)
 {
-    std::ostringstream text;
-    text << std::fixed << std::setprecision(1) << measured.elapsed.count()
-         << " s from the first publish to the last acknowledgement";
-    return text.str();
+    return std::format("{:.1f} s from the first publish to the last acknowledgement",
+                       measured.elapsed.count());
 }
 
 void show_some(const std::vector<std::string>& differences)

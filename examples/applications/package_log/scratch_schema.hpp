@@ -38,8 +38,8 @@ private:
     void execute(const char* statement) const
     {
         if (db_.engine() == skein::engine_kind::postgres) {
-            const auto work = [&](skein::transaction& tx) { tx.execute(statement); };
-            skein::sync_wait(db_.transaction(work));
+            skein::sync_wait(
+                db_.transaction([&](skein::transaction& tx) { tx.execute(statement); }));
         }
     }
 

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <cstdlib>
+#include <format>
 
 namespace package_log {
 namespace {
@@ -22,7 +23,7 @@ std::string terminal::paint(std::string_view code, std::string_view text) const
     if (!has_colours) {
         return std::string(text);
     }
-    return "\x1b[" + std::string(code) + 'm' + std::string(text) + "\x1b[0m";
+    return std::format("\x1b[{}m{}\x1b[0m", code, text);
 }
 
 terminal standard_output()

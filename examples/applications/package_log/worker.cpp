@@ -36,21 +36,18 @@ asio::awaitable<void> do_other_work()
 
 asio::awaitable<void> process_one(skein::database db, skein::message message, std::string worker)
 {
-    const auto begin = [&](skein::transaction& tx) {
-        ledger::note_delivery(tx, message.seq(), worker);
-    };
-    co_await db.transaction(begin);
+    co_await db.transaction(
+        [&](skein::transaction& tx) { ledger::note_delivery(tx, message.seq(), worker); });
     const auto event = message.payload<package_event>();
     co_await do_other_work();
 
     // The effect and the acknowledgement are one commit. If the worker is killed before it, the
     // event had no effect and is delivered again; after it, the event is not delivered again.
-    const auto finish = [&](skein::transaction& tx) {
+    co_await db.transaction([&](skein::transaction& tx) {
         message.ack(tx);
         const std::string package(message.group());
         ledger::process(tx, message.seq(), worker, package, event);
-    };
-    co_await db.transaction(finish);
+    });
 }
 
 asio::awaitable<void> work(skein::database db, std::string worker, std::stop_token stop)
@@ -71,8 +68,7 @@ asio::awaitable<void> work(skein::database db, std::string worker, std::stop_tok
 asio::awaitable<void> sign_in_and_work(skein::database db, std::string worker,
                                        skein::task_group& loops)
 {
-    const auto sign_in = [&](skein::transaction& tx) { ledger::sign_in(tx, worker); };
-    co_await db.transaction(sign_in);
+    co_await db.transaction([&](skein::transaction& tx) { ledger::sign_in(tx, worker); });
     for (int i = 0; i < coroutines; ++i) {
         loops.start([&](std::stop_token stop) { return work(db, worker, stop); });
     }

@@ -6,6 +6,7 @@
 #include <asio/detached.hpp>
 
 #include <chrono>
+#include <format>
 #include <optional>
 #include <string>
 
@@ -58,8 +59,7 @@ asio::awaitable<void> place(order_book& orders, request incoming)
 
 asio::awaitable<void> show(order_book& orders, request incoming, std::int64_t id)
 {
-    const std::optional<std::string> found = co_await orders.find(id);
-    if (found) {
+    if (const auto found = co_await orders.find(id)) {
         respond(incoming, restinio::status_ok(), "application/json", *found);
     } else {
         refuse(incoming, restinio::status_not_found(), "no such order");
@@ -74,8 +74,7 @@ bool write_events(event_response& response, const std::vector<skein::stream_even
 {
     bool is_over = false;
     for (const skein::stream_event& event : events) {
-        response.append_chunk("id: " + std::to_string(event.offset) + "\ndata: " + event.payload +
-                              "\n\n");
+        response.append_chunk(std::format("id: {}\ndata: {}\n\n", event.offset, event.payload));
         last = event.offset;
         is_over = event.payload.find("emailed") != std::string::npos;
     }
@@ -94,8 +93,7 @@ asio::awaitable<void> write_all(order_book& orders, event_response& response, st
         if (is_over) {
             co_return;
         }
-        const auto change = co_await changes.next_within(15s);
-        if (!change) {
+        if (!co_await changes.next_within(15s)) {
             response.append_chunk(": still waiting\n\n"); // otherwise proxies give up
         }
     }

@@ -24,9 +24,8 @@ asio::awaitable<void> mailer::send(skein::job& job, order_email email)
     co_await server.async_wait(asio::use_awaitable);
     sent_ << email.order_id << ' ' << email.to << ' ' << email.text << std::endl;
 
-    const auto finish = [&](skein::transaction& tx) {
+    co_await db_.transaction([&](skein::transaction& tx) {
         job.ack(tx);
         orders_.note_emailed(tx, email.order_id);
-    };
-    co_await db_.transaction(finish);
+    });
 }

@@ -13,16 +13,15 @@ order_book::order_book(skein::database db) : db_(std::move(db)), emails_(db_.que
 
 asio::awaitable<void> order_book::open()
 {
-    const auto create = [](skein::transaction& tx) {
+    co_await db_.transaction([](skein::transaction& tx) {
         tx.execute("CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY,"
                    " item TEXT NOT NULL, email TEXT NOT NULL, state TEXT NOT NULL)");
-    };
-    co_await db_.transaction(create);
+    });
 }
 
 asio::awaitable<std::int64_t> order_book::place(order new_order)
 {
-    const auto write = [&](skein::transaction& tx) {
+    co_return co_await db_.transaction([&](skein::transaction& tx) {
         const auto inserted = tx.execute(
             "INSERT INTO orders (item, email, state) VALUES ($1, $2, 'placed') RETURNING id",
             new_order.item, new_order.email);
@@ -31,14 +30,12 @@ asio::awaitable<std::int64_t> order_book::place(order new_order)
         emails_.enqueue(tx, email);
         note(tx, id, "placed");
         return id;
-    };
-    const std::int64_t id = co_await db_.transaction(write);
-    co_return id;
+    });
 }
 
 asio::awaitable<std::optional<std::string>> order_book::find(std::int64_t id)
 {
-    const auto query = [&](skein::read_transaction& tx) -> std::optional<std::string> {
+    co_return co_await db_.read([&](skein::read_transaction& tx) -> std::optional<std::string> {
         const auto rows = tx.execute("SELECT item, email, state FROM orders WHERE id = $1", id);
         if (rows.empty()) {
             return std::nullopt;
@@ -48,9 +45,7 @@ asio::awaitable<std::optional<std::string>> order_book::find(std::int64_t id)
                                    {"email", rows.one().get<std::string>("email")},
                                    {"state", rows.one().get<std::string>("state")}};
         return found.dump();
-    };
-    std::optional<std::string> found = co_await db_.read(query);
-    co_return found;
+    });
 }
 
 void order_book::note_emailed(skein::transaction& tx, std::int64_t id)

@@ -19,7 +19,7 @@ agent::agent(const skein::database& db, broker uplink)
     tasks_.start([this, handler](auto stop) {
         return skein::run(readings_, handler, {.concurrency = 1}, stop);
     });
-    tasks_.start([this](auto stop) { return db_.maintain({}, stop); });
+    tasks_.start([this](auto stop) { return db_.maintain(stop); });
     end_of_tasks_ = std::async(std::launch::async, [this] { skein::sync_wait(tasks_.join()); });
 }
 
