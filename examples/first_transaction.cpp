@@ -9,12 +9,11 @@ int main()
     const skein::database db{"app.db"};
     const skein::queue orders = db.queue("orders");
 
-    const auto place_order = [&](skein::transaction& tx) {
+    skein::sync_wait(db.transaction([&](skein::transaction& tx) { // in a coroutine, co_await it
         tx.execute("CREATE TABLE IF NOT EXISTS purchases (item TEXT)");
         tx.execute("INSERT INTO purchases VALUES ($1)", "wool");
         orders.enqueue(tx, R"({"item": "wool"})");
-    };
-    skein::sync_wait(db.transaction(place_order)); // in a coroutine, co_await it
+    }));
 
     skein::job job = skein::sync_wait(orders.claim());
     std::cout << job.payload() << '\n';

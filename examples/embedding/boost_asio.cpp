@@ -17,6 +17,7 @@
 #include <chrono>
 #include <csignal>
 #include <exception>
+#include <format>
 #include <iostream>
 #include <stdexcept>
 #include <stop_token>
@@ -103,9 +104,9 @@ asio::awaitable<void> accept_connections(tcp::acceptor& acceptor, skein::task_gr
     while (!stop.stop_requested()) {
         tcp::socket socket(acceptor.get_executor());
         boost::system::error_code failure;
-        auto accepting =
-            acceptor.async_accept(socket, asio::redirect_error(asio::use_awaitable, failure));
-        const bool has_ended = co_await skein::until(stop, std::move(accepting));
+        const bool has_ended = co_await skein::until(
+            stop,
+            acceptor.async_accept(socket, asio::redirect_error(asio::use_awaitable, failure)));
         if (has_ended && !failure) {
             tasks.start([client = std::move(socket), webhooks](const std::stop_token&) mutable {
                 return serve(std::move(client), webhooks);
@@ -121,10 +122,10 @@ asio::awaitable<void> accept_connections(tcp::acceptor& acceptor, skein::task_gr
 /// The job handler. If it throws, the job is retried.
 asio::awaitable<void> deliver(tcp::endpoint receiver, std::string body)
 {
-    tcp::socket socket = co_await connect_to(receiver);
-    const response reply = co_await http_post(std::move(socket), "/receiver", std::move(body));
+    const response reply =
+        co_await http_post(co_await connect_to(receiver), "/receiver", std::move(body));
     if (reply.result() != http::status::ok) {
-        throw std::runtime_error("the receiver answered " + std::to_string(reply.result_int()));
+        throw std::runtime_error(std::format("the receiver answered {}", reply.result_int()));
     }
 }
 
@@ -167,7 +168,7 @@ int main()
     skein::task_group tasks;
     tasks.start([&](auto stop) { return accept_connections(acceptor, tasks, webhooks, stop); });
     tasks.start([&](auto stop) { return skein::run(webhooks, handler, options, stop); });
-    tasks.start([&](auto stop) { return db.maintain({}, stop); });
+    tasks.start([&](auto stop) { return db.maintain(stop); });
 
     asio::signal_set signals(io, SIGINT, SIGTERM);
     signals.async_wait([&](boost::system::error_code, int) { tasks.request_stop(); });

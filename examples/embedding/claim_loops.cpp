@@ -12,12 +12,12 @@
 
 #include <csignal>
 #include <exception>
+#include <format>
 #include <iostream>
 #include <stop_token>
 #include <string>
 #include <thread>
 #include <tuple>
-#include <utility>
 #include <vector>
 
 using namespace std::chrono_literals;
@@ -29,13 +29,13 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(email, to)
 
 asio::awaitable<void> deliver(email outgoing)
 {
-    std::cout << "sent to " + outgoing.to + '\n';
+    std::cout << std::format("sent to {}\n", outgoing.to);
     co_return;
 }
 
 asio::awaitable<void> book(std::string account, std::string entry)
 {
-    std::cout << "booked for " + account + ": " + entry + '\n';
+    std::cout << std::format("booked for {}: {}\n", account, entry);
     co_return;
 }
 
@@ -43,8 +43,7 @@ asio::awaitable<void> deliver_all(skein::queue emails, std::stop_token stop)
 {
     while (auto job = co_await skein::until(stop, emails.claim())) {
         try {
-            const auto outgoing = job->payload<email>();
-            co_await deliver(outgoing);
+            co_await deliver(job->payload<email>());
         } catch (const std::exception& failure) {
             std::ignore = job->retry(std::nullopt, failure.what());
             continue;
@@ -92,8 +91,7 @@ asio::awaitable<void> send_newsletters(skein::database db, std::stop_token stop)
                 std::ignore = job->release(); // nothing is done yet, so it keeps its attempt
                 break;
             }
-            auto recipients = job->payload<std::vector<email>>();
-            co_await deliver_to_all(limit, std::move(recipients));
+            co_await deliver_to_all(limit, job->payload<std::vector<email>>());
         } catch (const std::exception& failure) {
             std::ignore = job->retry(std::nullopt, failure.what());
             continue;
@@ -107,9 +105,9 @@ asio::awaitable<void> remind_hourly(skein::queue emails, std::stop_token stop)
     const email reminder{"ann@example.org"};
     asio::steady_timer timer(co_await asio::this_coro::executor);
     while (!stop.stop_requested()) {
-        auto adding = skein::until(stop, emails.enqueue(reminder));
-        const auto added = co_await skein::as_expected(std::move(adding));
-        if (!added.has_value()) {
+        const auto added =
+            co_await skein::as_expected(skein::until(stop, emails.enqueue(reminder)));
+        if (!added) {
             std::cerr << "no reminder this time: " << added.code().message() << '\n';
         }
         timer.expires_after(1h);

@@ -73,7 +73,7 @@ int main()
         loop.post([&loop] { loop.quit(); });
     };
     asio::co_spawn(background,
-                   skein::run(db.queue("exports"), export_document, {}, stopper.get_token()),
+                   skein::run(db.queue("exports"), export_document, stopper.get_token()),
                    on_stopped);
 
     // Stands in for a window that shows the result, and that the user then closes.

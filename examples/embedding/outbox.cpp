@@ -62,7 +62,7 @@ asio::awaitable<void> relay_orders(skein::stream orders)
         stopper.request_stop(); // the relay returns once this event's offset is saved
         co_return;
     };
-    co_await orders.relay("broker", send, {}, stopper.get_token());
+    co_await orders.relay("broker", send, stopper.get_token());
 }
 
 /// Throws a coroutine's exception out of `io_context::run`. `asio::detached` would swallow it.

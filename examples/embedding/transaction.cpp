@@ -46,21 +46,19 @@ asio::awaitable<void> ship(skein::database db, skein::transport shipments)
 
 asio::awaitable<void> trade(skein::database db)
 {
-    const auto prepare = [](skein::transaction& tx) {
+    co_await db.transaction([](skein::transaction& tx) {
         tx.execute("CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY, goods INTEGER)");
         tx.execute("CREATE TABLE IF NOT EXISTS stock (id INTEGER PRIMARY KEY, goods INTEGER)");
         tx.execute("INSERT INTO stock VALUES (1, 100) ON CONFLICT DO NOTHING");
-    };
-    co_await db.transaction(prepare);
+    });
     const skein::transport shipments = db.transport();
     co_await place_order(db, shipments, 7);
     co_await place_order(db, shipments, 500);
     co_await ship(db, shipments);
 
-    const auto count_stock = [](skein::read_transaction& tx) {
+    const int left = co_await db.read([](skein::read_transaction& tx) {
         return tx.execute("SELECT goods FROM stock").one().get<int>("goods");
-    };
-    const int left = co_await db.read(count_stock);
+    });
     std::cout << left << " left in stock\n";
 }
 

@@ -6,17 +6,15 @@
 #include <cstdint>
 #include <iostream>
 #include <string>
-#include <utility>
 #include <vector>
 
 asio::awaitable<void> order_export(skein::database db)
 {
-    const auto order = [&](skein::transaction& tx) {
+    co_await db.transaction([&](skein::transaction& tx) {
         const std::vector<std::int64_t> ids{db.queue("exports").enqueue(tx, "{}").id};
         tx.execute("INSERT INTO exports (job_id, status) VALUES ($1, 'running')", ids[0]);
         db.queue("export-ends").enqueue(tx, ids, {.after = ids, .even_if_failed = true});
-    };
-    co_await db.transaction(order);
+    });
 }
 
 asio::awaitable<void> record_end(skein::database db, skein::job job)
@@ -24,32 +22,28 @@ asio::awaitable<void> record_end(skein::database db, skein::job job)
     const auto ids = job.payload<std::vector<std::int64_t>>();
     const std::vector<skein::job_end> ends = co_await job.wait_all(ids); // it has ended already
     const bool is_done = ends[0].outcome == skein::job_outcome::finished;
-    const auto record = [&](skein::transaction& tx) {
+    co_await db.transaction([&](skein::transaction& tx) {
         job.ack(tx);
         tx.execute("UPDATE exports SET status = $1 WHERE job_id = $2", is_done ? "done" : "failed",
                    ids[0]);
-    };
-    co_await db.transaction(record);
+    });
 }
 
 asio::awaitable<void> show(skein::database db)
 {
-    const auto make_table = [](skein::transaction& tx) {
+    co_await db.transaction([](skein::transaction& tx) {
         tx.execute("CREATE TABLE IF NOT EXISTS exports (job_id INTEGER PRIMARY KEY, status TEXT)");
-    };
-    co_await db.transaction(make_table);
+    });
     co_await order_export(db);
 
     skein::job failing = co_await db.queue("exports").claim();
     co_await failing.fail("the customer no longer exists");
-    skein::job ended = co_await db.queue("export-ends").claim();
-    co_await record_end(db, std::move(ended));
+    co_await record_end(db, co_await db.queue("export-ends").claim());
 
-    const auto read_status = [&](skein::read_transaction& tx) {
+    const std::string status = co_await db.read([&](skein::read_transaction& tx) {
         const auto rows = tx.execute("SELECT status FROM exports WHERE job_id = $1", failing.id());
         return rows.one().get<std::string>("status");
-    };
-    const std::string status = co_await db.read(read_status);
+    });
     std::cout << "the export has " << status << '\n';
 }
 

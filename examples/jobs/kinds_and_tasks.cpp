@@ -83,10 +83,8 @@ const auto timed = [](skein::job& job, const auto& next) -> asio::awaitable<void
 asio::awaitable<void> enqueue_and_wait(skein::database db)
 {
     const skein::queue work = db.queue("work");
-    const email outgoing{"ann@example.org"};
-    const invoice unpaid{7};
-    const auto first = co_await work.enqueue(outgoing);
-    const auto second = co_await work.enqueue(unpaid);
+    const auto first = co_await work.enqueue(email{"ann@example.org"});
+    const auto second = co_await work.enqueue(invoice{7});
     for (const skein::enqueued_job& job : {first, second}) {
         const skein::job_end end = co_await db.results().wait(job.id);
         std::cout << end.value<receipt>().text << '\n';
@@ -111,7 +109,7 @@ int main()
     const auto by_kind = skein::handlers(deliver, bill);
     skein::task_group tasks;
     tasks.start([&](std::stop_token stop) {
-        return skein::run(db.queue("work"), skein::around(timed, by_kind), {}, stop);
+        return skein::run(db.queue("work"), skein::around(timed, by_kind), stop);
     });
     tasks.start([&](std::stop_token stop) { return db.scheduler().run(stop); });
 

@@ -10,11 +10,11 @@
 #include <chrono>
 #include <cstdint>
 #include <exception>
+#include <format>
 #include <iostream>
 #include <optional>
 #include <stdexcept>
 #include <stop_token>
-#include <string>
 
 using namespace std::chrono_literals;
 
@@ -27,10 +27,8 @@ asio::awaitable<void> import_pages(skein::job& job)
             throw std::runtime_error("the server does not answer");
         }
         std::cout << "tenant " << job.headers().at("tenant") << ": page " << page + 1 << '\n';
-        job.set_progress(double(page + 1) / pages, "page " + std::to_string(page + 1));
-        const int done = page + 1;
-        const bool is_ours = co_await job.save_checkpoint(done);
-        if (!is_ours) {
+        job.set_progress(double(page + 1) / pages, std::format("page {}", page + 1));
+        if (!co_await job.save_checkpoint(page + 1)) {
             co_return; // another worker has the job now
         }
     }
@@ -49,8 +47,7 @@ asio::awaitable<void> follow(skein::results results, std::int64_t id)
 asio::awaitable<void> start_import(skein::database db, std::stop_source& stopper)
 {
     const skein::queue imports = db.queue("imports");
-    const skein::headers metadata{{"tenant", "7"}};
-    const auto job = co_await imports.enqueue("null", {.headers = metadata});
+    const auto job = co_await imports.enqueue("null", {.headers = {{"tenant", "7"}}});
     co_await follow(db.results(), job.id);
     stopper.request_stop();
 }

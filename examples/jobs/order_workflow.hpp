@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <format>
 #include <optional>
 #include <stdexcept>
 #include <string>
@@ -117,7 +118,7 @@ inline bool has_finished(const skein::job_end& end)
 /// Returns whether the order was shipped.
 inline asio::awaitable<bool> fulfil(skein::job& job, order placed, skein::queue packing)
 {
-    const std::string name = "order-" + std::to_string(placed.number);
+    const std::string name = std::format("order-{}", placed.number);
     const payment paid = co_await job.step("charge", [&] { return try_to_charge(name); });
     if (paid.is_declined) {
         co_return false;

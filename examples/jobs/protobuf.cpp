@@ -81,7 +81,7 @@ int main()
     const skein::database db("protobuf.db");
 
     const std::stop_source stopper;
-    asio::co_spawn(io, skein::run(db.queue("images"), shrink, {}, stopper.get_token()), rethrow);
+    asio::co_spawn(io, skein::run(db.queue("images"), shrink, stopper.get_token()), rethrow);
     asio::co_spawn(io, request_thumbnail(db, stopper), rethrow);
     io.run();
 }

@@ -11,7 +11,6 @@
 #include <iostream>
 #include <optional>
 #include <stop_token>
-#include <vector>
 
 asio::awaitable<void> plan(skein::scheduler scheduler)
 {
@@ -38,8 +37,7 @@ asio::awaitable<void> work(skein::queue reports)
 
 asio::awaitable<void> list_schedules(skein::scheduler scheduler)
 {
-    const std::vector<skein::schedule> all = co_await scheduler.list();
-    for (const skein::schedule& schedule : all) {
+    for (const skein::schedule& schedule : co_await scheduler.list()) {
         const std::optional<skein::job_end>& end = schedule.last_job_end;
         const bool is_done = end && end->outcome == skein::job_outcome::finished;
         std::cout << schedule.name << " (" << schedule.expression << "): its last job is "

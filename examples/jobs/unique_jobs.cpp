@@ -3,18 +3,10 @@
 #include <skein/skein.hpp>
 
 #include <chrono>
+#include <format>
 #include <iostream>
-#include <string_view>
 
 using namespace std::chrono_literals;
-
-std::string_view text_of(const skein::enqueued_job& job)
-{
-    if (job.is_created()) {
-        return "created";
-    }
-    return job.outcome == skein::enqueue_outcome::changed ? "changed" : "skipped";
-}
 
 /// Debounce: the index is built once, half a minute after the last edit, with the last text.
 asio::awaitable<void> debounce(skein::queue indexing)
@@ -24,7 +16,7 @@ asio::awaitable<void> debounce(skein::queue indexing)
             text,
             {.due = 30s,
              .unique = {.key = "document-7", .replaces_payload = true, .moves_due_time = true}});
-        std::cout << "index " << text << ": " << text_of(job) << ", job " << job.id << '\n';
+        std::cout << std::format("index {}: {}, job {}\n", text, job.outcome, job.id);
     }
 }
 
@@ -34,7 +26,7 @@ asio::awaitable<void> throttle(skein::queue reminders)
     for (int i = 0; i < 2; ++i) {
         const auto job =
             co_await reminders.enqueue("{}", {.unique = {.key = "user-42", .period = 1h}});
-        std::cout << "remind: " << text_of(job) << '\n';
+        std::cout << std::format("remind: {}\n", job.outcome);
         if (job.is_created()) {
             skein::job reminder = co_await reminders.claim();
             co_await reminder.ack();

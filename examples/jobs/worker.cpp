@@ -11,6 +11,7 @@
 #include <chrono>
 #include <csignal>
 #include <exception>
+#include <format>
 #include <iostream>
 #include <stdexcept>
 #include <stop_token>
@@ -40,15 +41,14 @@ asio::awaitable<receipt> deliver(skein::job& job, email outgoing)
     if (job.attempt() == 1 && outgoing.to == "ben@example.org") {
         throw std::runtime_error("the email server does not answer"); // retried later
     }
-    co_return receipt{"attempt " + std::to_string(job.attempt()) + ": sent to " + outgoing.to};
+    co_return receipt{std::format("attempt {}: sent to {}", job.attempt(), outgoing.to)};
 }
 
 asio::awaitable<void> send_greetings(skein::database db)
 {
     const skein::queue emails = db.queue("emails");
     for (const char* name : {"ann@example.org", "ben@example.org", ""}) {
-        const email hello{name, "Hello"};
-        const auto job = co_await emails.enqueue(hello);
+        const auto job = co_await emails.enqueue(email{name, "Hello"});
         const skein::job_end end = co_await db.results().wait(job.id);
         std::cout << "job " << job.id << ": "
                   << (end.died_at ? end.last_error.value_or("") : end.value<receipt>().text)

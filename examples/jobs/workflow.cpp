@@ -20,8 +20,7 @@ using job_ids = std::vector<std::int64_t>;
 asio::awaitable<int> count_shipped(skein::job& job, job_ids orders)
 {
     int shipped = 0;
-    const std::vector<skein::job_end> ends = co_await job.wait_all(orders); // all have ended
-    for (const skein::job_end& end : ends) {
+    for (const skein::job_end& end : co_await job.wait_all(orders)) { // all have ended
         shipped += end.outcome == skein::job_outcome::finished && end.value<bool>() ? 1 : 0;
     }
     co_return shipped;
@@ -40,9 +39,8 @@ asio::awaitable<void> place_orders(skein::database db, std::stop_source stopper)
     const skein::enqueued_job report =
         co_await db.queue("reports").enqueue(ids, {.after = ids, .even_if_failed = true});
 
-    const shop::decision yes{.is_approved = true};
-    co_await db.signal("approval of order-17", yes);
-    co_await db.signal("approval of order-19", yes);
+    co_await db.signal("approval of order-17", shop::decision{.is_approved = true});
+    co_await db.signal("approval of order-19", shop::decision{.is_approved = true});
 
     const skein::job_end end = co_await db.results().wait(report.id);
     stopper.request_stop();
@@ -68,9 +66,9 @@ int main()
     const auto on_order = [&](skein::job& job, shop::order placed) {
         return shop::fulfil(job, std::move(placed), packing);
     };
-    asio::co_spawn(io, skein::run(db.queue("orders"), on_order, {}, stop), rethrow);
-    asio::co_spawn(io, skein::run(packing, shop::pack, {}, stop), rethrow);
-    asio::co_spawn(io, skein::run(db.queue("reports"), count_shipped, {}, stop), rethrow);
+    asio::co_spawn(io, skein::run(db.queue("orders"), on_order, stop), rethrow);
+    asio::co_spawn(io, skein::run(packing, shop::pack, stop), rethrow);
+    asio::co_spawn(io, skein::run(db.queue("reports"), count_shipped, stop), rethrow);
     asio::co_spawn(io, place_orders(db, stopper), rethrow);
     io.run();
 }

@@ -38,8 +38,7 @@ asio::awaitable<void> work(skein::database db)
         .failures = {.destination = skein::to_dead_letters{"orders"}, .max_attempts = 2}};
     co_await skein::run(db.transport(), handle, options, stopper.get_token());
 
-    const auto dead_letters = co_await db.queue("orders").dead_letters().list();
-    for (const skein::job_info& dead_job : dead_letters) {
+    for (const skein::job_info& dead_job : co_await db.queue("orders").dead_letters().list()) {
         std::cout << "dead letter of " << dead_job.headers.at("skein-group") << ": "
                   << dead_job.payload << ": " << *dead_job.last_error << '\n';
     }

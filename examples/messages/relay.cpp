@@ -10,17 +10,14 @@
 
 asio::awaitable<void> place_orders(skein::database db, skein::stream outgoing)
 {
-    const auto make_table = [](skein::transaction& tx) {
+    co_await db.transaction([](skein::transaction& tx) {
         tx.execute("CREATE TABLE IF NOT EXISTS orders (number INTEGER)");
-    };
-    co_await db.transaction(make_table);
+    });
     for (int order = 1; order <= 3; ++order) {
-        const skein::headers metadata{{"tenant", "7"}};
-        const auto place = [&](skein::transaction& tx) {
+        co_await db.transaction([&](skein::transaction& tx) {
             tx.execute("INSERT INTO orders VALUES ($1)", order);
-            outgoing.publish(tx, std::to_string(order), {.headers = metadata});
-        };
-        co_await db.transaction(place);
+            outgoing.publish(tx, std::to_string(order), {.headers = {{"tenant", "7"}}});
+        });
     }
     const skein::stream_backlog behind = co_await outgoing.backlog("broker");
     std::cout << behind.events << " events wait for the broker\n";
@@ -41,7 +38,7 @@ asio::awaitable<void> run(skein::database db)
         }
         co_return;
     };
-    co_await outgoing.relay("broker", send, {}, stopper.get_token());
+    co_await outgoing.relay("broker", send, stopper.get_token());
     const skein::stream_backlog behind = co_await outgoing.backlog("broker");
     std::cout << behind.events << " events are left\n";
 }

@@ -4,7 +4,7 @@
 
 #include <iostream>
 #include <optional>
-#include <string_view>
+#include <string>
 #include <vector>
 
 asio::awaitable<void> show(skein::transport videos)
@@ -13,11 +13,10 @@ asio::awaitable<void> show(skein::transport videos)
     co_await videos.publish("video-2", "encode it", {.routing_key = "gpu"});
 
     // On a machine with a GPU:
-    const std::vector<std::string> gpu{"gpu"};
-    skein::message heavy = co_await videos.claim({.routing = {.keys = gpu}});
+    skein::message heavy = co_await videos.claim({.routing = {.keys = {"gpu"}}});
 
     // On all others, which would otherwise accept every group:
-    const std::vector<std::string_view> none;
+    const std::vector<std::string> none;
     skein::message light =
         co_await videos.claim({.routing = {.keys = none, .or_without_key = true}});
 

@@ -23,8 +23,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE(payment, cents)
 asio::awaitable<void> publish(skein::stream payments)
 {
     for (const int cents : {250, 1999, 720}) {
-        const payment paid{cents};
-        co_await payments.publish(paid, {.key = "customer-7"});
+        co_await payments.publish(payment{cents}, {.key = "customer-7"});
     }
 }
 
@@ -32,11 +31,10 @@ asio::awaitable<void> book_events(skein::database db, std::stop_token stop)
 {
     skein::consumer booking = co_await db.stream("payments").consumer("booking");
     while (const auto event = co_await skein::until(stop, booking.next())) {
-        const auto book = [&](skein::transaction& tx) {
+        co_await db.transaction([&](skein::transaction& tx) {
             booking.save(tx, event->offset); // throws if another process has booked the event
             tx.execute("UPDATE account SET cents = cents + $1", event->value<payment>().cents);
-        };
-        co_await db.transaction(book);
+        });
     }
 }
 
@@ -80,20 +78,18 @@ asio::awaitable<void> run(skein::database db)
     // The first booking fails, because the table does not exist yet. No payment is lost.
     asio::steady_timer late(executor, 200ms);
     co_await late.async_wait(asio::use_awaitable);
-    const auto make_account = [](skein::transaction& tx) {
+    co_await db.transaction([](skein::transaction& tx) {
         tx.execute("CREATE TABLE IF NOT EXISTS account (id INTEGER PRIMARY KEY, cents INTEGER)");
         tx.execute("INSERT INTO account VALUES (1, 0) ON CONFLICT DO NOTHING");
-    };
-    co_await db.transaction(make_account);
+    });
     co_await publish(payments);
     co_await await_bookings(db);
     tasks.request_stop();
     co_await tasks.join();
 
-    const auto read_account = [](skein::read_transaction& tx) {
+    const int cents = co_await db.read([](skein::read_transaction& tx) {
         return tx.execute("SELECT cents FROM account").one().get<int>("cents");
-    };
-    const int cents = co_await db.read(read_account);
+    });
     const std::size_t pruned = co_await payments.prune({.passed_by_all = true});
     std::cout << cents << " cents; " << pruned << " consumed events were pruned\n";
 }

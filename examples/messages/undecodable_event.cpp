@@ -23,32 +23,29 @@ asio::awaitable<void> book_next(skein::database db)
     skein::consumer booking = co_await db.stream("payments").consumer("booking");
     const skein::stream_event event = co_await booking.next();
     const std::optional<int> cents = decode_cents(event);
-    const auto book = [&](skein::transaction& tx) {
+    co_await db.transaction([&](skein::transaction& tx) {
         booking.save(tx, event.offset);
         if (cents) {
             tx.execute("UPDATE account SET cents = cents + $1", *cents);
         } else {
             db.queue("undecodable-payments").enqueue(tx, event.payload);
         }
-    };
-    co_await db.transaction(book);
+    });
 }
 
 asio::awaitable<void> show(skein::database db)
 {
-    const auto make_account = [](skein::transaction& tx) {
+    co_await db.transaction([](skein::transaction& tx) {
         tx.execute("CREATE TABLE IF NOT EXISTS account AS SELECT 0 AS cents");
-    };
-    co_await db.transaction(make_account);
+    });
     const skein::stream payments = db.stream("payments");
     for (const char* const payload : {"250", R"("ten")", "720"}) {
         co_await payments.publish(payload);
         co_await book_next(db);
     }
-    const auto read_account = [](skein::read_transaction& tx) {
+    const int cents = co_await db.read([](skein::read_transaction& tx) {
         return tx.execute("SELECT cents FROM account").one().get<int>("cents");
-    };
-    const int cents = co_await db.read(read_account);
+    });
     const skein::job set_aside = co_await db.queue("undecodable-payments").claim();
     std::cout << cents << " cents; set aside: " << set_aside.payload() << '\n';
 }

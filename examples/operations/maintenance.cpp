@@ -9,30 +9,12 @@
 #include <chrono>
 #include <cstdint>
 #include <exception>
+#include <format>
 #include <iostream>
 #include <stop_token>
-#include <string_view>
 #include <utility>
 
 using namespace std::chrono_literals;
-
-std::string_view text_of(skein::job_outcome state)
-{
-    switch (state) {
-    case skein::job_outcome::finished:
-        return "finished";
-    case skein::job_outcome::dead:
-        return "dead";
-    case skein::job_outcome::cancelled:
-        return "cancelled";
-    case skein::job_outcome::dropped:
-        return "dropped";
-    case skein::job_outcome::gone:
-        return "gone";
-    default:
-        return "unknown";
-    }
-}
 
 asio::awaitable<void> show_ends(skein::database db)
 {
@@ -50,10 +32,9 @@ asio::awaitable<void> show_ends(skein::database db)
     const skein::results results = db.results();
     for (const std::int64_t id : {first.id, second.id, third.id}) {
         const skein::job_end end = co_await results.wait(id);
-        std::cout << "job " << id << " is " << text_of(end.outcome) << '\n';
+        std::cout << std::format("job {} is {}\n", id, end.outcome);
     }
-    const auto finished = co_await exports.list_finished();
-    for (const skein::job_info& entry : finished) {
+    for (const skein::job_info& entry : co_await exports.list_finished()) {
         std::cout << "finished, and kept for a day: " << entry.payload << '\n';
     }
 }

@@ -37,25 +37,21 @@ asio::awaitable<delivery> deliver(email outgoing)
 /// Writes an order and the job for its receipt, both or neither. Returns the job's id.
 asio::awaitable<std::int64_t> order(skein::database db, skein::queue emails, email receipt)
 {
-    const auto place = [&](skein::transaction& tx) {
+    co_return co_await db.transaction([&](skein::transaction& tx) {
         tx.execute("INSERT INTO orders (customer) VALUES ($1)", receipt.to);
         return emails.enqueue(tx, receipt).id;
-    };
-    const std::int64_t job = co_await db.transaction(place);
-    co_return job;
+    });
 }
 
 /// Any host may enqueue, any host may do the work, and any host may wait for the result.
 asio::awaitable<void> place_orders(skein::database db, std::stop_source& stopper)
 {
-    const auto prepare = [](skein::transaction& tx) {
+    co_await db.transaction([](skein::transaction& tx) {
         tx.execute("CREATE TABLE IF NOT EXISTS orders (customer TEXT)");
-    };
-    co_await db.transaction(prepare);
+    });
     const skein::queue emails = db.queue("emails");
     for (const char* name : {"ann@example.org", "ben@example.org"}) {
-        const email receipt{name};
-        const std::int64_t job = co_await order(db, emails, receipt);
+        const std::int64_t job = co_await order(db, emails, email{name});
         const skein::job_end end = co_await db.results().wait(job);
         std::cout << "job " << job << ": " << end.value<delivery>().text << '\n';
     }

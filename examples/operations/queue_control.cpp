@@ -4,6 +4,7 @@
 #include <skein/skein.hpp>
 
 #include <chrono>
+#include <format>
 #include <iostream>
 #include <optional>
 #include <string>
@@ -15,9 +16,8 @@ asio::awaitable<void> fill(skein::queue emails)
 {
     std::vector<skein::new_job> offers;
     for (int i = 0; i < 6; ++i) {
-        // Options only refer to their strings, so keep a computed string in a variable.
-        const std::string customer = "customer-" + std::to_string(7 + i % 2);
-        offers.push_back({R"({"template":"offer"})", {.concurrency = {.key = customer}}});
+        offers.push_back({R"({"template":"offer"})",
+                          {.concurrency = {.key = std::format("customer-{}", 7 + i % 2)}}});
     }
     co_await emails.enqueue_many(offers); // in one commit
     co_await emails.enqueue(R"({"template":"invoice"})", {.priority = 5});
@@ -40,8 +40,7 @@ asio::awaitable<void> show_customer(skein::queue emails)
 /// The email server was down: retry the jobs that failed for that reason.
 asio::awaitable<void> redrive(skein::queue emails)
 {
-    std::vector<skein::job> failing = co_await emails.claim_many(2);
-    for (skein::job& job : failing) {
+    for (skein::job& job : co_await emails.claim_many(2)) {
         co_await job.fail("connection refused by mx.example.org");
     }
     const std::size_t redriven =

@@ -18,8 +18,7 @@ asio::awaitable<void> fill(skein::queue exports)
 
 asio::awaitable<void> pause_largest_customer(skein::queue exports)
 {
-    const std::vector<skein::key_count> largest = co_await exports.key_counts(1);
-    for (const skein::key_count& customer : largest) {
+    for (const skein::key_count& customer : co_await exports.key_counts(1)) {
         co_await exports.replace_settings(customer.key, {.concurrency = 0});
         std::cout << customer.key << " is paused with " << customer.live << " jobs\n";
     }
@@ -36,8 +35,7 @@ asio::awaitable<void> undo_enqueue(skein::queue exports)
 asio::awaitable<void> rename_queue(skein::database db)
 {
     const skein::queue old_queue = db.queue("exports");
-    const skein::queue_settings settings = co_await old_queue.settings();
-    co_await db.queue("reports").replace_settings(settings);
+    co_await db.queue("reports").replace_settings(co_await old_queue.settings());
     const std::size_t moved = co_await old_queue.change_many({.all = true}, {.queue = "reports"});
     std::cout << moved << " moved\n";
 }

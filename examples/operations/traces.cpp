@@ -129,9 +129,8 @@ asio::awaitable<void> traced_enqueue(skein::queue queue, span_ptr parent, std::s
 {
     const span_ptr span = start_messaging_span(trace::SpanKind::kProducer,
                                                std::string(queue.name()), parent->GetContext());
-    const skein::headers context = headers_for(span);
     const skein::enqueued_job job =
-        co_await in_span(span, queue.enqueue(payload, {.headers = context}));
+        co_await in_span(span, queue.enqueue(payload, {.headers = headers_for(span)}));
     span->SetAttribute("messaging.message.id", std::to_string(job.id));
 }
 
@@ -155,10 +154,9 @@ auto traced_step(skein::job& job, const span_ptr& parent, const std::string& nam
 {
     trace::StartSpanOptions options;
     options.parent = parent->GetContext();
-    const auto with_span = [options, name, function] {
+    return job.step(name, [options, name, function] {
         return in_span(tracer()->StartSpan("step " + name, options), function());
-    };
-    return job.step(name, with_span);
+    });
 }
 
 asio::awaitable<void> call_service(bool is_up)

@@ -13,6 +13,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <format>
 #include <memory>
 #include <stdexcept>
 #include <string>
@@ -44,24 +45,22 @@ asio::awaitable<void> deliver(email outgoing)
         throw skein::snooze(10min); // not the fault of this job
     }
     if (status != 200) {
-        throw std::runtime_error("HTTP " + std::to_string(status)); // try again later
+        throw std::runtime_error(std::format("HTTP {}", status)); // try again later
     }
 }
 
 asio::awaitable<void> enqueue_emails(skein::database db)
 {
     const skein::queue emails = db.queue("emails");
-    const email outgoing{"ann@example.org"};
-    co_await emails.enqueue(outgoing);
-    co_await emails.enqueue(outgoing, {.due = 24h});
-    co_await emails.enqueue(outgoing, {.priority = 5, .expires_in = 10min});
+    co_await emails.enqueue(email{"ann@example.org"});
+    co_await emails.enqueue(email{"ben@example.org"}, {.due = 24h});
+    co_await emails.enqueue(email{"cleo@example.org"}, {.priority = 5, .expires_in = 10min});
 }
 
 asio::awaitable<void> deliver_one(skein::queue emails)
 {
     skein::job job = co_await emails.claim(); // waits until a job is due
-    const auto outgoing = job.payload<email>();
-    co_await deliver(outgoing);
+    co_await deliver(job.payload<email>());
     co_await job.ack();
 }
 
@@ -69,8 +68,7 @@ asio::awaitable<std::vector<int>> post_all_to_email_service(std::vector<email> e
 {
     std::vector<int> statuses;
     for (const email& outgoing : emails) {
-        const int status = co_await post_to_email_service(outgoing);
-        statuses.push_back(status);
+        statuses.push_back(co_await post_to_email_service(outgoing));
     }
     co_return statuses;
 }
@@ -84,7 +82,7 @@ asio::awaitable<void> deliver_many(skein::batch<email>& emails)
     const std::vector<int> statuses = co_await post_all_to_email_service(request);
     for (std::size_t index = 0; index != emails.size(); ++index) {
         if (statuses.at(index) != 200) {
-            emails[index].mark_retried("HTTP " + std::to_string(statuses[index]));
+            emails[index].mark_retried(std::format("HTTP {}", statuses[index]));
         }
     }
 }
@@ -94,8 +92,7 @@ TEST(Guide, FailsOneJobOfABatch)
     const skein::database db{":memory:"};
     const skein::queue emails = db.queue("emails");
     for (const char* const address : {"ann@example.org", "500", "ben@example.org"}) {
-        const email outgoing{address};
-        skein::sync_wait(emails.enqueue(outgoing));
+        skein::sync_wait(emails.enqueue(email{address}));
     }
     const auto handler = skein::batched(deliver_many, {.max_size = 100, .max_wait = 1s});
     const auto report = skein::sync_wait(skein::testing::drain(emails, handler));
@@ -134,8 +131,7 @@ TEST(Reminder, IsSentAfterADay)
     const skein::database db{memory.path(), {.clock = clock}};
     const skein::queue emails = db.queue("emails");
 
-    const email reminder{"ann@example.org"};
-    skein::sync_wait(emails.enqueue(reminder, {.due = 24h}));
+    skein::sync_wait(emails.enqueue(email{"ann@example.org"}, {.due = 24h}));
     EXPECT_EQ(skein::sync_wait(skein::testing::drain(emails, deliver)).finished, 0U);
 
     clock->advance(24h);
@@ -191,9 +187,8 @@ void send_receipt(const std::string& invoice)
 
 asio::awaitable<void> bill_month(skein::job& job, subscription plan, skein::queue billing)
 {
-    const std::string invoice = plan.customer + " " + std::to_string(plan.month);
-    const bool is_paid = co_await job.step("charge", [&] { return charge(invoice); });
-    if (!is_paid) {
+    const std::string invoice = std::format("{} {}", plan.customer, plan.month);
+    if (!co_await job.step("charge", [&] { return charge(invoice); })) {
         co_return;
     }
     if (plan.version >= 2) { // a month that began before the deploy has no receipt
@@ -310,7 +305,7 @@ asio::awaitable<void> send_webhook(skein::job& job, webhook hook)
         throw skein::permanent_failure("the endpoint is gone");
     }
     if (status < 200 || status > 299) {
-        throw std::runtime_error("HTTP " + std::to_string(status));
+        throw std::runtime_error(std::format("HTTP {}", status));
     }
 }
 

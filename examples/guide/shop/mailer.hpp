@@ -5,6 +5,7 @@
 #include <skein/skein.hpp>
 
 #include <filesystem>
+#include <format>
 #include <fstream>
 #include <stdexcept>
 
@@ -16,7 +17,7 @@ struct mailer {
         if (email.to.find('@') == std::string::npos) {
             throw skein::permanent_failure("not an address: " + email.to);
         }
-        std::ofstream file(folder / (std::to_string(email.order) + ".txt"));
+        std::ofstream file(folder / std::format("{}.txt", email.order));
         file << "To " << email.to << ": thank you for order " << email.order << std::endl;
         if (!file) {
             throw std::runtime_error("the email server is down");

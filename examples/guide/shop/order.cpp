@@ -6,15 +6,14 @@
 
 asio::awaitable<void> place_order(skein::database db, std::string customer)
 {
-    const auto write_order = [&](skein::transaction& tx) {
+    const skein::enqueued_job job = co_await db.transaction([&](skein::transaction& tx) {
         tx.execute("CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY, customer TEXT)");
         const skein::sql_row added =
             tx.execute("INSERT INTO orders (customer) VALUES ($1) RETURNING id", customer).one();
 
         const receipt email{.order = added.get<std::int64_t>("id"), .to = customer};
         return db.queue("receipts").enqueue(tx, email, {.max_attempts = 3});
-    };
-    const skein::enqueued_job job = co_await db.transaction(write_order);
+    });
     std::cout << "job " << job.id << " will send the receipt\n";
 }
 

@@ -15,7 +15,7 @@ int main()
 
     skein::task_group tasks;
     tasks.start([&](auto stop) { return skein::run(db.queue("receipts"), send, options, stop); });
-    tasks.start([&](auto stop) { return db.maintain({}, stop); });
+    tasks.start([&](auto stop) { return db.maintain(stop); });
 
     asio::signal_set signals(io, SIGINT, SIGTERM);
     signals.async_wait([&](asio::error_code, int) { tasks.request_stop(); });
