@@ -140,7 +140,7 @@ class Site(unittest.TestCase):
         others = code_of(self.pages["index.html"])
         [program] = (code for code in others if "int main" in code)
         [cmake] = (code for code in others if "add_executable" in code)
-        [transaction] = (code for code in others if "place_order" in code)
+        [transaction] = (code for code in others if "db.transaction" in code)
         loop = "    skein::sync_wait(consume("
         with tempfile.TemporaryDirectory() as folder:
             Path(folder, "main.cpp").write_text(program.replace(loop, f"{transaction}\n{loop}"))
