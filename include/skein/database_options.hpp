@@ -39,9 +39,9 @@ enum class journal_mode {
 enum class watch {
     /// Uses `hybrid` where possible, and otherwise `timer`, with a note in the log. In each
     /// process, the first 16 databases that wait use one inotify instance each; a Linux user has
-    /// 128 instances for all programs. On systems without inotify, such as macOS and Windows, the
-    /// timer slows down to one check every 25 ms after a thousand checks without a commit. A
-    /// database with a custom clock always uses `timer`.
+    /// 128 instances for all programs. Where the system refuses inotify, the timer slows down to
+    /// one check every 25 ms after a thousand checks without a commit. A database with a custom
+    /// clock always uses `timer`.
     automatic,
     /// Checks every `watch_interval`. Waiters wake within that time; the process wakes as often, a
     /// thousand times a second by default, while anything waits. After a thousand checks without a

@@ -33,14 +33,13 @@ std::int64_t change_between(const time_zone& zone, std::int64_t before, std::int
     return after;
 }
 
-/// `origin`: where the name comes from, for the error.
-time_zone load_zone(std::string_view name, std::string_view origin)
+time_zone load_zone(std::string_view name)
 {
     absl::TimeZone zone;
     if (is_name_in_database(name) && absl::LoadTimeZone({name.data(), name.size()}, &zone)) {
         return time_zone(zone);
     }
-    const std::string quoted = '"' + storable_error_text(name) + '"' + std::string(origin);
+    const std::string quoted = '"' + storable_error_text(name) + '"';
     if (absl::LoadTimeZone("Etc/GMT-14", &zone)) { // every database has this one
         throw invalid_argument("the system's time zone database has no zone " + quoted);
     }
@@ -64,10 +63,10 @@ std::int64_t time_zone::offset_at(std::int64_t timestamp) const
 time_zone find_time_zone(std::string_view name)
 {
     if (!name.empty()) {
-        return load_zone(name, "");
+        return load_zone(name);
     }
-    const std::string local_name = platform::reload_local_zone();
-    return local_name.empty() ? time_zone() : load_zone(local_name, " (from TZ)");
+    platform::reload_local_zone();
+    return {};
 }
 
 // No clock is a day or more away from UTC, and no zone changes its clocks twice within two days.

@@ -31,6 +31,7 @@ generate_export_header(
     skein_extension EXPORT_FILE_NAME ${PROJECT_BINARY_DIR}/embedded/extension/export.hpp
 )
 set(exports ${CMAKE_CURRENT_SOURCE_DIR}/exports.map)
+# SQLite unloads an extension that fails to load, but keeps what it has registered: hence nodelete.
 target_link_options(skein_extension PRIVATE LINKER:--version-script=${exports} LINKER:-z,nodelete)
 set_target_properties(
     skein_extension

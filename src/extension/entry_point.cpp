@@ -5,7 +5,6 @@
 #include "extension/interface/interface.hpp"
 #include "extension/sqlite_routines.hpp"
 #include "extension/table_functions.hpp"
-#include "platform/process.hpp"
 #include "sqlite/c_api/safe_checkpoints.hpp"
 
 #include <memory>
@@ -57,8 +56,6 @@ void load_into(sqlite3* handle)
 
 int load(sqlite3* handle, char** error, const sqlite3_api_routines* routines) noexcept
 {
-    // SQLite unloads an extension that fails to load, but keeps what it has registered.
-    platform::keep_library_loaded();
     try {
         adopt(*routines);
         load_into(handle);

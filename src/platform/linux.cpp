@@ -80,9 +80,6 @@ bool is_mounted_alone([[maybe_unused]] const std::string& name) noexcept
 #endif
 }
 
-/// The linker flag `-z nodelete` already keeps the library loaded.
-void keep_library_loaded() noexcept {}
-
 bool has_peer_closed(int socket) noexcept
 {
     pollfd request{socket, POLLRDHUP, 0};

@@ -2,13 +2,11 @@
 
 #include <cstdint>
 #include <optional>
-#include <string>
 
 namespace skein::platform {
 
-/// Reads the variable TZ again. Returns its value if `local_offset_at` ignores it;
-/// the caller then looks that zone up. Otherwise returns an empty text.
-[[nodiscard]] std::string reload_local_zone();
+/// Reads the variable TZ again.
+void reload_local_zone() noexcept;
 
 /// The seconds east of UTC of the process's time zone, at a time in epoch seconds. Empty if the
 /// system cannot represent that time, as after 2038 with a `time_t` of 32 bits.

@@ -166,10 +166,9 @@ std::thread start_background_thread(const char* name, std::function<void()> work
     return thread;
 }
 
-std::string reload_local_zone()
+void reload_local_zone() noexcept
 {
     ::tzset(); // localtime_r need not read TZ itself
-    return {};
 }
 
 std::optional<std::int64_t> local_offset_at(std::int64_t timestamp) noexcept

@@ -26,7 +26,4 @@ void add_fork_handlers(const fork_handlers& handlers);
 /// Starts a thread that handles none of the program's signals. Throws `std::system_error`.
 [[nodiscard]] std::thread start_background_thread(const char* name, std::function<void()> work);
 
-/// Keeps the shared library that contains this code loaded until the process ends.
-void keep_library_loaded() noexcept;
-
 } // namespace skein::platform

@@ -125,10 +125,7 @@ struct timeout {
 /// Converts an exact time to a time point, and clamps it to that range.
 [[nodiscard]] inline clock::wall_time from_exact_time(core::exact_time time) noexcept
 {
-    // `microseconds()` clamps, but the clock of libc++ reaches further than that.
-    const std::int64_t microseconds = time.microseconds();
-    const bool is_clamped = core::exact_time::from_microseconds(microseconds) != time;
-    return is_clamped ? from_seconds(time.second) : from_microseconds(microseconds);
+    return from_microseconds(time.microseconds());
 }
 
 /// Converts a positive duration, rounding up. Clamps to the largest value.

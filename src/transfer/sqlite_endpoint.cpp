@@ -203,7 +203,6 @@ public:
             options.on_open(*database_, connection_role::main);
         }
         database_->createFunction("skein_is_short_name", 1, true, nullptr, is_short_name);
-        file_.use_full_sync();
         if (is_new) {
             sqlite::store::make_shrinkable_if_new(file_);
         }

@@ -153,18 +153,6 @@ TEST_F(Opening, SetsTheDurability)
     EXPECT_EQ(pragma(off, "synchronous"), "0");
 }
 
-// Only macOS acts on these pragmas, but every platform stores them.
-TEST_F(Opening, SyncsPastTheCacheOfTheDriveUnlessDurabilityIsOff)
-{
-    for (const auto level : {skein::durability::full, skein::durability::normal}) {
-        manual_database db(path_, {.durability = level});
-        EXPECT_EQ(pragma(db, "fullfsync"), "1");
-        EXPECT_EQ(pragma(db, "checkpoint_fullfsync"), "1");
-    }
-    manual_database off(path_, {.durability = skein::durability::off});
-    EXPECT_EQ(pragma(off, "fullfsync"), "0");
-}
-
 TEST_F(Opening, SetsTheJournalMode)
 {
     using skein::journal_mode;

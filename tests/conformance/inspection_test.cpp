@@ -181,9 +181,7 @@ TEST_F(Check, FindsAQueueThatNobodyWorksOn)
 
 TEST_F(Check, FindsAJobOlderThanTheRangeOfNanoseconds)
 {
-    // Not `wall_time::min()`: with libc++, that lies beyond the 100,000 years that a server stores.
-    const skein::clock::wall_time due(
-        std::chrono::ceil<skein::clock::wall_time::duration>(std::chrono::nanoseconds::min()));
+    const auto due = skein::clock::wall_time::min();
     db_.run(mails_.enqueue("1", {.due = due}));
     EXPECT_THAT(check(), ElementsAre(found(log_level::error, "has waited for 106752 days")));
 }

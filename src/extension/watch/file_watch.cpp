@@ -56,13 +56,13 @@ bool watch_members::use_hints() const noexcept
         members_, [](const watch_member& member) { return member.request.uses_hints; });
 }
 
-std::chrono::milliseconds watch_members::interval(bool is_quiet) const noexcept
+std::chrono::milliseconds watch_members::interval() const noexcept
 {
     std::chrono::milliseconds shortest = max_watcher_interval;
     for (const watch_member& member : members_) {
         const watcher_request& request = member.request;
         if (!request.uses_hints) {
-            shortest = std::min(shortest, is_quiet ? request.quiet_interval : request.interval);
+            shortest = std::min(shortest, request.interval);
         }
     }
     return shortest;
@@ -72,9 +72,6 @@ namespace {
 
 /// How often the paths are checked for a deleted or replaced file.
 constexpr std::chrono::milliseconds path_check_interval{100};
-
-/// A file counts as quiet after this time without a commit.
-constexpr std::chrono::seconds time_until_quiet{1};
 
 /// Writes to stderr, since a waiting program learns only that its watcher has ended.
 void log_lost_file(const std::string& path) noexcept
@@ -154,7 +151,6 @@ void file_watch::run_round(join_requests joining) noexcept
         const auto now = std::chrono::steady_clock::now();
         if (has_commit) {
             members_.wake();
-            last_commit_ = now;
         }
         if (is_hinted) {
             pacer_.on_hint(has_commit, now);
@@ -281,8 +277,7 @@ void file_watch::decide(join_request& request, std::exception_ptr failure) noexc
 
 void file_watch::sleep(std::unique_lock<std::mutex>& lock) noexcept
 {
-    const bool is_quiet = std::chrono::steady_clock::now() - last_commit_ >= time_until_quiet;
-    std::chrono::microseconds pause = members_.interval(is_quiet);
+    std::chrono::microseconds pause = members_.interval();
     if (members_.use_hints()) {
         pause = std::min(pause, pacer_.pause());
     }

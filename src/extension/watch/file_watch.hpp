@@ -61,7 +61,7 @@ public:
     [[nodiscard]] bool use_hints() const noexcept;
 
     /// The longest pause between two polls that suits all members that do not use hints.
-    [[nodiscard]] std::chrono::milliseconds interval(bool is_quiet) const noexcept;
+    [[nodiscard]] std::chrono::milliseconds interval() const noexcept;
 
 private:
     std::vector<watch_member> members_;
@@ -121,7 +121,6 @@ private:
     watched_file file_;
     std::optional<platform::file_events> hints_;
     core::poll_pacer pacer_;
-    std::chrono::steady_clock::time_point last_commit_{};
     std::chrono::steady_clock::time_point next_check_{};
 };
 

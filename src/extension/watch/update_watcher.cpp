@@ -3,7 +3,6 @@
 #include "core/error.hpp"
 #include "extension/watch/file_watch.hpp"
 #include "extension/watch/threads.hpp"
-#include "platform/file_events/file_events.hpp"
 #include "platform/paths.hpp"
 #include "sqlite/c_api/api.hpp"
 #include "sqlite/c_api/file_identity.hpp"
@@ -42,10 +41,6 @@ bool uses_hints(std::string_view backend)
         return false;
     }
     if (backend == "kernel" || backend == "kernel-watcher") {
-        if (!platform::file_events::is_supported()) {
-            throw core::invalid_argument("watcher backend 'kernel' requires the inotify interface,"
-                                         " which this system does not have; use 'polling'");
-        }
         return true;
     }
     if (backend == "shm" || backend == "shm-fast-path") {
@@ -71,9 +66,6 @@ watcher_request make_watcher_request(std::string_view path, std::optional<std::s
         }
         request.interval = std::min(std::chrono::milliseconds{*interval}, max_watcher_interval);
     }
-    // Without file events, a program has no cheaper backend to choose.
-    const bool slows_down = !interval && !platform::file_events::is_supported();
-    request.quiet_interval = slows_down ? platform::quiet_poll_interval : request.interval;
     return request;
 }
 

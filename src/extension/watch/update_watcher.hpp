@@ -22,8 +22,6 @@ struct watcher_request {
     /// is read at the interval.
     bool uses_hints = false;
     std::chrono::milliseconds interval{1};
-    /// Replaces the interval while nobody commits.
-    std::chrono::milliseconds quiet_interval{1};
 };
 
 /// Makes a request from a program's arguments; the interval is in milliseconds. Throws

@@ -97,7 +97,6 @@ bool watched_file::open()
         return false;
     }
     connection_ = std::make_unique<own_connection>(path_);
-    connection_->view().use_full_sync(); // closing the last connection runs a checkpoint
     version_.emplace(connection_->view());
     const bool has_commit = has_changed();
     if (sqlite::has_moved(connection_->view())) {

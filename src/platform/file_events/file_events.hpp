@@ -24,9 +24,6 @@ public:
     file_events& operator=(const file_events&) = delete;
     ~file_events();
 
-    /// Whether this system has such events.
-    [[nodiscard]] static bool is_supported() noexcept;
-
     /// Takes all events up to now. Returns whether there were any.
     [[nodiscard]] bool take() noexcept;
 

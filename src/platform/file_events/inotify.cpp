@@ -63,11 +63,6 @@ file_events::~file_events()
     ::close(state_->instance);
 }
 
-bool file_events::is_supported() noexcept
-{
-    return true;
-}
-
 bool file_events::take() noexcept
 {
     alignas(inotify_event) std::array<char, 4096> bytes{};

@@ -32,12 +32,6 @@ void connection::skip_checkpoint_on_close() const noexcept
     sqlite3_db_config(handle_, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
 }
 
-void connection::use_full_sync() const
-{
-    execute("PRAGMA fullfsync = ON");
-    execute("PRAGMA checkpoint_fullfsync = ON");
-}
-
 std::size_t connection::length_limit() const noexcept
 {
     return static_cast<std::size_t>(sqlite3_limit(handle_, SQLITE_LIMIT_LENGTH, -1));

@@ -86,10 +86,6 @@ public:
     /// After this, closing neither moves the write-ahead log into the file nor deletes it.
     void skip_checkpoint_on_close() const noexcept;
 
-    /// Makes each sync reach the disk itself. Only macOS needs this: its `fsync` leaves the data in
-    /// the drive's cache, where a power cut loses it.
-    void use_full_sync() const;
-
     /// The longest text or row accepted, in bytes.
     [[nodiscard]] std::size_t length_limit() const noexcept;
 

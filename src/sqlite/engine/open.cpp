@@ -129,9 +129,6 @@ void set_journal(sqlite::connection connection, const database_options& options)
 
 void set_up(sqlite::connection connection, const database_options& options)
 {
-    if (options.durability != durability::off) {
-        connection.use_full_sync(); // with `normal` too, or a power cut could corrupt the file
-    }
     connection.execute("PRAGMA synchronous = " + std::string(pragma_value(options.durability)));
     if (!options.read_only) {
         store::make_shrinkable_if_new(connection);
@@ -300,8 +297,7 @@ std::string uri_of(const std::string& file, std::string_view parameter)
 
 std::string uri_without_locks(const std::string& file)
 {
-    const bool is_unix = sqlite3_vfs_find("unix-none") != nullptr;
-    return uri_of(file, is_unix ? "vfs=unix-none" : "vfs=win32-none");
+    return uri_of(file, "vfs=unix-none");
 }
 
 database_options checked_options(database_options options)

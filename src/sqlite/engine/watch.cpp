@@ -65,8 +65,7 @@ configured_hint make_configured_hint(const runtime::engine& owner, watch mode,
     }
     owner.log(is_automatic ? log_level::info : log_level::warning,
               "watch::hybrid is not possible, so the timer is used: " + reason);
-    return {nullptr, !platform::file_events::is_supported() ||
-                         (is_allowed && journal_of(connection) == "wal")};
+    return {nullptr, is_allowed && journal_of(connection) == "wal"};
 }
 
 watcher::watcher(sqlite::connection connection, const runtime::fork_detector& forks, clock& time,

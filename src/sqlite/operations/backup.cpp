@@ -26,7 +26,7 @@ namespace {
 constexpr int pages_per_slice = 1000;
 
 /// Writes a copy of a database with the backup API of SQLite. SQLite must not lock the copy: on
-/// macOS, its locks conflict with the one that `platform::temporary_file` holds.
+/// NFS, its locks conflict with the one that `platform::temporary_file` holds.
 class backup_writer {
 public:
     backup_writer(std::string name, const database_options& options)

@@ -114,8 +114,7 @@ void disk_space::measure() noexcept
 {
     measured_at_ = std::chrono::steady_clock::now();
     pages_written_then_ = pages_written();
-    // A database in memory has no disk, and MinGW's `space` ends the process for an empty path.
-    if (file_.empty()) {
+    if (file_.empty()) { // a database in memory has no disk
         return;
     }
     std::error_code failure;

@@ -271,9 +271,6 @@ TEST_F(Locks, RefuseATransactionOfAnotherDatabase)
 
 TEST_F(Locks, AreNotHeldByAChildProcess)
 {
-    if (support::in_child == nullptr) {
-        GTEST_SKIP() << "the platform has no fork";
-    }
     const lock_guard guard = acquire();
     EXPECT_EQ(support::in_child([&] { return guard.is_held() ? 1 : 0; }), 0);
     EXPECT_TRUE(guard.is_held());

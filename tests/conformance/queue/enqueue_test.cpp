@@ -52,9 +52,7 @@ TEST_F(QueueEnqueue, RoundsADueTimeUpToAMicrosecond)
     const std::int64_t id = enqueue("0", {.due = clock::wall_time(100s + tick)});
     EXPECT_EQ(state_of(id), "scheduled");
     EXPECT_EQ(info_of(id).run_at, clock::wall_time(100s + 1us));
-    if constexpr (tick < 1us) { // the clock of libc++ has nothing to round
-        EXPECT_EQ(row(enqueue("0", {.due = clock::wall_time(-tick)})), "q 0 pending 0 0 3 100 -");
-    }
+    EXPECT_EQ(row(enqueue("0", {.due = clock::wall_time(-tick)})), "q 0 pending 0 0 3 100 -");
 }
 
 TEST_F(QueueEnqueue, NeverReusesAnId)

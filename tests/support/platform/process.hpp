@@ -63,6 +63,6 @@ private:
 
 /// Runs `work` in a forked child, which ends without the rest of the test. Returns the result of
 /// `work`, or something negative if the child was killed; an alarm kills it if it hangs.
-extern int (*const in_child)(const std::function<int()>& work);
+int in_child(const std::function<int()>& work);
 
 } // namespace skein::support

@@ -100,7 +100,9 @@ void prepare_allocator_for_fork() {}
 
 #endif
 
-int run_in_fork(const std::function<int()>& work)
+} // namespace
+
+int in_child(const std::function<int()>& work)
 {
     prepare_allocator_for_fork();
     const pid_t child = fork();
@@ -115,8 +117,6 @@ int run_in_fork(const std::function<int()>& work)
     }
     return wait_for_exit(child);
 }
-
-} // namespace
 
 struct native_process::handles {
     int socket = -1;
@@ -217,7 +217,5 @@ void kill_this_process()
     std::raise(SIGKILL);
     std::abort();
 }
-
-int (*const in_child)(const std::function<int()>&) = run_in_fork;
 
 } // namespace skein::support
