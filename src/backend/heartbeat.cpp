@@ -387,7 +387,7 @@ void heartbeat::add_extension(const std::shared_ptr<round>& current, const due_l
                              engine_->has_observer()) {
                       extending.emit_loss(engine_->events());
                   }
-                  on_completed(*current, *extending.operation);
+                  on_completed(*current);
               });
 }
 
@@ -408,16 +408,16 @@ void heartbeat::add_check(const std::shared_ptr<round>& current, const leases& c
             }
             report(jobs[index], status);
         }
-        on_completed(*current, *checking.op);
+        on_completed(*current);
     });
 }
 
-void heartbeat::on_completed(round& ended, const runtime::operation& completed)
+void heartbeat::on_completed(round& ended)
 {
-    std::erase_if(ended.running, [&](const auto& member) { return member.get() == &completed; });
-    if (!ended.running.empty()) {
+    if (++ended.completed != ended.running.size()) {
         return;
     }
+    ended.running.clear();
     wait_for_tick();
     if (!ended.extends_all) {
         return;

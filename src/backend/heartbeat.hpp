@@ -6,6 +6,7 @@
 #include "runtime/operation.hpp"
 
 #include <chrono>
+#include <cstddef>
 #include <exception>
 #include <memory>
 #include <mutex>
@@ -100,7 +101,8 @@ private:
         bool extends_all = false; ///< all that are due
         /// If it succeeds, no lease has been granted earlier than this.
         runtime::clock_reading oldest_grant = start;
-        operations running = {};
+        operations running = {}; ///< emptied once all of them have completed
+        std::size_t completed = 0;
         std::exception_ptr failure = {}; ///< of any extension
     };
 
@@ -121,7 +123,7 @@ private:
     void add_check(const std::shared_ptr<round>& current, const leases& checked);
     template <class Then>
     void when_done(runtime::operation& awaited, Then then);
-    void on_completed(round& ended, const runtime::operation& completed);
+    void on_completed(round& ended);
     bool report(const std::shared_ptr<backend::lease>& lease, lease_status status);
     void report_final(const std::exception_ptr& failure);
 

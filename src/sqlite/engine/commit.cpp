@@ -98,7 +98,7 @@ void committer::run_urgent_work(std::deque<std::shared_ptr<write_op>>& writes, w
                                 batch& batch)
 {
     renew_lapsed_leases(batch);
-    // On a full disk, heartbeats may need several batches, and must not start over in each of them.
+    // On a full disk, new heartbeats could fill each of the small batches.
     const bool is_catching_up = throttle_.is_limiting() && !writes.empty();
     if ((is_catching_up || !owner_.queue_overdue_heartbeats()) && waiters_go_first_) {
         serve_queues(waiters, batch);

@@ -196,11 +196,19 @@ bool file_engine::take_late_arrivals()
 
 bool file_engine::queue_overdue_heartbeats()
 {
+    // Heartbeats may need several batches, and would never end if each batch started them over.
+    if (const auto last = file_->last_heartbeat.lock(); last && !last->is_complete()) {
+        return true;
+    }
     const std::vector<std::shared_ptr<runtime::operation>> heartbeats = overdue_heartbeats();
+    if (heartbeats.empty()) {
+        return false;
+    }
     for (const std::shared_ptr<runtime::operation>& heartbeat : heartbeats) {
         file_->pending_writes.push_front(std::static_pointer_cast<write_op>(heartbeat));
     }
-    return !heartbeats.empty();
+    file_->last_heartbeat = heartbeats.front();
+    return true;
 }
 
 /// Runs what can run now, then arms the timers. In a forked child that runs its parent's context,

@@ -92,7 +92,7 @@ public:
     bool take_late_arrivals();
 
     /// Puts the heartbeats of overdue leases in front of all pending writes, at the beginning of a
-    /// batch. Returns whether there were any.
+    /// batch, unless earlier ones still wait there. Returns whether any wait.
     bool queue_overdue_heartbeats();
 
 private:
@@ -112,6 +112,8 @@ private:
         lock_wait lock;
         failure_streak failures;
         std::deque<std::shared_ptr<write_op>> pending_writes;
+        /// Of the overdue heartbeats in front of `pending_writes`, the one that runs last.
+        std::weak_ptr<runtime::operation> last_heartbeat;
         wait_list waiters;
         poller polls;
         wait_alarm deadline;

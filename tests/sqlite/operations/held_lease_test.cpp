@@ -3,14 +3,23 @@
 #include "sqlite/operations/fixtures.hpp"
 #include "support/other_process.hpp"
 #include "support/statement_counter.hpp"
+#include "support/stepped_clock.hpp"
+
+#include <skein/batch.hpp>
+#include <skein/sync_wait.hpp>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <functional>
+#include <iterator>
+#include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace {
@@ -75,6 +84,48 @@ TEST_F(HeldLeaseOnAFile, IsRenewedBeforeAnyClaimOnceTheFileIsUnlocked)
     auto acking = db_.launch(held.ack());
     db_.pass(1s, 50ms); // the other process gets its turn first
     EXPECT_TRUE(acking.result());
+}
+
+using ManyLeasesOnAFile = on_file::worker_fixture;
+
+TEST_F(ManyLeasesOnAFile, OfAWorkerOutlastALockOfSevenSeconds)
+{
+    db_.run(queue_.enqueue_many(std::vector<std::string>(2500, "1")));
+    const auto wait = [&](batch<std::string_view>& /*jobs*/) { return gate_.pass(); };
+    auto run = start(batched(wait), {.concurrency = 25});
+    db_.pass(9s, 1s);
+    support::other_process holder(db_.path());
+    holder.lock();
+    db_.pass(7s, 250ms);
+    holder.unlock();
+    db_.pass(2s, 50ms);
+    EXPECT_EQ(value("SELECT count(*) FROM _honker_live WHERE claim_expires_at > 140"), "2500");
+
+    gate_.open();
+    db_.pass(2s, 50ms);
+    EXPECT_EQ(left(), "0");
+    stop(run);
+}
+
+// Only on the machine's steady clock can a batch use up its time while it prepares the heartbeats.
+TEST(ManyLeasesInLoops, AreRenewedAlthoughPreparingThatOutlastsABatch)
+{
+    std::atomic<std::chrono::seconds> stall{0s};
+    const auto time = std::make_shared<support::stepped_clock>(
+        [&stall] { return std::chrono::system_clock::now() + stall.load(); });
+    const database db(":memory:", {.clock = time});
+    const queue jobs = db.queue("q");
+    sync_wait(jobs.enqueue_many(std::vector<std::string>(20'000, "1")));
+    std::vector<job> held;
+    while (held.size() != 20'000) {
+        std::ranges::move(sync_wait(jobs.claim_many(1000)), std::back_inserter(held));
+    }
+    const clock::wall_time last_end = held.back().leased_until();
+
+    stall = 210s;
+    sync_wait(db.queue("other").enqueue("1"));
+    EXPECT_GT(std::ranges::min_element(held, {}, &job::leased_until)->leased_until(), last_end);
+    EXPECT_EQ(std::ranges::count(sync_wait(jobs.ack_many(held)), true), 20'000);
 }
 
 /// A decision is the job's outcome, even if the file takes it only much later.
