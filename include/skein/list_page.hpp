@@ -1,5 +1,7 @@
 #pragma once
 
+#include <skein/detail/old_compiler.hpp>
+
 #include <cstddef>
 #include <optional>
 #include <string>

@@ -4,6 +4,7 @@
 #include <skein/payload_codec.hpp>
 
 #include <concepts>
+#include <exception>
 #include <functional>
 #include <map>
 #include <memory>
@@ -84,6 +85,14 @@ public:
         return buffer;
     }
 
+    /// Returns a copy of the text, or the encoded value.
+    ///
+    /// Throws: what the codec throws.
+    [[nodiscard]] std::string text() const
+    {
+        return encode_ == nullptr ? std::string(text_) : encode_(value_);
+    }
+
     /// Returns the kind that the value's type declares; null if it declares none, and for text.
     [[nodiscard]] const job_kind* kind() const noexcept { return kind_; }
 
@@ -94,30 +103,39 @@ private:
     const job_kind* kind_ = nullptr;
 };
 
-/// A payload that owns its text, as options such as `job_change` hold it. It is made from the same
-/// strings and values as a `new_payload`.
+/// A payload that owns its text, for a `job_change` or a `schedule_change`. It is made from the
+/// same strings and values as a `new_payload`.
 class encoded_payload {
 public:
     /// Copies text, or encodes a value. A `std::optional` is not a value here, even if it has a
-    /// codec, because in a change an empty one must mean no change.
-    ///
-    /// Throws: what the codec throws.
+    /// codec, because in a change an empty one must mean no change. If the codec throws, each
+    /// operation that gets this payload fails with that exception.
     template <class Source>
         requires(!std::same_as<Source, encoded_payload> && !detail::is_optional<Source> &&
                  std::constructible_from<new_payload, const Source&>)
     encoded_payload(const Source& source) // NOLINT(google-explicit-constructor)
     {
-        const std::string_view text = new_payload(source).text(text_);
-        if (text_.empty()) { // a value has been encoded in place
-            text_ = text;
+        try {
+            text_ = new_payload(source).text();
+        } catch (...) {
+            failure_ = std::current_exception();
         }
     }
 
     /// Returns the text as it will be stored.
-    [[nodiscard]] const std::string& text() const noexcept { return text_; }
+    ///
+    /// Throws: what the codec has thrown.
+    [[nodiscard]] const std::string& text() const
+    {
+        if (failure_) {
+            std::rethrow_exception(failure_);
+        }
+        return text_;
+    }
 
 private:
     std::string text_;
+    std::exception_ptr failure_;
 };
 
 /// Makes a payload that names the job's kind, for a kind that is known only at run time; otherwise

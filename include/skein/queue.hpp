@@ -113,19 +113,19 @@ public:
     /// Throws: what the codec throws.
     // NOLINTNEXTLINE(google-explicit-constructor)
     new_job(const new_payload& payload, enqueue_options options = {})
-        : payload_(payload), options_(std::move(options))
+        : payload_(payload.text()), options_(std::move(options))
     {
         detail::apply_defaults(payload.kind(), options_);
     }
 
     /// Returns the payload as it will be stored.
-    [[nodiscard]] const std::string& payload() const noexcept { return payload_.text(); }
+    [[nodiscard]] const std::string& payload() const noexcept { return payload_; }
 
     /// Returns the options, with the defaults of the payload's `job_kind`.
     [[nodiscard]] const enqueue_options& options() const noexcept { return options_; }
 
 private:
-    encoded_payload payload_;
+    std::string payload_;
     enqueue_options options_;
 };
 

@@ -57,18 +57,18 @@ public:
     /// Throws: what the codec throws.
     // NOLINTNEXTLINE(google-explicit-constructor)
     new_event(const new_payload& payload, event_options options = {})
-        : payload_(payload), options_(std::move(options))
+        : payload_(payload.text()), options_(std::move(options))
     {
     }
 
     /// Returns the payload as it will be stored.
-    [[nodiscard]] const std::string& payload() const noexcept { return payload_.text(); }
+    [[nodiscard]] const std::string& payload() const noexcept { return payload_; }
 
     /// Returns the options.
     [[nodiscard]] const event_options& options() const noexcept { return options_; }
 
 private:
-    encoded_payload payload_;
+    std::string payload_;
     event_options options_;
 };
 

@@ -161,7 +161,7 @@ public:
     ///
     /// Throws: what the codec throws.
     new_message(std::string_view group, const new_payload& payload, publish_options options = {})
-        : group_(group), payload_(payload), options_(std::move(options))
+        : group_(group), payload_(payload.text()), options_(std::move(options))
     {
     }
 
@@ -169,14 +169,14 @@ public:
     [[nodiscard]] const std::string& group() const noexcept { return group_; }
 
     /// Returns the payload as it will be stored.
-    [[nodiscard]] const std::string& payload() const noexcept { return payload_.text(); }
+    [[nodiscard]] const std::string& payload() const noexcept { return payload_; }
 
     /// Returns the options.
     [[nodiscard]] const publish_options& options() const noexcept { return options_; }
 
 private:
     std::string group_;
-    encoded_payload payload_;
+    std::string payload_;
     publish_options options_;
 };
 

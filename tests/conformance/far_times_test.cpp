@@ -84,8 +84,8 @@ TEST_F(FarTimes, SelectAllEventsOrNone)
 TEST_F(FarTimes, DoNotEndASchedule)
 {
     const scheduler schedules = db_.database().scheduler();
-    db_.run(schedules.add("added", "q", "@daily", "1", {.ends_at = last_day}));
-    db_.run(schedules.add("changed", "q", "@daily", "1"));
+    db_.run(schedules.add("added", "q", "@every 1h", "1", {.ends_at = last_day}));
+    db_.run(schedules.add("changed", "q", "@every 1h", "1"));
     EXPECT_TRUE(db_.run(schedules.change("changed", {.ends_at = last_day})));
     EXPECT_EQ(db_.run(schedules.list({.has_ended = false})).size(), 2U);
     EXPECT_THAT(scheduler::occurrences("@daily", 3, last_day), ::testing::IsEmpty());

@@ -141,18 +141,18 @@ TEST_F(OwnedOptions, IncludeADestination)
 TEST_F(OwnedOptions, IncludeTheChangeOfASchedule)
 {
     const auto in_month = [](int month) -> schedule_change {
-        return {.expression = "0 0 1,2,3,4,5,6,7 " + std::to_string(month) + " *",
+        return {.expression = "CRON_TZ=UTC 0 0 1 " + std::to_string(month) + " *",
                 .payload = '"' + name_of_customer(month) + '"',
                 .headers = headers{{"customer", name_of_customer(month)}}};
     };
     const std::vector changes{in_month(1), in_month(2)};
     const scheduler schedules = db_.database().scheduler();
-    db_.run(schedules.add("s", "q", "@daily", "null"));
+    db_.run(schedules.add("s", "q", "@every 1h", "null"));
     EXPECT_TRUE(db_.run(schedules.change("s", changes.front())));
     EXPECT_TRUE(db_.run(schedules.change("s", {.priority = 1})));
 
     const schedule stored = db_.run(schedules.list({})).at(0);
-    EXPECT_EQ(stored.expression, "0 0 1,2,3,4,5,6,7 1 *");
+    EXPECT_EQ(stored.expression, "CRON_TZ=UTC 0 0 1 1 *");
     EXPECT_EQ(stored.payload, '"' + name_of_customer(1) + '"');
     EXPECT_EQ(stored.headers, (headers{{"customer", name_of_customer(1)}}));
 }

@@ -36,6 +36,7 @@ constexpr auto tests_of_the_owner = std::to_array<std::string_view>({
     "OwnSql.",
     "RefusedHeartbeat.",
     // They create transports with other prefixes.
+    "CallForms.",
     "Delivery.TransportsAreIndependent",
     "Inventory.HasEachTransportAndWhatWasPublished",
     "MessageWaiting.WaitsOnTwoTransportsAreIndependent",
