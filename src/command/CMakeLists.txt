@@ -10,6 +10,8 @@ endif()
 add_executable(skein_command ${sources})
 target_include_directories(skein_command PRIVATE ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(skein_command PRIVATE skein absl::time CLI11::CLI11)
+# When g++ optimizes CLI11's `get_options`, it reports a fault that does not exist.
+target_compile_options(skein_command PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-free-nonheap-object>)
 if(TARGET skein_postgres)
     target_link_libraries(skein_command PRIVATE skein_postgres)
 endif()
