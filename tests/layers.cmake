@@ -16,7 +16,7 @@ set(may_include_runtime platform core)
 set(may_include_backend core runtime text)
 set(may_include_api/arguments core runtime backend text)
 set(may_include_api ${neutral} text)
-set(may_include_worker ${neutral} text/percent_codes.hpp)
+set(may_include_worker ${neutral})
 
 set(store platform core sqlite/c_api sqlite/sql sqlite/store) # what works without Asio
 set(may_include_sqlite/c_api platform core)

@@ -17,7 +17,6 @@
 #include <stop_token>
 #include <string>
 #include <thread>
-#include <tuple>
 #include <vector>
 
 using namespace std::chrono_literals;
@@ -45,10 +44,10 @@ asio::awaitable<void> deliver_all(skein::queue emails, std::stop_token stop)
         try {
             co_await deliver(job->payload<email>());
         } catch (const std::exception& failure) {
-            std::ignore = job->retry(std::nullopt, failure.what());
+            job->retry(std::nullopt, failure.what());
             continue;
         }
-        co_await skein::until(stop, job->ack());
+        job->ack();
     }
 }
 
@@ -57,11 +56,11 @@ asio::awaitable<void> book_all(skein::transport accounts, std::stop_token stop)
     while (auto message = co_await skein::until(stop, accounts.claim())) {
         try {
             co_await book(std::string(message->group()), message->payload<std::string>());
-        } catch (const std::exception&) {
-            std::ignore = message->nack(30s);
+        } catch (const std::exception& failure) {
+            message->nack(30s, failure.what());
             continue;
         }
-        co_await skein::until(stop, message->ack());
+        message->ack();
     }
 }
 
@@ -88,15 +87,15 @@ asio::awaitable<void> send_newsletters(skein::database db, std::stop_token stop)
         try {
             const auto guard = co_await skein::until(stop, db.lock("newsletter").acquire());
             if (!guard) {
-                std::ignore = job->release(); // nothing is done yet, so it keeps its attempt
+                job->release(); // nothing is done yet, so it keeps its attempt
                 break;
             }
             co_await deliver_to_all(limit, job->payload<std::vector<email>>());
         } catch (const std::exception& failure) {
-            std::ignore = job->retry(std::nullopt, failure.what());
+            job->retry(std::nullopt, failure.what());
             continue;
         }
-        co_await skein::until(stop, job->ack());
+        job->ack();
     }
 }
 

@@ -2,6 +2,7 @@
 
 #include <skein/asio.hpp>
 #include <skein/clock.hpp>
+#include <skein/decision.hpp>
 #include <skein/export.hpp>
 #include <skein/stream_event.hpp>
 #include <skein/transaction.hpp>
@@ -170,7 +171,7 @@ public:
     /// returned.
     /// Cancellation: ends the wait, but the call is a final decision, like `job::ack`. It also
     /// works after the database has been closed, until the consumer next tries to read from it.
-    [[nodiscard]] asio::awaitable<bool> save(std::optional<std::int64_t> offset = {});
+    decision<bool> save(std::optional<std::int64_t> offset = {});
 
     /// Saves the offset if and when the transaction commits: together with the effect of the
     /// events, or not at all.

@@ -348,7 +348,7 @@ public:
     [[nodiscard]] asio::awaitable<job_explanation> explain_job(std::int64_t id) const;
 
     /// Lists the workers of all processes, including idle ones, with the jobs that they hold. It
-    /// only reads. A program that claims without `run` is not listed.
+    /// only reads. Claim loops are listed, too; see `worker_info`.
     ///
     /// Returns: the live workers first, then ordered by name; empty if no worker is registered.
     /// Cost: the same as listing the processing jobs of their queues.
@@ -596,6 +596,8 @@ public:
     /// `function`: as for `transaction`, but it cannot call anything of this database.
     /// Returns: what `function` returns.
     /// Throws: what `function` throws; `errc::unavailable` if the connection to a server is lost.
+    /// On a file, a read that has run for over a second is interrupted with
+    /// `errc::invalid_argument` once a lease of this database object is overdue for its renewal.
     /// Cancellation: possible until the transaction begins.
     /// Cost: on PostgreSQL, three round trips, and one for each statement.
     template <class Function>

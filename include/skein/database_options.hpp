@@ -171,6 +171,12 @@ struct database_options {
     /// with `errc::file_replaced`: open it again.
     bool read_only = false;
 
+    /// Whether claim loops report themselves and their work; see `worker_info` and `work_totals`.
+    /// That costs one small write every 60 s while they are idle, at most one every 2 s while they
+    /// work, and one at the close, which waits for it for at most 1 s. `run` has an option of its
+    /// own, `worker_options::report_status`.
+    bool report_status = true;
+
     /// Receives log messages; by default, warnings go to standard error. `.log = {}` is silent.
     log_function log = log_to_stderr;
 

@@ -2,6 +2,7 @@
 
 #include <skein/asio.hpp>
 #include <skein/clock.hpp>
+#include <skein/decision.hpp>
 #include <skein/detail/defer_errors.hpp>
 #include <skein/detail/step.hpp>
 #include <skein/export.hpp>
@@ -42,22 +43,26 @@ class queue;
 /// of a handle from `queue::attach`.
 ///
 /// **A decision is final.** Calling `ack`, `retry`, `fail`, `release` or `snooze` records the
-/// outcome at once, and awaiting the call only reports it. The outcome is committed even if the
-/// call is never awaited, the coroutine is cancelled, the handle is dropped, or the database is
-/// closed. So a `catch` block can settle the job with `std::ignore = job.retry({}, error);`. A
-/// later decision does not replace it. `database` describes what happens after a transient
-/// error.
+/// outcome at once, and awaiting the call only reports it; see `decision`. The outcome is committed
+/// even if the call is never awaited, the coroutine is cancelled, the handle is dropped, or the
+/// database is closed. So a `catch` block can settle the job with `job.retry({}, error);`. A later
+/// decision does not replace it. `database` describes what happens after a transient error.
 ///
-/// **Dropping an unsettled job** gives it back. If its payload or checkpoint was read, the attempt
-/// has failed: the job gets an error text, a warning is logged, and the job is due again after a
-/// pause. The pause starts at 5 s, and doubles with each attempt up to an hour. A destructor cannot
-/// inspect an exception, so a stop or a cancellation that interrupts the work also fails the
-/// attempt, unless you call `release`.
+/// **Dropping an unsettled job fails its attempt** if you have called any of its functions. The job
+/// gets an error text, a warning is logged, and the job is due again after a pause. The pause
+/// starts at 5 s, and doubles with each attempt up to an hour. A destructor cannot inspect an
+/// exception, so a stop or a cancellation that interrupts the work also fails the attempt, unless
+/// you call `release`.
 ///
-/// A dropped job comes back at once, without using an attempt, if it was not read, if the database
-/// is closed, or if its coroutine is destroyed with its `io_context`. An unread job that is dropped
-/// more than ten times pauses for up to a minute. If `ack` has failed with an error, dropping the
-/// handle keeps the lease, which then runs out.
+/// An untouched handle fails its attempt, too, if an exception drops it, or if this database object
+/// has dropped the same job before. So only the first drop, such as that of a claim that has lost a
+/// race, gives the job back at once and without using an attempt. Untouched handles of `claim_many`
+/// never use one, so that one job's failure does not cost the others; such a job pauses for up to a
+/// minute once it has been dropped ten times.
+///
+/// No drop uses an attempt if the database is closed, or if the coroutine is destroyed with its
+/// `io_context`. If `ack` has failed with an error, dropping the handle keeps the lease, which then
+/// runs out.
 ///
 /// Functions that settle the job act only while it still belongs to this claim, and return whether
 /// they did. Even after its lease has lapsed, a job belongs to this claim until another worker
@@ -118,8 +123,7 @@ public:
     /// Returns the name of its queue; valid as long as this handle.
     [[nodiscard]] std::string_view queue() const noexcept;
 
-    /// Returns the payload as it was enqueued, byte for byte; valid as long as this handle. After
-    /// this call the attempt counts, even if the handle is dropped.
+    /// Returns the payload as it was enqueued, byte for byte; valid as long as this handle.
     ///
     /// `Value`: by default `std::string_view`, the text as it is; `std::string` is a copy of it.
     /// Any other type is decoded; see `decode_payload` and <skein/json.hpp>.
@@ -132,20 +136,19 @@ public:
     }
 
     /// Returns the kind that the payload names, see `job_kind` and `of_kind`; empty if none. It
-    /// reads the payload again on each call, but does not make the attempt count.
+    /// reads the payload again on each call.
     [[nodiscard]] std::string kind() const;
 
     /// Returns the job's headers, see `enqueue_options::headers`; valid as long as this handle.
-    /// Reading them does not make the attempt count.
     [[nodiscard]] const skein::headers& headers() const noexcept;
 
     /// Return the keys that the job was enqueued with, see `enqueue_options::unique` and
-    /// `concurrency`; valid as long as this handle. Reading them does not make the attempt count.
+    /// `concurrency`; valid as long as this handle.
     [[nodiscard]] std::optional<std::string_view> unique_key() const noexcept;
     [[nodiscard]] std::optional<std::string_view> concurrency_key() const noexcept;
 
     /// Returns what an earlier attempt saved with `save_checkpoint`, byte for byte; valid as long
-    /// as this handle. After this call the attempt counts, even if the handle is dropped.
+    /// as this handle.
     ///
     /// `Value`: as for `payload`.
     /// Returns: nothing when no attempt has saved anything. What this attempt saves is for the next
@@ -182,7 +185,7 @@ public:
     /// without that result; to commit your own writes exactly once there, use `step`.
     /// Cancellation: any type ends the wait, but does not take back the decision.
     /// Threads: resumes on the caller's executor.
-    [[nodiscard]] asio::awaitable<bool> ack();
+    decision<bool> ack();
 
     /// Gives the job back for another attempt or, if this was the last, makes it a dead letter.
     ///
@@ -190,20 +193,19 @@ public:
     /// of the default `backoff` without jitter, which is 5 s and doubles with each failure.
     /// `error`: the reason, made valid UTF-8. A dead letter keeps the first 4096 bytes; a job that
     /// waits for another attempt keeps the first 1024; see `job_info::errors`. If empty, a dead
-    /// letter says "max attempts exceeded".
+    /// letter says "max attempts exceeded". A warning is logged for an error and for a dead letter.
     /// Returns: the outcome; the lease is over either way.
     /// Throws, cancellation: the same as for `ack`; dropping the handle then tries the same
     /// decision again.
-    [[nodiscard]] asio::awaitable<retry_outcome> retry(std::optional<duration> delay = {},
-                                                       std::string_view error = {});
+    decision<retry_outcome> retry(std::optional<duration> delay = {}, std::string_view error = {});
 
     /// Makes the job a dead letter, even if attempts are left.
     ///
-    /// `error`: the reason, kept as by `retry`.
+    /// `error`: the reason, kept and logged as by `retry`.
     /// Returns: whether the job still belonged to this claim (see `ack`). The lease is over either
     /// way.
     /// Throws, cancellation: the same as for `retry`.
-    [[nodiscard]] asio::awaitable<bool> fail(std::string_view error);
+    decision<bool> fail(std::string_view error);
 
     /// Sets the lease to end `visibility` from now, rounded up to whole seconds. A fixed lease may
     /// end earlier than before. One that skein renews is never shortened, and gets at least the
@@ -382,8 +384,12 @@ public:
         return wait_all(std::span(job_ids), limit);
     }
 
-    /// Returns whether a stop of this claim was requested (see `queue::request_stop`), as of the
-    /// last renewal or `extend`. The holder decides what to do; the lease stays valid.
+    /// Returns whether the job is no longer wanted from this holder: it was cancelled, another
+    /// worker has taken it over, or `queue::request_stop` was called. The holder decides what to
+    /// do; after a request to stop, the lease stays valid.
+    ///
+    /// While skein renews the lease, this becomes true within about 5 s, and under `run` within a
+    /// second. With a fixed lease, it tells only of a request that `extend` has found.
     [[nodiscard]] bool stop_requested() const noexcept;
 
     /// Gives the job back at once, in its old place, without counting the attempt.
@@ -391,13 +397,13 @@ public:
     /// Returns: whether the job still belonged to this claim (see `ack`). The lease is over either
     /// way.
     /// Throws, cancellation: the same as for `retry`.
-    [[nodiscard]] asio::awaitable<bool> release();
+    decision<bool> release();
 
     /// Postpones the job without counting the attempt: like `release`, but due after `delay`.
     ///
     /// `delay`: zero or negative means at once.
     /// Returns: the same as for `release`.
-    [[nodiscard]] asio::awaitable<bool> snooze(duration delay);
+    decision<bool> snooze(duration delay);
 
     /// Like the overload without `tx`, but takes effect if and when the transaction commits. Call
     /// it only from the transaction's callback. `retry` returns whether the job waits for another

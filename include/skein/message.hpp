@@ -2,6 +2,7 @@
 
 #include <skein/asio.hpp>
 #include <skein/clock.hpp>
+#include <skein/decision.hpp>
 #include <skein/export.hpp>
 #include <skein/fence.hpp>
 #include <skein/parameters.hpp>
@@ -59,19 +60,18 @@ using message_destination = std::variant<to_dead_letters, to_group>;
 /// the handle comes from `transport::attach`.
 ///
 /// **A decision is final.** Calling `ack`, `nack`, `snooze` or `fail` records the outcome at once,
-/// and awaiting the call only reports it. The outcome is committed even if the call is never
-/// awaited, the coroutine is cancelled, the handle is dropped, or the database is closed. So a
-/// `catch` block can settle the message with `std::ignore = message.nack(5s);`. A later decision
-/// does not replace it. `database` describes what happens after a transient error.
+/// and awaiting the call only reports it; see `decision`. The outcome is committed even if the call
+/// is never awaited, the coroutine is cancelled, the handle is dropped, or the database is closed.
+/// So a `catch` block can settle the message with `message.nack(5s, error);`. A later decision does
+/// not replace it. `database` describes what happens after a transient error.
 ///
-/// **Dropping an unsettled message** gives it back, by the same rules as a `job`. So if its payload
-/// was read and the service is not stopping, a warning is logged, and the message is parked with
-/// its group. The pause starts at 5 s, and doubles with each failure up to an hour. If `ack` has
-/// failed with an error, dropping the handle keeps the lease, which then runs out.
+/// **Dropping an unsettled message** fails its attempt, by the same rules as for a `job`. A warning
+/// is then logged, and the message is parked with its group. The pause starts at 5 s, and doubles
+/// with each failure up to an hour. If `ack` has failed with an error, dropping the handle keeps
+/// the lease, which then runs out.
 ///
 /// Attempts are counted only by claims that ask for it (see
-/// `message_claim_options::counts_attempt`). Dropping a message whose payload was never read does
-/// not use an attempt.
+/// `message_claim_options::counts_attempt`).
 ///
 /// Threads: use one handle from one thread at a time; different handles are independent.
 class SKEIN_EXPORT message {
@@ -136,7 +136,7 @@ public:
     /// kept then.
     /// Cancellation: any type ends the wait, but does not take back the decision.
     /// Threads: resumes on the caller's executor.
-    [[nodiscard]] asio::awaitable<bool> ack();
+    decision<bool> ack();
 
     /// Gives the message back (a negative acknowledgement). It can be claimed again at once or,
     /// with a delay, is parked until the delay is over. A parked message blocks its whole group, to
@@ -144,25 +144,26 @@ public:
     /// this claim.
     ///
     /// `delay`: zero or negative means at once.
+    /// `error`: why the attempt has failed. It is logged, counted, and shown by `transport::peek`,
+    /// as the exception of a handler is. A nack without an error is an ordinary way to wait.
     /// Returns: true when this call gave it back; false when the lease no longer belongs to this
     /// claim (see `ack`). The lease is over either way.
     /// Throws, cancellation: the same as for `ack`; dropping the handle then tries the same
     /// decision again.
-    [[nodiscard]] asio::awaitable<bool> nack(duration delay = duration::zero());
+    decision<bool> nack(duration delay = duration::zero(), std::string_view error = {});
 
     /// Gives the message back like `nack`, but without counting the attempt.
-    [[nodiscard]] asio::awaitable<bool> snooze(duration delay = duration::zero());
+    decision<bool> snooze(duration delay = duration::zero());
 
     /// Moves a failed message out of its group to `destination`, in one commit. The group continues
     /// with its next message.
     ///
-    /// `error`: the reason; the first 4096 bytes are kept, made valid UTF-8.
+    /// `error`: the reason, which is logged; the first 4096 bytes are kept, made valid UTF-8.
     /// Returns: true when this call moved it; false when the lease no longer belongs to this claim
     /// (see `ack`). The lease is over either way.
     /// Throws, cancellation: the same as for `nack`, and `errc::invalid_argument` for a destination
     /// that is the message's own group.
-    [[nodiscard]] asio::awaitable<bool> fail(std::string_view error,
-                                             const message_destination& destination);
+    decision<bool> fail(std::string_view error, const message_destination& destination);
 
     /// Sets the lease to end `visibility` from now. A fixed lease may end earlier than before. One
     /// that skein renews is never shortened, and gets at least the length of its claim.
@@ -185,7 +186,7 @@ public:
     /// then cannot commit, even if the callback catches that error. `errc::invalid_argument` for a
     /// transaction of another database.
     void ack(transaction& tx);
-    void nack(transaction& tx, duration delay = duration::zero());
+    void nack(transaction& tx, duration delay = duration::zero(), std::string_view error = {});
     void snooze(transaction& tx, duration delay = duration::zero());
     void fail(transaction& tx, std::string_view error, const message_destination& destination);
     void extend(transaction& tx, duration visibility);

@@ -3,6 +3,7 @@
 #include <skein/asio.hpp>
 #include <skein/clock.hpp>
 #include <skein/database_handle.hpp>
+#include <skein/decision.hpp>
 #include <skein/detail/defer_errors.hpp>
 #include <skein/detail/result_slot.hpp>
 #include <skein/export.hpp>
@@ -88,7 +89,7 @@ public:
     /// released.
     /// Throws: the same errors as `job::ack`; the guard still holds the lock then.
     /// Cancellation: ends the wait, but the call is a final decision, like `job::ack`.
-    [[nodiscard]] asio::awaitable<bool> release();
+    decision<bool> release();
 
     /// Releases the lock when the transaction commits.
     ///

@@ -4,6 +4,7 @@
 #include <skein/claim_options.hpp>
 #include <skein/clock.hpp>
 #include <skein/database_handle.hpp>
+#include <skein/decision.hpp>
 #include <skein/export.hpp>
 #include <skein/fence.hpp>
 #include <skein/job.hpp>
@@ -214,6 +215,11 @@ public:
     /// While thousands of expired jobs are being removed, the jobs behind them do not wait, and may
     /// overtake an unexpired job that is queued between the expired ones.
     ///
+    /// A job that has lost a lease and has one attempt left may have crashed its process. If skein
+    /// renews their leases, it keeps such crash suspects apart, as under `run`: while one is held,
+    /// the claims of this database object pass over the others, for up to a minute. `claim_many`
+    /// ends with its first suspect.
+    ///
     /// Returns: a job, leased to the caller from the second in which the write lock was held.
     /// Throws: `errc::closed` when the database is closed before there is a job, and the other
     /// errors of `database` that are not transient. A claim may have to write even without a job:
@@ -225,7 +231,7 @@ public:
 
     /// Leases a job if one is due now.
     ///
-    /// Returns: nothing if no job is due.
+    /// Returns: nothing if no job is due, or only a crash suspect that must wait; see `claim`.
     [[nodiscard]] asio::awaitable<std::optional<job>>
     try_claim(const claim_options& options = {}) const;
 
@@ -259,7 +265,7 @@ public:
     /// `job::ack`.
     /// Returns: for each job what `job::ack` would have returned.
     /// Throws: `errc::invalid_argument` for an empty handle, or one of another database.
-    [[nodiscard]] asio::awaitable<std::vector<bool>> ack_many(std::span<const job> jobs) const;
+    decision<std::vector<bool>> ack_many(std::span<const job> jobs) const;
 
     /// Acknowledges several jobs if and when the transaction commits. A call that throws has
     /// changed none of the jobs.
@@ -271,8 +277,7 @@ public:
     /// Resumes a claim that was detached, here or in another process (see `job::detach`). It only
     /// reads: the lease is not extended.
     ///
-    /// Dropping the handle gives the job back, as after a claim; the attempt then counts even if
-    /// the payload is not read again.
+    /// Dropping the handle fails the attempt, even if the handle is untouched.
     /// `fence`: from `job::detach`, from `job_fence::parse`, or of a claim that was made in SQL.
     /// Returns: the job as it was claimed, with the latest checkpoint. Nothing when the job belongs
     /// to another queue, or the claim is over: the job was claimed by another worker, finished or
@@ -339,9 +344,9 @@ public:
     [[nodiscard]] asio::awaitable<std::optional<clock::wall_time>> next_due() const;
 
     /// Cancels a live job in any state; no dead letter is left. `run` cancels its handler within
-    /// about a second, in any process. If you have claimed the job without `run`, you find out when
-    /// you finish it: `ack` returns false. The job's place under a concurrency key is free at once;
-    /// to keep it until the handler has ended, use `request_stop`. If you know only the id,
+    /// about a second, in any process. A claim loop finds out from `job::stop_requested`, and its
+    /// `ack` returns false. The job's place under a concurrency key is free at once; to keep it
+    /// until the handler has ended, use `request_stop`. If you know only the id,
     /// `database::find_job` tells you the queue.
     ///
     /// Returns: false when the queue has no such live job. Nothing has changed then.
@@ -400,10 +405,9 @@ public:
                 const progress_callback& on_progress = {}) const;
 
     /// Asks the worker that holds a job to stop. `run` cancels the handler within about a second,
-    /// in any process. If you have claimed the job without `run`, you find out at your next
-    /// `extend` (see `job::stop_requested`). The worker may still finish the job as it likes. The
-    /// request applies to this claim only, not to later ones. Under `run`, a handler that then
-    /// throws makes the job a dead letter.
+    /// in any process. A claim loop finds out from `job::stop_requested`. The worker may still
+    /// finish the job as it likes. The request applies to this claim only, not to later ones. Under
+    /// `run`, a handler that then throws makes the job a dead letter.
     ///
     /// Returns: false when no worker holds the job, because it waits, its lease has lapsed, or it
     /// is gone; see `cancel`.

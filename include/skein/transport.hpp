@@ -4,6 +4,7 @@
 #include <skein/claim_options.hpp>
 #include <skein/clock.hpp>
 #include <skein/database_handle.hpp>
+#include <skein/decision.hpp>
 #include <skein/export.hpp>
 #include <skein/fence.hpp>
 #include <skein/list_page.hpp>
@@ -90,8 +91,8 @@ struct message_info {
     std::string payload;
     skein::headers headers;
     /// The first 1024 bytes of the error of its last failed attempt. A worker reports it within
-    /// about 2 s; see `message_worker_options::report_status`. It is kept for an hour beyond the
-    /// longest pause after that attempt.
+    /// about 2 s; see `report_status` in `message_worker_options` and `database_options`. It is
+    /// kept for an hour beyond the longest pause after that attempt.
     std::optional<std::string> last_error;
     /// When the message was published, redriven or moved to this group. Older programs do not
     /// record that.
@@ -269,17 +270,15 @@ public:
     /// `messages`: the handles may be dropped once the call has returned.
     /// Returns: for each message what `message::ack` would have returned.
     /// Throws: `errc::invalid_argument` for an empty handle, or one of another database.
-    [[nodiscard]] asio::awaitable<std::vector<bool>>
-    ack_many(std::span<const message> messages) const;
+    decision<std::vector<bool>> ack_many(std::span<const message> messages) const;
     [[nodiscard]] std::vector<bool> ack_many(transaction& tx,
                                              std::span<const message> messages) const;
 
     /// Resumes a claim that was detached, here or in another process (see `message::detach`). It
     /// only reads: the lease is not extended.
     ///
-    /// Dropping the handle gives the message back, as after a claim; a counted attempt stays
-    /// counted even if the payload is not read again. `message::attempt` has a value if any claim
-    /// of the message was counted.
+    /// Dropping the handle fails the attempt, even if the handle is untouched. `message::attempt`
+    /// has a value if any claim of the message was counted.
     /// `fence`: from `message::detach`, from `message_fence::parse`, or of a claim that was made in
     /// SQL.
     ///

@@ -2,11 +2,13 @@
 
 #include "api/arguments/common.hpp"
 #include "api/arguments/jobs.hpp"
-#include "api/leases.hpp"
+#include "api/hand_out.hpp"
+#include "backend/local_state.hpp"
 #include "backend/queue.hpp"
 #include "runtime/await.hpp"
 #include "runtime/operation.hpp"
 #include "runtime/time.hpp"
+#include "runtime/wait.hpp"
 
 #include <skein/clock.hpp>
 #include <skein/job.hpp>
@@ -24,17 +26,41 @@ namespace skein::inline v1_0 {
 
 namespace {
 
+backend::job_claim_request checked_loop_claim(const backend::claim_source& source,
+                                              std::size_t max_count, const claim_options& options)
+{
+    backend::job_claim_request request =
+        arguments::checked_claim(*source.engine(), max_count, options);
+    request.keeps_suspects_apart = !request.visibility && source.has_renewed_leases();
+    return request;
+}
+
+template <class Result>
+asio::awaitable<Result> claim_after_suspects(std::shared_ptr<runtime::engine> engine,
+                                             asio::awaitable<Result> claiming)
+{
+    engine->require_not_forked();
+    co_await runtime::await_operation(
+        engine, backend::local_state::of(*engine).decided_suspects.make_wait(*engine));
+    co_return co_await std::move(claiming);
+}
+
 template <class Convert>
 auto claim_jobs(const std::shared_ptr<const backend::claim_source>& source, std::size_t max_count,
                 const claim_options& options, std::optional<duration> limit)
 {
-    return runtime::await_verb(source->engine(), [&] {
-        auto make_claim =
-            [source, request = arguments::checked_claim(*source->engine(), max_count, options)](
-                runtime::timeout timeout) { return source->claim(request, timeout); };
-        return runtime::await_wait(
-            source->engine(), limit ? arguments::checked_timeout(*limit) : runtime::timeout(),
-            std::move(make_claim), api::hand_out<backend::job_lease, Convert>());
+    const std::shared_ptr<runtime::engine>& engine = source->engine();
+    return runtime::await_verb(engine, [&] {
+        using hand_out = api::hand_out<backend::job_lease, backend::claim_source, Convert>;
+        auto make_claim = [source, request = checked_loop_claim(*source, max_count, options)](
+                              runtime::timeout timeout) { return source->claim(request, timeout); };
+        auto claiming = runtime::await_wait(
+            engine, limit ? arguments::checked_timeout(*limit) : runtime::timeout(),
+            std::move(make_claim), hand_out(*source, options.worker));
+        if (backend::local_state::of(*engine).decided_suspects.is_any_under_way()) {
+            return claim_after_suspects(engine, std::move(claiming));
+        }
+        return claiming;
     });
 }
 

@@ -282,10 +282,10 @@ asio::awaitable<std::vector<stream_event>> consumer::next_many_within(duration l
     });
 }
 
-asio::awaitable<bool> consumer::save(std::optional<std::int64_t> offset)
+decision<bool> consumer::save(std::optional<std::int64_t> offset)
 {
-    return runtime::await_verb(state_->topic().engine(),
-                               [&] { return state_->decide_to_save(offset); });
+    return runtime::decision_verb(state_->topic().engine(),
+                                  [&] { return state_->decide_to_save(offset); });
 }
 
 void consumer::save(transaction& tx, std::optional<std::int64_t> offset)

@@ -31,7 +31,9 @@ runtime::request<std::vector<retry_outcome>> finish_request(const job_lease_hand
                                                             backend::job_action&& action)
 {
     backend::job_updates updates;
+    lease->note_touch();
     updates.emplace_back(lease, lease->allowed_action(std::move(action)));
+    updates.back().action.is_holders_decision = true;
     return lease->queue->finish(std::move(updates));
 }
 
@@ -53,6 +55,7 @@ retry_outcome finish_in(runtime::open_transaction& tx, const job_lease_handle& l
 /// Throws `errc::invalid_payload`, `errc::payload_too_large` and `permanent_failure`.
 runtime::request<bool> save_request(const job_lease_handle& lease, std::string_view state)
 {
+    lease->note_touch();
     if (lease->steps) {
         api::refuse_mix_with_checkpoint(*lease);
     }
@@ -66,12 +69,19 @@ runtime::request<bool> save_request(const job_lease_handle& lease, std::string_v
 template <class Convert, class MakeAction>
 auto settle(const job_lease_handle& lease, Convert convert, MakeAction make_action)
 {
-    return runtime::await_verb(lease->queue->engine(), [&] {
+    lease->note_touch();
+    return runtime::decision_verb(lease->queue->engine(), [&] {
         backend::job_updates updates;
         updates.emplace_back(lease, lease->allowed_action(make_action()));
         return runtime::decide(
             std::make_shared<api::job_decision>(lease->queue, std::move(updates)), convert);
     });
+}
+
+backend::job_lease& touched(const job_lease_handle& lease) noexcept
+{
+    lease->note_touch();
+    return *lease;
 }
 
 } // namespace
@@ -112,70 +122,68 @@ void job::drop() noexcept
 
 std::int64_t job::id() const noexcept
 {
-    return lease_->fence.id;
+    return touched(lease_).fence.id;
 }
 
 std::string_view job::queue() const noexcept
 {
-    return lease_->queue->name();
+    return touched(lease_).queue->name();
 }
 
 std::string_view job::payload_text() const noexcept
 {
-    lease_->is_attempt_started = true;
-    return lease_->payload;
+    return touched(lease_).payload;
 }
 
 std::string job::kind() const
 {
-    return core::kind_of(lease_->payload);
+    return core::kind_of(touched(lease_).payload);
 }
 
 const headers& job::headers() const noexcept
 {
-    return lease_->headers;
+    return touched(lease_).headers;
 }
 
 std::optional<std::string_view> job::checkpoint_text() const noexcept
 {
-    lease_->is_attempt_started = true;
     lease_->uses_checkpoint = true;
-    return lease_->checkpoint;
+    return touched(lease_).checkpoint;
 }
 
 std::optional<std::string_view> job::unique_key() const noexcept
 {
-    return lease_->unique_key;
+    return touched(lease_).unique_key;
 }
 
 std::optional<std::string_view> job::concurrency_key() const noexcept
 {
-    return lease_->concurrency_key;
+    return touched(lease_).concurrency_key;
 }
 
 std::int64_t job::attempt() const noexcept
 {
-    return lease_->attempt;
+    return touched(lease_).attempt;
 }
 
 std::int64_t job::max_attempts() const noexcept
 {
-    return lease_->max_attempts;
+    return touched(lease_).max_attempts;
 }
 
 clock::wall_time job::claimed_at() const noexcept
 {
-    return runtime::from_seconds(lease_->claimed_at);
+    return runtime::from_seconds(touched(lease_).claimed_at);
 }
 
 clock::wall_time job::leased_until() const noexcept
 {
-    return runtime::from_seconds(lease_->leased_until);
+    return runtime::from_seconds(touched(lease_).leased_until);
 }
 
 bool job::stop_requested() const noexcept
 {
-    return lease_->is_stop_requested;
+    return touched(lease_).is_stop_requested;
 }
 
 void job::set_progress(double fraction, std::string_view text)
@@ -184,21 +192,21 @@ void job::set_progress(double fraction, std::string_view text)
         throw error(errc::invalid_argument,
                     "fraction: " + std::to_string(fraction) + " is not accepted; expected 0 to 1");
     }
-    lease_->progress.set(
+    touched(lease_).progress.set(
         job_progress(fraction, core::storable_error_text(text, core::max_attempt_error_bytes)));
 }
 
-asio::awaitable<bool> job::ack()
+decision<bool> job::ack()
 {
     return settle(lease_, was_applied, [&] { return job_actions::ack(); });
 }
 
-asio::awaitable<retry_outcome> job::retry(std::optional<duration> delay, std::string_view error)
+decision<retry_outcome> job::retry(std::optional<duration> delay, std::string_view error)
 {
     return settle(lease_, runtime::only_one(), [&] { return job_actions::retry(delay, error); });
 }
 
-asio::awaitable<bool> job::fail(std::string_view error)
+decision<bool> job::fail(std::string_view error)
 {
     return settle(lease_, was_applied, [&] { return job_actions::fail(error); });
 }
@@ -210,12 +218,12 @@ asio::awaitable<bool> job::extend(duration visibility)
     });
 }
 
-asio::awaitable<bool> job::release()
+decision<bool> job::release()
 {
     return settle(lease_, was_applied, [&] { return job_actions::release(); });
 }
 
-asio::awaitable<bool> job::snooze(duration delay)
+decision<bool> job::snooze(duration delay)
 {
     return settle(lease_, was_applied, [&] { return job_actions::snooze(delay); });
 }

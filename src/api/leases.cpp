@@ -16,64 +16,67 @@ namespace skein::api {
 
 namespace {
 
-std::string name_of_lease(const backend::job_lease& lease)
-{
-    return "job " + std::to_string(lease.fence.id) + " of '" + lease.queue->name() + "'";
-}
-
-std::string name_of_lease(const backend::message_lease& lease)
-{
-    return "message " + std::to_string(lease.fence.seq) + " of '" + lease.transport->prefix() + "'";
-}
-
 /// What becomes of a job or message whose handle is dropped.
 struct drop_verdict {
-    bool is_failure = false; ///< whether it uses an attempt
-    duration delay{0};
-    std::string error = {};
+    std::string error = {}; ///< empty unless the drop fails the attempt
+    duration delay{0};      ///< otherwise, how long the item pauses
     std::string warning = {};
 };
 
-/// Handles a job or message that is dropped before its payload is read. That is normal a few times,
-/// for example when a claim loses a race. But a loop that always fails so early must not spin.
-drop_verdict judge_unread(runtime::engine& database, const std::string& name)
+/// Judges a handle that nobody has touched. A claim may lose a race once, and an exception drops
+/// the rest of a `claim_many`. But a loop that always fails so early must not spin. Returns nothing
+/// if the attempt fails.
+template <class Lease>
+std::optional<drop_verdict> judge_untouched(const Lease& lease, bool is_unwinding)
 {
+    if (lease.handout == backend::handout::none) {
+        return drop_verdict();
+    }
+    const std::int64_t drops =
+        backend::local_state::of(lease.engine()).failures.add("untouched " + lease.name());
+    if (lease.handout == backend::handout::single) {
+        return is_unwinding || drops > 1 ? std::nullopt : std::optional(drop_verdict());
+    }
     constexpr backoff pauses{.initial = std::chrono::milliseconds{100},
                              .max = std::chrono::minutes{1}};
     constexpr std::int64_t free_drops = 10;
-    const std::int64_t repetitions =
-        backend::local_state::of(database).failures.add("unread " + name) - free_drops;
-    if (repetitions <= 0) {
-        return {};
+    if (drops <= free_drops) {
+        return drop_verdict();
     }
-    return {.delay = pauses.delay(repetitions, 1),
-            .warning = name + " keeps being dropped before its payload is read"};
+    return drop_verdict{.delay = pauses.delay(drops - free_drops, 1),
+                        .warning =
+                            lease.name() + " keeps being dropped before its payload is read"};
 }
 
 /// `error` is empty unless a step knows why the work has failed.
 template <class Lease>
 drop_verdict judge_drop(const Lease& lease, std::string error = {})
 {
-    runtime::engine& database = lease.engine();
     const bool is_unwinding = std::uncaught_exceptions() != 0;
-    if (database.is_close_requested() || runtime::context_lifetime::is_any_ending_here()) {
+    if (lease.engine().is_close_requested() || runtime::context_lifetime::is_any_ending_here()) {
         return {};
     }
     if (!lease.is_attempt_started) {
-        return lease.is_handed_out ? judge_unread(database, name_of_lease(lease)) : drop_verdict();
+        if (std::optional<drop_verdict> verdict = judge_untouched(lease, is_unwinding)) {
+            return *std::move(verdict);
+        }
     }
-    const std::string name = name_of_lease(lease);
-    const std::optional<std::int64_t> counted = lease.attempt;
-    const std::int64_t attempt =
-        counted ? *counted : backend::local_state::of(database).failures.add(name);
     if (error.empty()) {
         error = is_unwinding ? "an exception has dropped it before it was settled"
                              : "it was dropped before it was settled";
     }
-    return {.is_failure = true,
-            .delay = backoff().delay(attempt, 1),
-            .error = error,
-            .warning = name + " has failed in attempt " + std::to_string(attempt) + ": " + error};
+    return {.error = std::move(error)};
+}
+
+/// Whether the claims of loops must wait for a decision about this lease.
+bool is_suspect_of_loop(const backend::job_lease& lease) noexcept
+{
+    return lease.handout != backend::handout::none && lease.is_crash_suspect();
+}
+
+bool is_suspect_of_loop(const backend::message_lease& /*lease*/) noexcept
+{
+    return false;
 }
 
 /// Returns the error with which the job's latest step has failed; empty if there is none.
@@ -95,14 +98,14 @@ void give_back(const std::shared_ptr<backend::job_lease>& lease)
     }
     const backend::job_action* const ending = lease->ending();
     const bool is_decided = ending != nullptr && ending->what != backend::job_action::kind::retry;
-    drop_verdict verdict = is_decided ? drop_verdict() : judge_drop(*lease, error_of_step(*lease));
+    const drop_verdict verdict =
+        is_decided ? drop_verdict() : judge_drop(*lease, error_of_step(*lease));
     backend::job_action action = actions::release();
-    if (verdict.is_failure) {
-        const bool is_dead = lease->attempt >= lease->max_attempts;
+    if (!verdict.error.empty()) {
         const bool has_failed_for_good = lease->steps && lease->steps->last_failure;
-        action = has_failed_for_good ? actions::fail(verdict.error)
-                                     : actions::retry(verdict.delay, verdict.error);
-        verdict.warning += is_dead || has_failed_for_good ? "; it is a dead letter" : "";
+        action = has_failed_for_good
+                     ? actions::fail(verdict.error)
+                     : actions::retry(backoff().delay(lease->attempt, 1), verdict.error);
     } else if (verdict.delay > duration::zero()) {
         action = actions::snooze(verdict.delay);
     }
@@ -119,8 +122,12 @@ void give_back(const std::shared_ptr<backend::message_lease>& lease)
         return;
     }
     const drop_verdict verdict = judge_drop(*lease);
-    backend::message_updates updates{{lease, verdict.is_failure ? actions::nack(verdict.delay)
-                                                                : actions::snooze(verdict.delay)}};
+    backend::message_action action = actions::snooze(verdict.delay);
+    if (!verdict.error.empty()) {
+        action = nack_of(*lease, duration::zero(), verdict.error);
+        action.seconds = backoff().delay(action.failed_attempt, 1).count();
+    }
+    backend::message_updates updates{{lease, std::move(action)}};
     std::make_shared<message_decision>(lease->transport, std::move(updates), verdict.warning)
         ->start();
 }
@@ -135,6 +142,7 @@ void drop_lease(const std::shared_ptr<Lease>& lease) noexcept
         }
     } catch (...) { // NOLINT(bugprone-empty-catch): the lease lapses
     }
+    lease->slot.end();
     lease->hold.release();
 }
 
@@ -142,7 +150,7 @@ template <class Lease>
 void warn_soon_of_refusal(const Lease& lease) noexcept
 {
     try {
-        if (auto warning = lease.warning_of_refusal(lease.engine(), name_of_lease(lease))) {
+        if (auto warning = lease.warning_of_refusal(lease.engine(), lease.name())) {
             lease.engine().log_soon(log_level::warning, *std::move(warning));
         }
     } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): the caller sees the refusal
@@ -156,7 +164,7 @@ void require_held(runtime::open_transaction& tx, const Lease& lease, bool is_hel
         return;
     }
     warn_soon_of_refusal(lease);
-    tx.lose_right([&] { return name_of_lease(lease) + " no longer belongs to this claim"; });
+    tx.lose_right([&] { return lease.name() + " no longer belongs to this claim"; });
 }
 
 template <class Lease>
@@ -169,6 +177,20 @@ void take_over_lease(const std::shared_ptr<Lease>& lease) noexcept
 }
 
 } // namespace
+
+backend::message_action nack_of(const backend::message_lease& lease, duration delay,
+                                std::string_view error)
+{
+    backend::message_action action = arguments::message_actions::nack(delay);
+    if (!error.empty()) {
+        lease.engine().require_not_forked();
+        action.error = error;
+        action.failed_attempt =
+            lease.attempt ? *lease.attempt
+                          : backend::local_state::of(lease.engine()).failures.add(lease.name());
+    }
+    return action;
+}
 
 void require_lease(runtime::open_transaction& tx, const backend::job_lease& lease, bool is_held)
 {
@@ -219,9 +241,15 @@ lease_decision<Source, Update, if_stale>::lease_decision(std::shared_ptr<const S
 {
     for (Update& update : updates_) {
         has_worker_ = has_worker_ || update.lease->handler.has_worker;
+        has_suspect_ = has_suspect_ || is_suspect_of_loop(*update.lease);
+        update.action.is_holders_decision = true;
+        update.lease->slot.end();
         if (!update.lease->begin_decision(update.action.final_stage())) {
             update.lease.reset();
         }
+    }
+    if (has_suspect_) {
+        backend::local_state::of(*source_->engine()).decided_suspects.begin();
     }
 }
 
@@ -290,7 +318,7 @@ try {
         if (result[index] != if_stale || !lease) {
             continue;
         }
-        if (const auto warning = lease->warning_of_refusal(database, name_of_lease(*lease))) {
+        if (const auto warning = lease->warning_of_refusal(database, lease->name())) {
             database.log(log_level::warning, *warning);
         }
     }
@@ -301,7 +329,7 @@ template <class Source, class Update, auto if_stale>
 std::string lease_decision<Source, Update, if_stale>::subject() const
 {
     const bool is_single = updates_.size() == 1 && updates_.front().lease;
-    return "the outcome of " + (is_single ? name_of_lease(*updates_.front().lease)
+    return "the outcome of " + (is_single ? updates_.front().lease->name()
                                           : std::to_string(updates_.size()) + " claims");
 }
 
@@ -312,6 +340,9 @@ void lease_decision<Source, Update, if_stale>::forget_leases() noexcept
         if (const auto lease = std::move(update.lease)) {
             lease->end_decision(*source_->engine());
         }
+    }
+    if (std::exchange(has_suspect_, false)) {
+        backend::local_state::of(*source_->engine()).decided_suspects.end(*source_->engine());
     }
 }
 

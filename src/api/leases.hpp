@@ -4,37 +4,19 @@
 #include "backend/transport.hpp"
 #include "runtime/decision.hpp"
 #include "runtime/errors.hpp"
-#include "runtime/wait.hpp"
 
 #include <cstddef>
 #include <exception>
 #include <memory>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
-// How a claim hands out jobs and messages, and how their holder ends the leases.
+// How the holder of jobs and messages ends their leases.
 
 namespace skein::api {
-
-/// The conversion of a claim's result, for `runtime::await_wait`. A coroutine that was cancelled
-/// while its claim was being committed could not work on the items, so they are given back.
-template <class Lease, class Convert>
-struct hand_out {
-    template <class Handle>
-    auto operator()(std::vector<Handle> claimed, bool is_cancelled) const
-    {
-        if (is_cancelled) {
-            claimed.clear();
-            std::rethrow_exception(runtime::cancelled_failure());
-        }
-        for (const Handle& handle : claimed) {
-            Lease::of(handle)->is_handed_out = true;
-        }
-        return Convert()(std::move(claimed));
-    }
-};
 
 /// The holder's decision about some jobs or messages. A lease for which an earlier decision is
 /// under way is left out, and reported as `if_stale`.
@@ -63,6 +45,7 @@ private:
     runtime::small_vector<Update> updates_; ///< one that is left out has no lease
     std::string warning_;
     bool has_worker_ = false;
+    bool has_suspect_ = false; ///< see `backend::suspect_decisions`
     const std::vector<decltype(if_stale)>* attempt_result_ = nullptr;
 };
 
@@ -71,6 +54,10 @@ using message_decision = lease_decision<backend::transport, backend::message_upd
 
 extern template class lease_decision<backend::queue, backend::job_update, retry_outcome::stale>;
 extern template class lease_decision<backend::transport, backend::message_update, false>;
+
+/// Returns the action for `message::nack`.
+[[nodiscard]] backend::message_action nack_of(const backend::message_lease& lease, duration delay,
+                                              std::string_view error);
 
 /// Fails the transaction with `errc::lease_lost`, unless the call in it has found its lease.
 void require_lease(runtime::open_transaction& tx, const backend::job_lease& lease, bool is_held);

@@ -263,10 +263,10 @@ void lock_guard::renew(transaction& tx)
     api::run_as_holder(tx.open_, *held_, held_->renew());
 }
 
-asio::awaitable<bool> lock_guard::release()
+decision<bool> lock_guard::release()
 {
-    return runtime::await_verb(held_->engine(),
-                               [&] { return runtime::decide(api::make_release(held_)); });
+    return runtime::decision_verb(held_->engine(),
+                                  [&] { return runtime::decide(api::make_release(held_)); });
 }
 
 void lock_guard::release(transaction& tx)

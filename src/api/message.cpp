@@ -23,6 +23,8 @@ runtime::request<std::vector<bool>> finish_request(const message_lease_handle& l
                                                    backend::message_action&& action)
 {
     backend::message_updates updates;
+    lease->note_touch();
+    action.is_holders_decision = true;
     updates.emplace_back(lease, std::move(action));
     return lease->transport->finish(std::move(updates));
 }
@@ -46,12 +48,19 @@ backend::message_action fail_action(const backend::message_lease& lease, std::st
 template <class Convert, class MakeAction>
 auto settle(const message_lease_handle& lease, Convert convert, MakeAction make_action)
 {
-    return runtime::await_verb(lease->transport->engine(), [&] {
+    lease->note_touch();
+    return runtime::decision_verb(lease->transport->engine(), [&] {
         backend::message_updates updates;
         updates.emplace_back(lease, make_action());
         return runtime::decide(
             std::make_shared<api::message_decision>(lease->transport, std::move(updates)), convert);
     });
+}
+
+const backend::message_lease& touched(const message_lease_handle& lease) noexcept
+{
+    lease->note_touch();
+    return *lease;
 }
 
 } // namespace
@@ -92,61 +101,60 @@ void message::drop() noexcept
 
 std::string_view message::payload_text() const noexcept
 {
-    lease_->is_attempt_started = true;
-    return lease_->payload;
+    return touched(lease_).payload;
 }
 
 std::string message::kind() const
 {
-    return core::kind_of(lease_->payload);
+    return core::kind_of(touched(lease_).payload);
 }
 
 const skein::headers& message::headers() const noexcept
 {
-    return lease_->headers;
+    return touched(lease_).headers;
 }
 
 std::optional<std::int64_t> message::attempt() const noexcept
 {
-    return lease_->attempt;
+    return touched(lease_).attempt;
 }
 
 std::string_view message::group() const noexcept
 {
-    return lease_->fence.group_id;
+    return touched(lease_).fence.group_id;
 }
 
 std::optional<std::string_view> message::routing_key() const noexcept
 {
-    return lease_->routing_key;
+    return touched(lease_).routing_key;
 }
 
 std::int64_t message::seq() const noexcept
 {
-    return lease_->fence.seq;
+    return touched(lease_).fence.seq;
 }
 
 clock::wall_time message::leased_until() const noexcept
 {
-    return runtime::from_epoch(lease_->leased_until);
+    return runtime::from_epoch(touched(lease_).leased_until);
 }
 
-asio::awaitable<bool> message::ack()
+decision<bool> message::ack()
 {
     return settle(lease_, runtime::only_one(), [&] { return message_actions::ack(); });
 }
 
-asio::awaitable<bool> message::nack(duration delay)
+decision<bool> message::nack(duration delay, std::string_view error)
 {
-    return settle(lease_, runtime::only_one(), [&] { return message_actions::nack(delay); });
+    return settle(lease_, runtime::only_one(), [&] { return api::nack_of(*lease_, delay, error); });
 }
 
-asio::awaitable<bool> message::snooze(duration delay)
+decision<bool> message::snooze(duration delay)
 {
     return settle(lease_, runtime::only_one(), [&] { return message_actions::snooze(delay); });
 }
 
-asio::awaitable<bool> message::fail(std::string_view error, const message_destination& destination)
+decision<bool> message::fail(std::string_view error, const message_destination& destination)
 {
     return settle(lease_, runtime::only_one(),
                   [&] { return fail_action(*lease_, error, destination); });
@@ -164,9 +172,9 @@ void message::ack(transaction& tx)
     finish_in(tx.open_, lease_, message_actions::ack());
 }
 
-void message::nack(transaction& tx, duration delay)
+void message::nack(transaction& tx, duration delay, std::string_view error)
 {
-    finish_in(tx.open_, lease_, message_actions::nack(delay));
+    finish_in(tx.open_, lease_, api::nack_of(*lease_, delay, error));
 }
 
 void message::snooze(transaction& tx, duration delay)

@@ -5,6 +5,7 @@
 #include "api/back_pressure.hpp"
 #include "api/bulk.hpp"
 #include "api/leases.hpp"
+#include "backend/local_state.hpp"
 #include "runtime/await.hpp"
 #include "runtime/operation.hpp"
 
@@ -30,6 +31,8 @@ to_handle(asio::awaitable<std::shared_ptr<backend::job_lease>> read)
     lease->is_attempt_started = true; // the caller that detached it may have started
     lease->adopt_stored_end(lease->engine().read_clocks(),
                             runtime::from_seconds(lease->leased_until));
+    backend::loop_workers& loops = backend::local_state::of(lease->engine()).loops;
+    lease->take_slot(loops.of(*lease->queue, lease->fence.worker_id));
     co_return backend::job_lease::make_job(std::move(lease));
 }
 
@@ -47,6 +50,7 @@ backend::job_updates acks_of(const backend::queue& queue, std::span<const job> j
                             "; pass only jobs that were claimed from this database");
         }
         updates.push_back({lease, lease->allowed_action(arguments::job_actions::ack())});
+        updates.back().action.is_holders_decision = true;
     }
     return updates;
 }
@@ -141,9 +145,9 @@ std::vector<enqueued_job> queue::enqueue_many(transaction& tx, range_of<new_job>
                            state_->enqueue(arguments::checked_jobs(*state_, jobs)));
 }
 
-asio::awaitable<std::vector<bool>> queue::ack_many(std::span<const job> jobs) const
+decision<std::vector<bool>> queue::ack_many(std::span<const job> jobs) const
 {
-    return runtime::await_verb(state_->engine(), [&] {
+    return runtime::decision_verb(state_->engine(), [&] {
         return runtime::decide(std::make_shared<api::job_decision>(state_, acks_of(*state_, jobs)),
                                were_applied);
     });

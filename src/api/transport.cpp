@@ -2,10 +2,13 @@
 #include "api/arguments/common.hpp"
 #include "api/arguments/messages.hpp"
 #include "api/bulk.hpp"
+#include "api/hand_out.hpp"
 #include "api/leases.hpp"
+#include "backend/local_state.hpp"
 #include "runtime/await.hpp"
 #include "runtime/operation.hpp"
 #include "runtime/time.hpp"
+#include "runtime/wait.hpp"
 
 #include <skein/error.hpp>
 #include <skein/transport.hpp>
@@ -22,11 +25,12 @@ auto claim_messages(const std::shared_ptr<const backend::transport>& source, std
                     const message_claim_options& options, std::optional<duration> limit)
 {
     return runtime::await_verb(source->engine(), [&] {
+        using hand_out = api::hand_out<backend::message_lease, backend::transport, Convert>;
         auto make_claim = [source, request = arguments::checked_claim(*source, max_count, options)](
                               runtime::timeout timeout) { return source->claim(request, timeout); };
-        return runtime::await_wait(
-            source->engine(), limit ? arguments::checked_timeout(*limit) : runtime::timeout(),
-            std::move(make_claim), api::hand_out<backend::message_lease, Convert>());
+        return runtime::await_wait(source->engine(),
+                                   limit ? arguments::checked_timeout(*limit) : runtime::timeout(),
+                                   std::move(make_claim), hand_out(*source, options.worker));
     });
 }
 
@@ -62,6 +66,7 @@ backend::message_updates acks_of(const backend::transport& transport,
                             "; pass only messages that were claimed from this database");
         }
         updates.push_back({lease, arguments::message_actions::ack()});
+        updates.back().action.is_holders_decision = true;
     }
     return updates;
 }
@@ -76,6 +81,8 @@ to_handle(asio::awaitable<std::shared_ptr<backend::message_lease>> read)
     lease->is_attempt_started = true; // the caller that detached it may have started
     lease->adopt_stored_end(lease->engine().read_clocks(),
                             runtime::from_epoch(lease->leased_until));
+    backend::loop_workers& loops = backend::local_state::of(lease->engine()).loops;
+    lease->take_slot(loops.of(*lease->transport, {}));
     co_return backend::message_lease::make_message(std::move(lease));
 }
 
@@ -165,9 +172,9 @@ transport::claim_many_within(duration limit, std::size_t max_count,
     return claim_messages<runtime::whole_result>(state_, max_count, options, limit);
 }
 
-asio::awaitable<std::vector<bool>> transport::ack_many(std::span<const message> messages) const
+decision<std::vector<bool>> transport::ack_many(std::span<const message> messages) const
 {
-    return runtime::await_verb(state_->engine(), [&] {
+    return runtime::decision_verb(state_->engine(), [&] {
         return runtime::decide(
             std::make_shared<api::message_decision>(state_, acks_of(*state_, messages)),
             runtime::whole_result());

@@ -19,6 +19,9 @@ using std::chrono::nanoseconds;
 // a failed extension is retried.
 constexpr nanoseconds max_tick = std::chrono::seconds{1};
 
+// How often the jobs of claim loops are checked. Work that is shorter costs no statement.
+constexpr nanoseconds handle_check_interval = std::chrono::seconds{5};
+
 nanoseconds third_of(duration lease)
 {
     // Three times as much must still fit into nanoseconds, which end at 292 years.
@@ -266,6 +269,9 @@ void heartbeat::tick()
     for (const std::shared_ptr<runtime::operation>& operation : started) {
         engine_->submit(operation);
     }
+    if (role_ == role::handles) {
+        check_handles();
+    }
     if (started.empty()) {
         wait_for_tick();
     }
@@ -349,13 +355,13 @@ heartbeat::operations heartbeat::begin_round(bool extends_all)
 {
     const auto current = std::make_shared<round>(round{engine_->read_clocks(), extends_all});
     last_round_ = current;
-    leases checked;
+    jobs checked;
     for (const due_lease& due : leases_to_extend(*current)) {
         const auto* const job = dynamic_cast<const job_lease*>(due.lease.get());
         if (extends_all || (job != nullptr && job->progress.get() != nullptr)) {
             add_extension(current, due);
         } else if (job != nullptr && job->is_being_handled()) {
-            checked.push_back(due.lease);
+            checked.push_back(std::static_pointer_cast<job_lease>(due.lease));
         }
     }
     if (!checked.empty()) {
@@ -392,24 +398,55 @@ void heartbeat::add_extension(const std::shared_ptr<round>& current, const due_l
 }
 
 /// Does not log a failure: if the problem persists, the next extension fails and logs it.
-void heartbeat::add_check(const std::shared_ptr<round>& current, const leases& checked)
+void heartbeat::add_check(const std::shared_ptr<round>& current, const jobs& checked)
 {
-    std::vector<std::shared_ptr<job_lease>> jobs;
-    for (const std::shared_ptr<backend::lease>& lease : checked) {
-        jobs.push_back(std::static_pointer_cast<job_lease>(lease));
-    }
-    const auto checking = jobs.front()->queue->check(jobs);
+    const auto checking = checked.front()->queue->check(checked);
     current->running.push_back(checking.op);
-    when_done(*checking.op, [this, current, jobs, checking](const std::exception_ptr& failure) {
-        for (std::size_t index = 0; !failure && index != jobs.size(); ++index) {
-            const lease_status status = (*checking.result)[index];
-            if (status == lease_status::stop_requested) {
-                jobs[index]->is_stop_requested = true;
-            }
-            report(jobs[index], status);
+    when_done(*checking.op, [this, current, checked, checking](const std::exception_ptr& failure) {
+        if (!failure) {
+            report_all(checked, *checking.result);
         }
         on_completed(*current);
     });
+}
+
+/// This check is no part of a round, and may fail in any way: the extensions must go on while it
+/// waits, and after the database has been closed.
+void heartbeat::check_handles()
+{
+    if (is_checking_handles_ || engine_->is_close_requested()) {
+        return;
+    }
+    const runtime::steady_time now = engine_->steady_now();
+    jobs checked;
+    for (const entry& known : entries()) {
+        auto job = std::dynamic_pointer_cast<job_lease>(known.lease.lock());
+        if (job != nullptr && now - job->checked_at >= handle_check_interval &&
+            job->is_being_handled() && known.reported != lease_status::lost) {
+            job->checked_at = now;
+            checked.push_back(std::move(job));
+        }
+    }
+    if (checked.empty()) {
+        return;
+    }
+    const auto checking = checked.front()->queue->check(checked);
+    engine_->when_done(*checking.op, [self = shared_from_this(), checked,
+                                      checking](const std::exception_ptr& failure) {
+        self->is_checking_handles_ = false;
+        if (!failure) {
+            self->report_all(checked, *checking.result);
+        }
+    });
+    is_checking_handles_ = true;
+    engine_->submit(checking.op);
+}
+
+void heartbeat::report_all(const jobs& checked, const std::vector<lease_status>& statuses)
+{
+    for (std::size_t index = 0; index != checked.size(); ++index) {
+        report(checked[index], statuses[index]);
+    }
 }
 
 void heartbeat::on_completed(round& ended)
@@ -445,6 +482,9 @@ bool heartbeat::report(const std::shared_ptr<backend::lease>& lease, lease_statu
 {
     if (status == lease_status::held || !lease->is_being_handled()) {
         return false;
+    }
+    if (auto* const job = dynamic_cast<job_lease*>(lease.get())) {
+        job->is_stop_requested = true;
     }
     const std::lock_guard lock(mutex_);
     const auto known = leases_.find(lease.get());

@@ -51,8 +51,8 @@ public:
         /// between, it writes new progress and checks for cancellations and stop requests.
         worker,
         /// Those of all other handles whose leases have this length. It extends each once a third
-        /// of it is over, so that short work costs no statement. It goes on after closing, and does
-        /// not keep the database's context running.
+        /// of it is over, so that short work costs no statement. It checks each job every 5 s. It
+        /// goes on after closing, and does not keep the database's context running.
         handles,
     };
 
@@ -91,7 +91,7 @@ private:
         duration length;
     };
 
-    using leases = std::vector<std::shared_ptr<backend::lease>>;
+    using jobs = std::vector<std::shared_ptr<job_lease>>;
     using operations = std::vector<std::shared_ptr<runtime::operation>>;
 
     /// Operations that were started together. Each lease is extended by its own operation, so that
@@ -120,7 +120,9 @@ private:
     [[nodiscard]] std::vector<due_lease> leases_to_extend(round& current);
     [[nodiscard]] operations begin_round(bool extends_all);
     void add_extension(const std::shared_ptr<round>& current, const due_lease& due);
-    void add_check(const std::shared_ptr<round>& current, const leases& checked);
+    void add_check(const std::shared_ptr<round>& current, const jobs& checked);
+    void check_handles();
+    void report_all(const jobs& checked, const std::vector<lease_status>& statuses);
     template <class Then>
     void when_done(runtime::operation& awaited, Then then);
     void on_completed(round& ended);
@@ -142,6 +144,7 @@ private:
 
     bool is_ticking_ = false;
     bool has_timer_ = false;
+    bool is_checking_handles_ = false;
     runtime::clock_reading extended_at_; ///< `oldest_grant` of the last round that got an answer
     runtime::clock_reading tried_at_;    ///< the start of the last extension
     std::weak_ptr<round> last_round_;

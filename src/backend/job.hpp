@@ -131,6 +131,8 @@ struct job_action {
     /// `extend`: it comes from a heartbeat. If the fence is stale, only the heartbeat can
     /// tell whether the lease is lost or has just been settled, so the engine reports nothing.
     bool is_heartbeat = false;
+    /// Whether it comes from the handle, and not from a worker; see `note_decision`.
+    bool is_holders_decision = false;
 
     [[nodiscard]] lease_stage final_stage() const noexcept
     {

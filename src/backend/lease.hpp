@@ -1,6 +1,8 @@
 #pragma once
 
 #include "backend/handler_state.hpp"
+#include "backend/loop_worker.hpp"
+#include "backend/outcomes.hpp"
 #include "backend/suspect_gate.hpp"
 #include "runtime/engine_hold.hpp"
 #include "runtime/operation.hpp"
@@ -45,6 +47,9 @@ enum class lease_stage {
     failed,
     left, ///< snoozed, released or detached
 };
+
+/// Which of a user's own claims has returned a lease, if any.
+enum class handout { none, single, of_many };
 
 /// The state that a claimed job and a claimed message have in common. An engine creates it when the
 /// claim commits. The handle, the worker and the heartbeat share it, on any thread.
@@ -210,6 +215,9 @@ public:
         return decided_stage() == lease_stage::held && !is_in_transaction;
     }
 
+    /// Called by each function of the handle.
+    void note_touch() noexcept { is_attempt_started.store(true, std::memory_order_relaxed); }
+
     /// When this process has got the lease.
     const runtime::clock_reading received_at;
 
@@ -219,15 +227,16 @@ public:
     /// Whether the claim took over a lapsed lease. Set before the handle exists.
     bool had_lapsed = false;
 
-    /// Set before the handle exists, if a worker has claimed a crash suspect. It is dropped when
-    /// the lease ends.
+    /// Set before the handle exists, if the claim keeps this crash suspect apart. It is dropped
+    /// when the lease ends.
     suspect_gate::pass suspect_pass;
 
     /// Lets the handle settle the lease after the database has been closed.
     runtime::engine_hold hold;
 
-    /// Whether a user's own claim has returned it.
-    bool is_handed_out = false;
+    // Both are set before the user gets the handle.
+    backend::handout handout = handout::none;
+    loop_slot slot;
 
     /// Used only while a worker runs a handler for it.
     handler_state handler;
@@ -314,12 +323,17 @@ public:
 
 protected:
     /// The engine calls this for each update after the commit. `leased_until` is set if the lease
-    /// continues, because it was extended or a user's savepoint rolled the action back.
-    template <class Time>
-    void apply_commit(const Update& update, const std::optional<Time>& leased_until) const noexcept
+    /// continues, because it was extended or a user's savepoint rolled the action back. `outcome`
+    /// is the update's result.
+    template <class Time, class Outcome>
+    void apply_commit(const Update& update, const std::optional<Time>& leased_until,
+                      const Outcome& outcome) const noexcept
     {
         const auto& [held, action] = update;
         if (!leased_until) {
+            if (action.is_holders_decision && !held->has_ended()) {
+                note_decision(*held, action, outcome);
+            }
             if (action.what != kind::extend) {
                 held->advance_to(action.final_stage());
             }

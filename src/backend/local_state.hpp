@@ -1,14 +1,18 @@
 #pragma once
 
 #include "backend/line_directory.hpp"
+#include "backend/loop_worker.hpp"
+#include "backend/suspect_decisions.hpp"
 #include "backend/suspect_gate.hpp"
 #include "runtime/engine.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <string>
+#include <vector>
 
 namespace skein::backend {
 
@@ -39,9 +43,16 @@ struct local_state final : runtime::attachment {
         return static_cast<local_state&>(database.attached());
     }
 
+    std::vector<std::shared_ptr<runtime::operation>> take_last_writes() override
+    {
+        return loops.make_last_reports();
+    }
+
     failure_counts failures;
     line_directory enqueue_lines;
+    loop_workers loops;
     suspect_gate suspects;
+    suspect_decisions decided_suspects;
 };
 
 } // namespace skein::backend

@@ -18,6 +18,7 @@
 #include <skein/queue.hpp>
 #include <skein/queue_choice.hpp>
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cstddef>
@@ -49,14 +50,18 @@ struct job_claim_request {
     std::optional<std::int64_t> visibility; ///< seconds; absent means the queue's default
     /// These limits apply to all queues together. A claim that has them must not wait.
     std::optional<core::prefetch_limits> prefetch;
-    /// Whether a worker claims. It extends the leases, and takes crash suspects only as
-    /// `suspect_gate` allows.
+    /// Whether a worker claims. It extends the leases, which are shorter by default.
     bool has_heartbeats = false;
+    /// Whether it takes crash suspects only as `suspect_gate` allows.
+    bool keeps_suspects_apart = false;
 
-    /// Returns the key of the wait queue for a worker's claim. Only claims that accept the same
-    /// jobs may share a wait queue.
-    [[nodiscard]] std::string worker_key(const std::string& key_of_queues) const
+    /// Only claims that accept the same jobs may share a wait queue. Returns the key of that wait
+    /// queue; empty if it is `key_of_queues`, as for the default claim of a loop.
+    [[nodiscard]] std::string own_wait_key(const std::string& key_of_queues) const
     {
+        if (!has_heartbeats) {
+            return keeps_suspects_apart ? std::string() : "fixed " + key_of_queues;
+        }
         if (!prefetch) {
             return "worker " + key_of_queues;
         }
@@ -112,6 +117,12 @@ public:
     /// Its queues, which live as long as it does. The result is never empty.
     [[nodiscard]] virtual std::vector<const queue*> queues() const = 0;
 
+    /// Returns null for a choice of queues. Unlike `queues`, it allocates nothing.
+    [[nodiscard]] virtual const queue* as_queue() const noexcept { return nullptr; }
+
+    /// Whether any of its queues leaves the length of a lease to skein, which then renews it.
+    [[nodiscard]] bool has_renewed_leases() const;
+
     /// Waits for jobs and claims between one and `max_count`. The result is empty on timeout. The
     /// engine wraps each job in its handle at the commit, so that the job is given back if the
     /// caller is gone.
@@ -132,6 +143,7 @@ public:
     [[nodiscard]] const queue_defaults& settings() const noexcept { return settings_; }
 
     [[nodiscard]] std::vector<const queue*> queues() const final { return {this}; }
+    [[nodiscard]] const queue* as_queue() const noexcept final { return this; }
 
     /// The schedules and the workers of its database. Null if the engine has none.
     [[nodiscard]] virtual std::shared_ptr<const scheduler> make_scheduler() const = 0;
@@ -261,6 +273,13 @@ private:
     const queue_defaults settings_;
 };
 
+inline bool claim_source::has_renewed_leases() const
+{
+    const auto is_renewed = [](const queue* member) { return !member->settings().visibility; };
+    const queue* const sole = as_queue();
+    return sole != nullptr ? is_renewed(sole) : std::ranges::any_of(queues(), is_renewed);
+}
+
 /// The progress that a handler has reported and that has not been written yet. The handler sets it
 /// on its own thread, and the heartbeat reads it on the engine's strand.
 class pending_progress {
@@ -328,6 +347,23 @@ struct job_lease final : lease {
 
     [[nodiscard]] runtime::engine& engine() const noexcept { return *queue->engine(); }
 
+    /// Returns its name in log lines: "job 3 of 'mail'".
+    [[nodiscard]] std::string name() const
+    {
+        return "job " + std::to_string(fence.id) + " of '" + queue->name() + "'";
+    }
+
+    /// Returns how long it was due before this claim.
+    [[nodiscard]] duration time_in_queue() const noexcept
+    {
+        return std::max(duration(claimed_at) - duration(run_at), duration::zero());
+    }
+
+    void take_slot(std::shared_ptr<loop_worker> worker) noexcept
+    {
+        slot.begin_work(std::move(worker), &queue->name());
+    }
+
     [[nodiscard]] bool is_crash_suspect() const noexcept
     {
         return core::is_crash_suspect(attempt, max_attempts, lapses);
@@ -364,7 +400,9 @@ struct job_lease final : lease {
     bool has_stored_metadata = false;
     /// Whether PostgreSQL has claimed it as a plain job, whose ack needs no other row.
     bool is_plain = false;
-    /// Whether a heartbeat found a request to stop.
+    /// When the heartbeat of handles has last checked it. Only the strand uses it.
+    runtime::steady_time checked_at = received_at.steady;
+    /// Whether a heartbeat has found a request to stop, or that the lease is lost.
     std::atomic<bool> is_stop_requested = false;
 };
 

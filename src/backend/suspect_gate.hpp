@@ -11,11 +11,11 @@
 
 namespace skein::backend {
 
-/// Keeps apart the crash suspects that the workers of one database object lease; see
+/// Keeps apart the crash suspects that the workers and loops of one database object lease; see
 /// `core::is_crash_suspect`. A job that kills its process then does not run beside another job that
 /// the same crash has left with one attempt.
 ///
-/// The lease of a suspect owns a pass, and the claims of workers skip other suspects meanwhile.
+/// The lease of a suspect owns a pass, and their claims skip other suspects meanwhile.
 /// They must not lease one even briefly, since the process may die at any moment.
 ///
 /// A pass gives its suspect only a head start, because the handler may wait for the work of another

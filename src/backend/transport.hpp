@@ -84,12 +84,16 @@ struct message_action {
 
     kind what = kind::ack;
     double seconds = 0;     ///< the delay, or the new length of the lease
-    std::string error = {}; ///< `fail`
+    std::string error = {}; ///< `fail` and `nack`
     std::shared_ptr<const failure_destination> destination; ///< `fail`
     /// The claim counted an attempt, but no handler ran, so the engine takes that attempt back.
     bool is_unattempted = false;
     /// `extend`: see `job_action::is_heartbeat`.
     bool is_heartbeat = false;
+    /// See `job_action::is_holders_decision`.
+    bool is_holders_decision = false;
+    /// A holder's `nack` with an error: the number of the attempt, for the log.
+    std::int64_t failed_attempt = 0;
 
     [[nodiscard]] lease_stage final_stage() const noexcept
     {
@@ -242,6 +246,17 @@ struct message_lease final : lease {
     }
 
     [[nodiscard]] runtime::engine& engine() const noexcept { return *transport->engine(); }
+
+    /// Returns its name in log lines: "message 7 of 'chat'".
+    [[nodiscard]] std::string name() const
+    {
+        return "message " + std::to_string(fence.seq) + " of '" + transport->prefix() + "'";
+    }
+
+    void take_slot(std::shared_ptr<loop_worker> worker) noexcept
+    {
+        slot.begin_work(std::move(worker), nullptr);
+    }
 
     /// `max_attempts` is that of the claim.
     [[nodiscard]] bool is_crash_suspect(std::int64_t max_attempts) const noexcept

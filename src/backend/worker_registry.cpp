@@ -29,6 +29,7 @@ void visit_counters(Totals& totals, const Visit& visit)
     visit("finished", totals.finished);
     visit("retried", totals.retried);
     visit("dead", totals.dead);
+    visit("unregistered", totals.unregistered);
     visit_histogram("waiting_", totals.waiting);
     visit_histogram("running_", totals.running);
 }

@@ -136,7 +136,12 @@ skein::database session::connect(intent access) const
             require_contents(database());
         }
     }
-    database_options options{.read_only = access == intent::read, .log = print_warning};
+    database_options options{.read_only = access == intent::read, .report_status = false};
+    options.log = [is_quiet = is_quiet_](log_level level, std::string_view text) {
+        if (!*is_quiet) {
+            print_warning(level, text);
+        }
+    };
     if (access == intent::add || access == intent::create) {
         options.observer = drops_;
     }

@@ -13,6 +13,7 @@
 #include <asio/this_coro.hpp>
 #include <asio/use_awaitable.hpp>
 
+#include <atomic>
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -74,6 +75,9 @@ public:
     /// Opens the database without looking for its tables.
     [[nodiscard]] skein::database connect(intent access) const;
 
+    /// Prints no more of the library's warnings.
+    void silence_warnings() const noexcept { *is_quiet_ = true; }
+
     /// Says how many jobs were dropped to make room for those of this command, if any.
     void report_drops() const;
 
@@ -93,6 +97,7 @@ private:
 
     common_options options_;
     std::shared_ptr<drop_counter> drops_;
+    std::shared_ptr<std::atomic<bool>> is_quiet_ = std::make_shared<std::atomic<bool>>(false);
 };
 
 /// Warns if the database has no trace of a queue. Queues need not be created, so a mistyped name

@@ -103,4 +103,15 @@ void decision::cancel_wait() noexcept
     }
 }
 
+refusal::~refusal()
+{
+    try {
+        if (failure_) {
+            engine_->warn_of_loss("a decision that nobody awaits was refused: " +
+                                  one_line_of(failure_));
+        }
+    } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): there is nowhere to report it
+    }
+}
+
 } // namespace skein::runtime

@@ -5,6 +5,8 @@
 #include "runtime/engine.hpp"
 #include "runtime/operation.hpp"
 
+#include <skein/decision.hpp>
+
 #include <atomic>
 #include <exception>
 #include <functional>
@@ -165,6 +167,47 @@ auto decide(const std::shared_ptr<Decision>& made, Convert convert = {})
     auto wait = await_decision(made, convert);
     made->start(decision::timing::with_company);
     return wait;
+}
+
+/// The error with which a decision was refused at its call. It is logged unless somebody takes it.
+class refusal {
+public:
+    refusal(const std::shared_ptr<engine>& database, std::exception_ptr failure) noexcept
+        : engine_(database), failure_(std::move(failure))
+    {
+    }
+
+    refusal(refusal&& other) noexcept : engine_(std::move(other.engine_)), failure_(other.take()) {}
+    refusal& operator=(refusal&&) = delete;
+    ~refusal();
+
+    [[nodiscard]] std::exception_ptr take() noexcept { return std::exchange(failure_, nullptr); }
+
+private:
+    std::shared_ptr<engine> engine_;
+    std::exception_ptr failure_;
+};
+
+template <class Result>
+asio::awaitable<Result> await_refusal(refusal refused)
+{
+    co_await asio::this_coro::executor; // makes this function a coroutine
+    std::rethrow_exception(refused.take());
+}
+
+/// The body of every public verb that returns a `skein::decision`. It is like `await_verb`, and
+/// `prepare` returns the result of `decide`.
+template <class Prepare>
+auto decision_verb(const std::shared_ptr<engine>& engine, Prepare prepare)
+{
+    using result = typename std::invoke_result_t<Prepare&>::value_type;
+    engine->require_outside_callback();
+    try {
+        return skein::decision<result>(prepare());
+    } catch (...) {
+        return skein::decision<result>(
+            await_refusal<result>(refusal(engine, std::current_exception())));
+    }
 }
 
 } // namespace skein::runtime

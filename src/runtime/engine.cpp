@@ -71,11 +71,13 @@ std::string make_instance_id()
 } // namespace
 
 engine::engine(std::string name, asio::any_io_executor strand, const database_options& options)
-    : name_(std::move(name)), instance_id_(make_instance_id()),
-      process_name_(platform::host_name() + ':' + std::to_string(platform::process_id())),
+    : name_(std::move(name)), instance_id_(make_instance_id()), host_name_(platform::host_name()),
+      process_id_(platform::process_id()),
+      process_name_(host_name_ + ':' + std::to_string(process_id_)),
       clock_(options.clock ? options.clock : system_clock()),
       has_system_clock_(clock_ == system_clock()), logger_(name_, options.log, *clock_),
       has_log_(options.log), closed_(closed_error(name_)), is_read_only_(options.read_only),
+      reports_loops_(options.report_status),
       events_(options.observer, [this](const std::string& text) { log(log_level::warning, text); }),
       strand_(std::move(strand)),
       // The queue calls this under its lock, so never after the context has ended. It is `noexcept`
@@ -409,6 +411,9 @@ void engine::context_ended() noexcept
     forget_callbacks_if_disowned();
     try {
         commit_without_strand(remaining.operations);
+        if (const auto last_writes = take_last_writes(); !last_writes.empty()) {
+            commit_without_strand(last_writes);
+        }
         if (holds_ != 0) {
             log(log_level::warning,
                 "its executor has ended while work was in progress, whose leases stay until they "
@@ -423,6 +428,7 @@ void engine::finish_closing() noexcept
 {
     // A handle submits its decision before it removes its hold, so the holds are read first.
     const bool is_held = holds_ != 0;
+    submit_last_writes();
     const auto close_requests = submissions_.take_close_requests();
     if (!close_requests) {
         return;
@@ -436,6 +442,33 @@ void engine::finish_closing() noexcept
     for (const std::shared_ptr<operation>& close_op : *close_requests) {
         close_op->complete();
     }
+}
+
+/// They are not worth another wait for a database that has just been locked or absent.
+std::vector<std::shared_ptr<operation>> engine::take_last_writes()
+{
+    if (attachment_ == nullptr || is_write_lock_taken() || connection_failure()) {
+        return {};
+    }
+    std::vector<std::shared_ptr<operation>> writes = attachment_->take_last_writes();
+    std::ranges::for_each(writes, &operation::allow_while_closing);
+    return writes;
+}
+
+void engine::submit_last_writes() noexcept
+try {
+    for (const std::shared_ptr<operation>& write : take_last_writes()) {
+        auto time_left = [this, weak = std::weak_ptr(write), start = steady_now()] {
+            const nanoseconds left = last_write_timeout - (steady_now() - start);
+            if (const auto late = left <= nanoseconds::zero() ? weak.lock() : nullptr) {
+                cancel(late);
+            }
+            return left;
+        };
+        submit(make_background_timer(std::move(time_left)));
+        submit(write);
+    }
+} catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): closing goes on without them
 }
 
 /// The user's log and observer may refer to objects that are destroyed with the `database`.

@@ -55,10 +55,17 @@ public:
     [[nodiscard]] virtual std::vector<std::shared_ptr<operation>> extend_now() = 0;
 };
 
+/// How long the end of a worker or of a database waits for a write that nobody needs to succeed.
+inline constexpr std::chrono::seconds last_write_timeout{1};
+
 /// What the layers above keep for as long as an engine exists.
 class attachment {
 public:
     virtual ~attachment() = default;
+
+    /// Returns the writes that must follow all others. It is called on the strand, each time that a
+    /// closing engine has nothing else to do. Nobody learns whether they succeed.
+    [[nodiscard]] virtual std::vector<std::shared_ptr<operation>> take_last_writes() = 0;
 };
 
 /// The base class of all engines: one open database. It carries operations, cancellations and the
@@ -166,6 +173,9 @@ public:
     void require_writable(std::string_view verb) const;
     [[nodiscard]] bool is_read_only() const noexcept { return is_read_only_; }
 
+    /// See `database_options::report_status`.
+    [[nodiscard]] bool reports_loops() const noexcept { return reports_loops_; }
+
     /// The mode of this database's callback on the calling thread; `off` without one.
     [[nodiscard]] virtual callback_mode running_callback() const noexcept = 0;
 
@@ -185,6 +195,8 @@ public:
     /// A random text that no other database object has.
     [[nodiscard]] const std::string& instance_id() const noexcept { return instance_id_; }
 
+    [[nodiscard]] const std::string& host_name() const noexcept { return host_name_; }
+    [[nodiscard]] std::int64_t process_id() const noexcept { return process_id_; }
     /// "host:pid": the default name of workers and lock holders.
     [[nodiscard]] const std::string& process_name() const noexcept { return process_name_; }
 
@@ -320,6 +332,8 @@ private:
     void drain();
     void limit_wait_for_company(bool is_any_waiting);
     void finish(const submission_queue::contents& remaining) noexcept;
+    [[nodiscard]] std::vector<std::shared_ptr<operation>> take_last_writes();
+    void submit_last_writes() noexcept;
     void forget_callbacks_if_disowned() noexcept;
     void accept_all(const std::vector<std::shared_ptr<operation>>& operations);
     void update_timer(const std::shared_ptr<local_operation>& timer);
@@ -330,6 +344,8 @@ private:
     const fork_detector fork_detector_;
     const std::string name_;
     const std::string instance_id_;
+    const std::string host_name_;
+    const std::int64_t process_id_;
     const std::string process_name_;
     const std::shared_ptr<clock> clock_;
     const bool has_system_clock_;
@@ -337,6 +353,7 @@ private:
     const bool has_log_;
     const error closed_;
     const bool is_read_only_;
+    const bool reports_loops_;
     event_sink events_;
     asio::any_io_executor strand_;
     submission_queue submissions_;

@@ -50,11 +50,17 @@ using wait_result =
 /// Runs `make_request(time_left)` until it succeeds, and returns `convert(result, is_cancelled)`.
 /// The result is empty if the limit has passed. `is_cancelled` tells of a cancellation that came
 /// too late to keep the operation from taking effect. `make_request` must own what it refers to.
+/// If `convert` has a function `begin`, that is called first, unless the limit allows no wait.
 template <class MakeRequest, class Convert = whole_wait_result>
 asio::awaitable<std::invoke_result_t<Convert&, wait_result<MakeRequest>, bool>>
 await_wait(std::shared_ptr<engine> engine, timeout limit, MakeRequest make_request,
            Convert convert = {})
 {
+    if constexpr (requires { convert.begin(); }) {
+        if (!limit.is_immediate()) {
+            convert.begin();
+        }
+    }
     wait_attempts attempts(engine, limit);
     wait_result<MakeRequest> result{};
     bool is_cancelled = false;

@@ -2,8 +2,8 @@
 
 #include "api/arguments/common.hpp"
 #include "api/arguments/jobs.hpp"
+#include "backend/outcomes.hpp"
 #include "backend/step_log.hpp"
-#include "core/format.hpp"
 #include "core/json.hpp"
 #include "runtime/await.hpp"
 #include "runtime/time.hpp"
@@ -132,6 +132,7 @@ task_claim job_source::make_claim(const claim_size& size, claim_kind kind)
         request.prefetch = {size.bytes, settings_.spare_attempts()};
     }
     request.has_heartbeats = true;
+    request.keeps_suspects_apart = true;
     const auto claim = source_->claim(std::move(request), timeout_of(kind));
     return {claim.op, [this, claim] {
                 return make_tasks(*claim.result,
@@ -259,13 +260,11 @@ void job_source::on_recorded(const task& ended, const verdict& decision, task_en
 {
     const auto& job = static_cast<const job_task&>(ended);
     if (end == task_end::finished && !decision.reason.empty()) {
-        warn("the result of job " + std::to_string(job.id()) + " is not kept", decision.reason);
-    } else if (end == task_end::retried) {
-        warn(core::format("{} has failed in attempt {} of {}", job.name(), job.attempt(),
-                          job.held()->max_attempts),
-             decision.reason);
-    } else if (end == task_end::dead) {
-        warn(job.name() + " is a dead letter", decision.reason);
+        backend::warn_with_reason(*engine(),
+                                  "the result of job " + std::to_string(job.id()) + " is not kept",
+                                  decision.reason);
+    } else if (end == task_end::retried || end == task_end::dead) {
+        backend::warn_of_failed_job(*job.held(), end == task_end::dead, decision.reason);
     }
 }
 

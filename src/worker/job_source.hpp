@@ -27,7 +27,7 @@ public:
     const std::string& source_name() const noexcept override { return held()->queue->name(); }
     std::optional<duration> time_in_queue() const noexcept override
     {
-        return std::max(duration(held()->claimed_at) - duration(held()->run_at), duration::zero());
+        return held()->time_in_queue();
     }
     testing::failed_attempt identity() const override
     {

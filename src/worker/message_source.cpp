@@ -2,6 +2,7 @@
 
 #include "api/arguments/common.hpp"
 #include "api/arguments/messages.hpp"
+#include "backend/outcomes.hpp"
 #include "core/error.hpp"
 #include "runtime/await.hpp"
 #include "runtime/errors.hpp"
@@ -153,8 +154,9 @@ task_claim message_source::make_claim(const claim_size& size, claim_kind kind)
 
 std::shared_ptr<task> message_source::make_task(message claimed) const
 {
-    const std::int64_t attempt = claimed.attempt().value_or(failures_.of(claimed.seq()) + 1);
-    const bool can_move = destination_ && destination_->accepts(claimed.group());
+    const backend::message_lease& lease = *backend::message_lease::of(claimed);
+    const std::int64_t attempt = lease.attempt.value_or(failures_.of(lease.fence.seq) + 1);
+    const bool can_move = destination_ && destination_->accepts(lease.fence.group_id);
     auto held =
         std::make_shared<message_task>(std::move(claimed), attempt, can_move ? max_attempts_ : 0,
                                        can_move ? destination_ : nullptr);
@@ -228,15 +230,15 @@ void message_source::on_recorded(const task& ended, const verdict& decision, tas
         failures_.forget(held.seq());
     }
     if (end == task_end::retried) {
-        warn(held.name() + " has failed in attempt " + std::to_string(held.attempt()),
-             decision.reason);
+        backend::warn_of_failed_message(*engine(), held.name(), held.attempt(), decision.reason);
     } else if (end == task_end::dead && held.can_be_moved()) {
-        warn(held.name() + " has failed permanently, and is moved to its destination",
-             decision.reason);
+        backend::warn_of_moved_message(*engine(), held.name(), decision.reason);
     } else if (end == task_end::dead) {
-        warn(held.name() + " has failed permanently; it and its group wait for " +
-                 runtime::seconds_text(decision.delay),
-             decision.reason);
+        backend::warn_with_reason(*engine(),
+                                  held.name() +
+                                      " has failed permanently; it and its group wait for " +
+                                      runtime::seconds_text(decision.delay),
+                                  decision.reason);
     }
 }
 

@@ -3,7 +3,6 @@
 #include "backend/lease.hpp"
 #include "backend/scheduler.hpp"
 #include "backend/worker_registry.hpp"
-#include "core/error.hpp"
 #include "core/waiting_list.hpp"
 #include "core/workflow.hpp"
 #include "runtime/engine.hpp"
@@ -302,16 +301,6 @@ public:
     virtual void check_result(const std::string& /*result*/) const {}
     virtual void on_recorded(const task& /*ended*/, const verdict& /*decision*/, task_end /*end*/)
     {
-    }
-
-protected:
-    /// Logs an event, followed by the beginning of the handler's error text.
-    void warn(const std::string& event, std::string_view reason) const
-    {
-        constexpr std::size_t max_reason_bytes = 300;
-        engine()->log_soon(log_level::warning,
-                           runtime::in_one_line(
-                               event + ": " + core::storable_error_text(reason, max_reason_bytes)));
     }
 };
 

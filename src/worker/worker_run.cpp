@@ -57,16 +57,35 @@ void worker_run::register_worker()
         worker_info worker = source->describe();
         worker.name = settings.worker.empty() ? engine().process_name() : settings.worker;
         worker.slots = settings.concurrency;
-        reporter_ =
-            std::make_shared<reporter>(source->engine(), std::move(registry), std::move(worker));
+        reporter_ = std::make_shared<backend::reporter>(
+            source->engine(), std::move(registry), std::move(worker), backend::reporter::role::run);
         reporter_->start();
     }
+}
+
+void worker_run::report_attempt(const task& ended, const verdict& decision, task_end end)
+{
+    using backend::attempt_end;
+    const bool has_failed = end == task_end::retried || end == task_end::dead;
+    if (!reporter_ || (!has_failed && end != task_end::finished)) {
+        return;
+    }
+    reporter_->record({.source = ended.source_name(),
+                       .payload = ended.payload(),
+                       .end = !has_failed             ? attempt_end::finished
+                              : end == task_end::dead ? attempt_end::dead
+                                                      : attempt_end::retried,
+                       .waiting = ended.time_in_queue(),
+                       .running = ended.running_time,
+                       .seq = has_failed ? ended.identity().id : 0,
+                       .error = decision.reason,
+                       .longest_pause = std::max(decision.delay, decision.retry_policy.max)});
 }
 
 /// Writes the last report. Past the hard deadline, the run does not wait for that.
 void worker_run::leave()
 {
-    const std::shared_ptr<reporter> leaving = std::exchange(reporter_, nullptr);
+    const std::shared_ptr<backend::reporter> leaving = std::exchange(reporter_, nullptr);
     stage_ = leaving && stage_ == run_stage::stopping ? run_stage::leaving : run_stage::returned;
     if (leaving) {
         runtime::perform(engine(), strand, leaving->make_stop(),
@@ -262,9 +281,7 @@ void worker_run::conclude(std::shared_ptr<task> claimed, handled&& outcome, canc
             warn(runtime::in_one_line("the result of " + claimed->name() +
                                       " is not kept, because its handler has acknowledged it"));
         }
-        if (reporter_) {
-            reporter_->record(*claimed, {}, end_of(stage));
-        }
+        report_attempt(*claimed, {}, end_of(stage));
         heartbeat_->remove(claimed->lease());
     } else if (std::optional<verdict> decided = claimed->unwritten_decision()) {
         watch_for_outage(*claimed, outcome);
@@ -287,7 +304,7 @@ verdict worker_run::decide_call(task& claimed, handled& outcome, cancel_reason r
         unknown_kinds_.on_accepted();
     }
     if (is_kind_unknown && reporter_) {
-        reporter_->record_unknown_kind(claimed);
+        reporter_->record_unknown_kind(claimed.source_name(), claimed.payload());
     }
     if (wait && !has_unwound) {
         warn(runtime::in_one_line("the handler of " + claimed.name() +
@@ -341,9 +358,7 @@ void worker_run::on_recorded(const task& claimed, const verdict& decision, task_
     if (!decision.is_handlers_own) {
         source->on_recorded(claimed, decision, end);
     }
-    if (reporter_) {
-        reporter_->record(claimed, decision, end);
-    }
+    report_attempt(claimed, decision, end);
     counts_.finished += end == task_end::finished ? 1U : 0U;
     counts_.retried += end == task_end::retried ? 1U : 0U;
     counts_.dead += end == task_end::dead ? 1U : 0U;
@@ -394,7 +409,7 @@ void worker_run::update()
         claim_more();
     });
     if (reporter_) {
-        reporter_->set_busy_slots(handlers_.size());
+        reporter_->set_slots(settings.concurrency, handlers_.size());
     }
     advance_stop();
 }

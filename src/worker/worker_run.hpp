@@ -1,6 +1,7 @@
 #pragma once
 
 #include "backend/heartbeat.hpp"
+#include "backend/reporter.hpp"
 #include "runtime/caller.hpp"
 #include "worker/circuit_breaker.hpp"
 #include "worker/filling_batch.hpp"
@@ -8,7 +9,6 @@
 #include "worker/intake.hpp"
 #include "worker/list_pacer.hpp"
 #include "worker/prefetch_buffer.hpp"
-#include "worker/reporter.hpp"
 #include "worker/run_context.hpp"
 #include "worker/running_handlers.hpp"
 #include "worker/unknown_kinds.hpp"
@@ -83,6 +83,7 @@ private:
 
     [[nodiscard]] std::shared_ptr<worker_run> self();
     void register_worker();
+    void report_attempt(const task& ended, const verdict& decision, task_end end);
     void leave();
     void listen_to_heartbeat();
     void take_lease_events();
@@ -111,7 +112,7 @@ private:
     std::unique_ptr<runtime::caller> caller_; ///< null once the run has returned
     const std::shared_ptr<backend::heartbeat> heartbeat_ = std::make_shared<backend::heartbeat>(
         source->engine(), source->shortest_lease(), backend::heartbeat::role::worker);
-    std::shared_ptr<reporter> reporter_; ///< null unless the worker is registered
+    std::shared_ptr<backend::reporter> reporter_; ///< null unless the worker is registered
     intake intake_{*this};
     list_pacer list_pacer_{*this};
     running_handlers handlers_{*this};

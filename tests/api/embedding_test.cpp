@@ -38,7 +38,7 @@ std::string stderr_after_a_drop(const database_options& options)
 TEST(Embedding, LogsWarningsToStandardErrorUnlessToldOtherwise)
 {
     EXPECT_EQ(stderr_after_a_drop({}), "skein: warning: :memory:: job 1 of 'q' has failed in "
-                                       "attempt 1: it was dropped before it was settled\n");
+                                       "attempt 1 of 10: it was dropped before it was settled\n");
     EXPECT_EQ(stderr_after_a_drop({.log = {}}), "");
 }
 
@@ -118,10 +118,11 @@ TEST(Embedding, CommitsADecisionWhenTheExecutorOfAFileIsDestroyed)
         const support::operation adding(io, db.queue("q").enqueue("1"));
         support::operation claiming(io, db.queue("q").claim());
         io.run();
-        std::ignore = claiming.result().ack();
+        claiming.result().ack();
     }
     EXPECT_THAT(support::plain_connection(folder / "app.db").sql("SELECT id FROM _honker_live"),
                 IsEmpty());
+    EXPECT_EQ(sync_wait(database(folder / "app.db").inspect()).queue_totals["q"].finished, 1);
 }
 
 TEST(Embedding, PlainLoopOutlastsADiskThatIsFullOrFails)
@@ -278,7 +279,7 @@ TEST_F(LoopBesideALock, StopsWaitingForAnAckThatIsStillCommitted)
 
 TEST_F(LoopBesideALock, GivesUpAnUnawaitedAckAfterFiveMinutes)
 {
-    std::ignore = held_.ack();
+    held_.ack();
     unlock_after(6min);
     EXPECT_FALSE(is_acknowledged());
     EXPECT_THAT(db_.warnings(), Contains(HasSubstr("job 1 of 'q' was not recorded")));
@@ -286,7 +287,7 @@ TEST_F(LoopBesideALock, GivesUpAnUnawaitedAckAfterFiveMinutes)
 
 TEST_F(LoopBesideALock, ClosesOnlyAfterItsAck)
 {
-    std::ignore = held_.ack();
+    held_.ack();
     const auto closing = db_.launch(db_.database().close());
     EXPECT_FALSE(closing.is_done());
     unlock_after(3s);

@@ -61,7 +61,7 @@ asio::awaitable<void> deliver_one(skein::queue emails)
 {
     skein::job job = co_await emails.claim(); // waits until a job is due
     co_await deliver(job.payload<email>());
-    co_await job.ack();
+    job.ack();
 }
 
 asio::awaitable<std::vector<int>> post_all_to_email_service(std::vector<email> emails)

@@ -447,7 +447,7 @@ TEST_F(InMemory, DoesNotPollForOtherConnections)
         db_.advance(1ms);
     }
     EXPECT_EQ(statements.count(), 0u);
-    EXPECT_EQ(db_.clock().alarms(), 1u) << "the one for what falls due";
+    EXPECT_EQ(db_.clock().alarms(), 2u) << "for what falls due, and to register the claim";
     db_.run(queue_.publish("g", "m"));
     EXPECT_EQ(waiting.result().payload(), "m");
 }

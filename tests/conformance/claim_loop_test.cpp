@@ -27,11 +27,11 @@ protected:
     }
 
     template <class Handle>
-    void drop_by_exception(Handle handle, bool reads_payload = true)
+    void drop_by_exception(Handle handle)
     {
         try {
             const Handle dropped = std::move(handle);
-            throw std::runtime_error(reads_payload ? std::string(dropped.payload()) : "");
+            throw std::runtime_error("broken");
         } catch (const std::runtime_error&) {
             db_.settle();
         }
@@ -56,13 +56,13 @@ protected:
 TEST_F(ClaimLoop, CommitsDecisionsThatAreNeverAwaited)
 {
     const std::array ids{enqueue(), enqueue(), enqueue(), enqueue(), enqueue()};
-    std::ignore = claim().ack();
-    std::ignore = claim().retry(1h, "later");
-    std::ignore = claim().fail("broken");
-    std::ignore = claim().snooze(1h);
-    std::ignore = queue_.ack_many(db_.run(queue_.claim_many(1)));
-    std::ignore = claim_new_message().ack();
-    std::ignore = claim_new_message().nack(1h);
+    claim().ack();
+    claim().retry(1h, "later");
+    claim().fail("broken");
+    claim().snooze(1h);
+    queue_.ack_many(db_.run(queue_.claim_many(1)));
+    claim_new_message().ack();
+    claim_new_message().nack(1h);
     EXPECT_EQ(state_of(ids[0]), "gone");
     EXPECT_EQ(state_of(ids[1]), "scheduled");
     EXPECT_EQ(state_of(ids[2]), "dead: broken");
@@ -89,9 +89,9 @@ TEST_F(ClaimLoop, CommitsAnOffsetAndAReleaseAroundClosing)
     consumer reader = db_.run(topic.consumer("c"));
     db_.run(reader.next());
     lock_guard guard = db_.run(db_.database().lock("l").acquire());
-    std::ignore = guard.release();
+    guard.release();
     db_.run(db_.database().close());
-    std::ignore = reader.save();
+    reader.save();
     db_.reopen();
     EXPECT_EQ(db_.run(db_.database().stream("t").consumer("c")).offset(), reader.offset());
     EXPECT_FALSE(db_.run(db_.database().lock("l").holder()));
@@ -164,14 +164,14 @@ TEST_F(ClaimLoop, BacksOffAndReportsAMessageThatAnExceptionDrops)
     EXPECT_THAT(db_.warnings(), ElementsAre(HasSubstr("message 1"), HasSubstr("attempt 2")));
 }
 
-TEST_F(ClaimLoop, NeitherSpinsNorChargesIfItThrowsBeforeReadingThePayload)
+TEST_F(ClaimLoop, NeitherSpinsNorChargesIfItThrowsBeforeTouchingTheJobsOfABulkClaim)
 {
     enqueue("1", {.max_attempts = 1});
     for (int count = 0; count != 10; ++count) {
-        drop_by_exception(claim(), false);
+        drop_by_exception(db_.run(queue_.claim_many(2)));
     }
     EXPECT_THAT(db_.warnings(), IsEmpty());
-    drop_by_exception(claim(), false);
+    drop_by_exception(db_.run(queue_.claim_many(2)));
     EXPECT_TRUE(is_empty());
     EXPECT_THAT(db_.warnings(), ElementsAre(HasSubstr("before its payload is read")));
     db_.advance(100ms);
@@ -356,7 +356,7 @@ TEST_F(ClaimLoop, KeepsTheAttemptOfAnInterruptedJobOnlyIfItReleasesTheJob)
     };
     expect_end_at_stop(work(&released));
     expect_end_at_stop(work(&dropped));
-    std::ignore = released.release();
+    released.release();
     dropped = job();
     EXPECT_EQ(state_of(ids[0]), "pending");
     EXPECT_EQ(state_of(ids[1]), "dead: it was dropped before it was settled");
@@ -377,7 +377,7 @@ TEST_F(ClaimLoop, HasTheUnawaitedDecisionOfAHandlerWrittenBeforeItsWorkerGoesOn)
 {
     const std::int64_t id = enqueue();
     const auto handler = [](job& held) -> asio::awaitable<void> {
-        std::ignore = held.retry(0s, "again");
+        held.retry(0s, "again");
         co_return;
     };
     db_.run(skein::testing::drain(queue_, handler));

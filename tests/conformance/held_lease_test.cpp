@@ -212,7 +212,7 @@ TEST_F(HeldLease, LeavesNoAlarmOnceNothingIsHeld)
     const std::size_t before = db_.clock().alarms();
     job held = claim();
     EXPECT_TRUE(db_.run(held.ack()));
-    db_.advance(1s);
+    db_.pass(4s, 1s); // the ack is reported meanwhile
     EXPECT_EQ(db_.clock().alarms(), before);
 }
 

@@ -131,6 +131,7 @@ TEST_F(Transactions, RollbackLeavesTheLeaseWithTheHandle)
     work_item.reset();
     letter.reset();
     db_.settle();
+    db_.advance(6s); // the pause after a drop, which is shorter than either lease
     EXPECT_TRUE(db_.run(queue_.try_claim()));
     EXPECT_TRUE(db_.run(transport_.try_claim()));
 }

@@ -174,6 +174,9 @@ asio::awaitable<void> use(skein::database database, std::string owned)
     co_await database.transaction(work);
 #elif defined(AWAITABLE_RESULT)
     co_await database.transaction([&](auto&) { return queue.publish("g", "1"); });
+#elif defined(DECISION_AS_RESULT)
+    skein::job held;
+    co_await database.transaction([&](auto&) { return held.ack(); });
 #elif defined(AWAITABLE_READING)
     const auto look = [](const SQLite::Database&) -> asio::awaitable<int> { co_return 7; };
     co_await database.read(look);

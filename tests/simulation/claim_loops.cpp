@@ -3,6 +3,8 @@
 #include SKEIN_ASIO_HEADER(experimental/awaitable_operators.hpp)
 
 #include <algorithm>
+#include <concepts>
+#include <string_view>
 #include <tuple>
 #include <utility>
 
@@ -18,6 +20,11 @@ constexpr instant named_loop_lease = 40s;
 
 /// Covers the work in progress, and a pause after a failure of the database.
 constexpr instant time_to_stop = 2s;
+
+/// Covers a check of the leases, and the tick of the heartbeat that begins it.
+constexpr instant time_to_learn_of_cancel = 7s;
+
+constexpr std::string_view poison = R"("poison")";
 
 struct loop_failure {};
 
@@ -84,7 +91,12 @@ void claim_loops::act(process& host)
 asio::awaitable<void> claim_loops::produce(process* host)
 {
     const std::string group = loop_source + std::to_string(stage_.surroundings.below(4));
-    const std::vector<new_job> jobs(3, new_job{"1"});
+    std::vector<new_job> jobs(3, new_job{"1"});
+    if (stage_.plan.renews_loop_leases) {
+        const bool is_poison = stage_.surroundings.now() > 10s && !std::exchange(has_poison_, true);
+        jobs.front() = {"2", {.max_attempts = 2}};
+        jobs.at(1) = {is_poison ? poison : "2", {.max_attempts = 2}};
+    }
     const queue target = queue_of_loops(*host, stage_.plan);
     const transport groups = transport_of_loops(*host, stage_.plan);
     co_await groups.publish(group, "1");
@@ -172,12 +184,21 @@ asio::awaitable<void> claim_loops::handle_next(loop* self, Source source, std::s
 
     const std::string name = name_in_loop(held);
     item& record = begin(name, *self->host);
+    std::shared_ptr<const instant> suspect;
+    if constexpr (std::same_as<Source, queue>) {
+        if (stage_.plan.renews_loop_leases) {
+            const bool is_suspect = record.has_lapsed && held.attempt() == held.max_attempts();
+            suspect = is_suspect ? begin_suspect(name, *self->host) : nullptr;
+            co_await meet_trouble(self, &held, &record);
+        }
+    }
     auto work = self->host->sleep(chance.one_in(2) ? 0s : chance.up_to(longest_loop_work));
     co_await std::move(work);
     if (stage_.plan.renews_loop_leases && !stage_.plan.is_winding_down && self->can_go_on() &&
         chance.one_in(10)) {
         co_await outlast_lease(self, &record);
     }
+    suspect.reset();
     record.is_running = false;
     record.active_at = chance.now();
     if (stage_.plan.has_failures && !stage_.plan.is_winding_down && chance.one_in(8)) {
@@ -187,10 +208,63 @@ asio::awaitable<void> claim_loops::handle_next(loop* self, Source source, std::s
     }
     chance.note(name, "is finished");
     record.is_finished = true;
-    if (stop.stop_possible()) {
+    if (chance.one_in(2)) {
+        held.ack();
+    } else if (stop.stop_possible()) {
         co_await until(stop, held.ack());
     } else {
         co_await held.ack();
+    }
+}
+
+/// The suspect counts as running for as long as the result lives.
+std::shared_ptr<const instant> claim_loops::begin_suspect(const std::string& name, process& host)
+{
+    const instant now = stage_.surroundings.now();
+    const std::shared_ptr<const instant> other = suspects_[&host].lock();
+    if (other != nullptr && *other > now - 50s && !host.was_impaired_since(*other - tick)) {
+        stage_.surroundings.fail("the loops of " + host.name + " start two crash suspects", {name});
+    }
+    stage_.surroundings.reach("a loop takes a crash suspect");
+    const auto began_at = std::make_shared<const instant>(now);
+    suspects_[&host] = began_at;
+    host.had_suspect_at = now;
+    return began_at;
+}
+
+/// A poison job has its process killed in each of its attempts, and other jobs may be cancelled.
+asio::awaitable<void> claim_loops::meet_trouble(loop* self, const job* held, item* record)
+{
+    if (held->payload() == poison) {
+        poisoned_.push_back(self->host);
+        co_await self->host->sleep(2 * tick);
+    } else if (!stage_.plan.is_winding_down && stage_.surroundings.one_in(10)) {
+        co_await await_cancel(self, held, record);
+    }
+}
+
+asio::awaitable<void> claim_loops::await_cancel(loop* self, const job* held, item* record)
+{
+    world& chance = stage_.surroundings;
+    const auto cancel = [](queue source, std::int64_t id) -> asio::awaitable<void> {
+        co_await source.cancel(id);
+    };
+    const instant began_at = chance.now();
+    record->is_excused = true; // its lease ends without an event of its holder
+    self->host->spawn(cancel(queue_of_loops(*self->host, stage_.plan), held->id()));
+    while (self->can_go_on() && !held->stop_requested()) {
+        if (chance.now() > began_at + time_to_learn_of_cancel) {
+            if (locked_at_ < began_at && !self->host->was_impaired_since(began_at) &&
+                self->host->backs_off_until < began_at && record->is_cancelled) {
+                chance.fail("a loop does not learn of a cancel", {name_in_loop(*held)});
+            }
+            co_return;
+        }
+        self->stopped_at = chance.now();
+        co_await self->host->sleep(longest_loop_work);
+    }
+    if (held->stop_requested()) {
+        chance.reach("a loop learns of a cancel");
     }
 }
 
@@ -237,8 +311,11 @@ void claim_loops::on_event(const process& host, const std::string& name, const s
     item& record = items_[name];
     record.active_at = stage_.surroundings.now();
     record.leases[&host] += what == "claimed" ? 1 : -1;
-    unended_items_ -= what == "acked" || what == "exhausted" || what == "abandoned" ? 1 : 0;
-    const bool is_charged = what == "exhausted" || what == "abandoned";
+    record.has_lapsed = record.has_lapsed || what == "lease_lapsed";
+    record.is_cancelled = record.is_cancelled || what == "cancelled";
+    const bool is_dead = what == "exhausted" || what == "abandoned";
+    unended_items_ -= what == "acked" || what == "cancelled" || is_dead ? 1 : 0;
+    const bool is_charged = is_dead || what == "retried";
     if (is_charged && --record.uncharged_failures < 0 && !record.is_excused) {
         stage_.surroundings.fail(name + " loses an attempt without having failed", {name});
     }
@@ -267,6 +344,11 @@ void claim_loops::note_faults(bool is_locked)
 
 void claim_loops::check_tick()
 {
+    for (const auto& [host, suspect] : suspects_) {
+        if (!suspect.expired()) {
+            host->had_suspect_at = stage_.surroundings.now();
+        }
+    }
     const instant limit = stage_.surroundings.now() - time_to_stop;
     if (locked_at_ >= limit) {
         return;

@@ -8,8 +8,11 @@
 #include <cstddef>
 #include <list>
 #include <map>
+#include <memory>
 #include <stop_token>
 #include <string>
+#include <utility>
+#include <vector>
 
 namespace skein::simulation {
 
@@ -22,6 +25,8 @@ public:
 
     /// Starts the missing loops of a healthy process, and may add work for them and stop one.
     void act(process& host);
+    /// Returns the processes that have met a poison job since the last call. Kill them.
+    [[nodiscard]] std::vector<process*> take_poisoned() { return std::exchange(poisoned_, {}); }
     /// Call it before and after the processes have run in a tick.
     void note_faults(bool is_locked);
     /// Call it while no process has anything to do.
@@ -50,6 +55,8 @@ private:
         instant active_at{};                  ///< when it was last claimed or worked on
         bool is_running = false;
         bool is_finished = false; ///< its loop has called `ack`
+        bool has_lapsed = false;
+        bool is_cancelled = false;
         int uncharged_failures = 0;
         bool is_excused = false; ///< a fault may have cost it a lease
     };
@@ -61,6 +68,10 @@ private:
     template <class Source>
     [[nodiscard]] asio::awaitable<void> handle_next(loop* self, Source source,
                                                     std::stop_token stop);
+    [[nodiscard]] asio::awaitable<void> meet_trouble(loop* self, const job* held, item* record);
+    [[nodiscard]] asio::awaitable<void> await_cancel(loop* self, const job* held, item* record);
+    [[nodiscard]] std::shared_ptr<const instant> begin_suspect(const std::string& name,
+                                                               process& host);
     [[nodiscard]] asio::awaitable<void> outlast_lease(loop* self, item* record);
     [[nodiscard]] item& begin(const std::string& name, const process& host);
     void on_event(const process& host, const std::string& name, const std::string& what);
@@ -68,6 +79,10 @@ private:
     const stage stage_;
     std::list<loop> loops_;
     std::map<std::string, item> items_;
+    /// When the crash suspect on which a process is working has begun.
+    std::map<process*, std::weak_ptr<const instant>> suspects_;
+    std::vector<process*> poisoned_;
+    bool has_poison_ = false;
     std::ptrdiff_t unended_items_ = 0;
     instant locked_at_ = long_ago;
 };

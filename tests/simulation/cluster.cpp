@@ -200,6 +200,13 @@ void cluster::block_everyone(instant length)
     }
 }
 
+void cluster::crash(process& victim)
+{
+    if (victim.state() == condition::healthy) {
+        kill(victim, 0s);
+    }
+}
+
 void cluster::kill(process& victim, instant /*length*/)
 {
     world_.note("", victim.name + " is killed");

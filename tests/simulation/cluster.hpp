@@ -21,6 +21,8 @@ public:
 
     /// Begins and ends faults, and starts missing processes. Called at the start of each tick.
     void cause_faults();
+    /// Kills a process, unless a fault has struck it already.
+    void crash(process& victim);
     /// Runs the processes in a random order, until none has anything to do.
     void settle();
 

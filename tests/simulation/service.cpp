@@ -79,7 +79,7 @@ asio::awaitable<void> perform(stage parts, call started, Held* held)
     try {
         co_await host.db().transaction(settle);
     } catch (const error&) {
-        std::ignore = held->ack();
+        held->ack();
     }
 }
 

@@ -59,6 +59,9 @@ private:
     {
         world_.advance();
         cluster_.cause_faults();
+        for (process* const victim : loops_.take_poisoned()) {
+            cluster_.crash(*victim);
+        }
         if (floods_) {
             floods_->act(client(), can_anyone_work());
         }

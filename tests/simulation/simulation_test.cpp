@@ -34,6 +34,8 @@ const case_set main_cases{
     "jobs resume after an outage",
     "a handler returns at its stop",
     "the work of a loop outlasts its lease",
+    "a loop learns of a cancel",
+    "a loop takes a crash suspect",
 };
 
 /// Those for which only a file is fast enough.

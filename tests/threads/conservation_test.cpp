@@ -81,6 +81,15 @@ asio::awaitable<void> limit(skein::transport queue, unsigned seed, message_tally
     }
 }
 
+/// A message that is dropped twice parks its group for seconds.
+asio::awaitable<void> end_pauses(skein::transport queue)
+{
+    for (const auto& group : co_await queue.groups({.state = skein::group_state::parked})) {
+        co_await queue.unpark(group.name);
+    }
+}
+
+/// Afterwards it keeps the workers supplied.
 asio::awaitable<void> publish(skein::transport queue, int number, int count, message_tally& counts)
 {
     for (int index = 0; index < count; ++index) {
@@ -88,15 +97,26 @@ asio::awaitable<void> publish(skein::transport queue, int number, int count, mes
         co_await queue.publish(group, "m");
         ++counts.published;
     }
+    asio::steady_timer timer(co_await asio::this_coro::executor);
+    while (counts.acknowledged < counts.wanted) {
+        co_await end_pauses(queue);
+        timer.expires_after(20ms);
+        co_await timer.async_wait(asio::use_awaitable);
+    }
 }
 
-asio::awaitable<int> count_the_rest(skein::transport queue)
+asio::awaitable<int> count_the_rest(skein::transport queue, int expected)
 {
     int count = 0;
-    for (;;) {
-        std::optional<message> held = co_await queue.try_claim();
-        if (!held) {
+    for (int rounds = 0; rounds != 600;) { // a drop may still be on its way
+        std::optional<message> held = co_await queue.claim_within(100ms);
+        if (!held && count >= expected) {
             break;
+        }
+        if (!held) {
+            co_await end_pauses(queue);
+            ++rounds;
+            continue;
         }
         const bool is_ours = co_await held->ack();
         count += is_ours ? 1 : 0;
@@ -117,7 +137,9 @@ protected:
     void expect_conserved(const skein::transport& queue, const message_tally& counts)
     {
         asio::io_context context;
-        auto rest = asio::co_spawn(context, count_the_rest(queue), asio::use_future);
+        auto rest =
+            asio::co_spawn(context, count_the_rest(queue, counts.published - counts.acknowledged),
+                           asio::use_future);
         context.run();
         EXPECT_EQ(counts.published, counts.acknowledged + rest.get());
         EXPECT_GT(counts.claimed, counts.acknowledged) << "nothing was ever given back";

@@ -39,7 +39,7 @@ asio::awaitable<void> handle(job held, std::minstd_rand& random, job_tally& coun
         break;
     case 1:
         EXPECT_EQ(held.payload(), "null");
-        static_cast<void>(held.retry(0s)); // the handle is dropped before the commit
+        held.retry(0s); // the handle is dropped before the commit
         break;
     case 2: {
         const skein::retry_outcome outcome = co_await held.retry(0s);
@@ -54,6 +54,7 @@ asio::awaitable<void> handle(job held, std::minstd_rand& random, job_tally& coun
         break;
     case 5:
         is_ours = co_await held.extend(1h);
+        held.release();
         break;
     default:
         is_ours = co_await held.ack();
@@ -93,6 +94,13 @@ asio::awaitable<void> limit(skein::queue queue, unsigned seed, job_tally& counts
     }
 }
 
+/// A job that is dropped twice pauses for seconds.
+asio::awaitable<void> end_pauses(skein::queue queue)
+{
+    co_await queue.change_many({.state = skein::live_state::scheduled}, {.due = 0s});
+}
+
+/// Afterwards it keeps the workers supplied.
 asio::awaitable<void> enqueue(skein::queue queue, int count, job_tally& counts)
 {
     for (int index = 0; index < count; ++index) {
@@ -100,17 +108,30 @@ asio::awaitable<void> enqueue(skein::queue queue, int count, job_tally& counts)
         EXPECT_TRUE(job.is_created());
         ++counts.enqueued;
     }
+    asio::steady_timer timer(co_await asio::this_coro::executor);
+    while (counts.acknowledged < counts.wanted) {
+        co_await end_pauses(queue);
+        timer.expires_after(20ms);
+        co_await timer.async_wait(asio::use_awaitable);
+    }
 }
 
-/// Waits for the expected jobs, since one that was dropped many times pauses briefly.
-asio::awaitable<int> count_the_rest(skein::queue_choice queues, int expected)
+/// Ends the pauses of dropped jobs, and looks again for those whose drop is still being written.
+asio::awaitable<int> count_the_rest(std::vector<skein::queue> members, int expected)
 {
+    const skein::queue_choice queues(members);
     int count = 0;
-    for (;;) {
-        const skein::duration patience = count < expected ? 60s : 0s;
-        std::optional<job> held = co_await queues.claim_within(patience);
-        if (!held) {
+    for (int rounds = 0; rounds != 600;) {
+        std::optional<job> held = co_await queues.claim_within(100ms);
+        if (!held && count >= expected) {
             break;
+        }
+        if (!held) {
+            for (const skein::queue& member : members) {
+                co_await end_pauses(member);
+            }
+            ++rounds;
+            continue;
         }
         const bool is_ours = co_await held->ack();
         count += is_ours ? 1 : 0;
@@ -127,7 +148,7 @@ protected:
         return database.queue(name, {.visibility = 1h, .max_attempts = 1'000'000});
     }
 
-    static void expect_conserved(const skein::queue_choice& queues, const job_tally& counts)
+    static void expect_conserved(const std::vector<skein::queue>& queues, const job_tally& counts)
     {
         asio::io_context context;
         auto rest =
@@ -155,7 +176,7 @@ protected:
             asio::co_spawn(threads[index], enqueue(second, 150, counts), rethrow);
         }
         threads.run();
-        expect_conserved(both, counts);
+        expect_conserved({first, second}, counts);
     }
 
     skein::support::test_storage storage_;
@@ -181,7 +202,7 @@ TEST_F(JobConservation, HoldsWhenTwoDatabasesShareTheirStorage)
     asio::co_spawn(threads[0], enqueue(open(one, "q"), 220, counts), rethrow);
     asio::co_spawn(threads[1], enqueue(open(other, "q"), 220, counts), rethrow);
     threads.run();
-    expect_conserved(skein::queue_choice{open(one, "q")}, counts);
+    expect_conserved({open(one, "q")}, counts);
 }
 
 } // namespace

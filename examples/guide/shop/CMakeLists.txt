@@ -5,6 +5,9 @@ find_package(skein CONFIG REQUIRED)
 add_executable(order order.cpp)
 target_link_libraries(order PRIVATE skein::skein)
 
+add_executable(loop loop.cpp)
+target_link_libraries(loop PRIVATE skein::skein)
+
 add_executable(service service.cpp)
 target_link_libraries(service PRIVATE skein::skein)
 

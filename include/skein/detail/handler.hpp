@@ -2,6 +2,7 @@
 
 #include <skein/asio.hpp>
 #include <skein/clock.hpp>
+#include <skein/decision.hpp>
 #include <skein/detail/handler_kinds.hpp>
 #include <skein/detail/plain_callback.hpp>
 #include <skein/detail/signature.hpp>
@@ -171,6 +172,8 @@ template <class Result, class Executor>
 struct yielded<asio::awaitable<Result, Executor>> {
     using type = Result;
 };
+template <class Result>
+struct yielded<decision<Result>> : yielded<asio::awaitable<Result>> {};
 
 template <class Handler>
 using result_of = typename yielded<typename signature<Handler>::result>::type;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <skein/asio.hpp>
+#include <skein/decision.hpp>
 
 #include <type_traits>
 
@@ -10,6 +11,8 @@ template <class Type>
 inline constexpr bool is_awaitable = false;
 template <class Result, class Executor>
 inline constexpr bool is_awaitable<asio::awaitable<Result, Executor>> = true;
+template <class Result>
+inline constexpr bool is_awaitable<decision<Result>> = true;
 
 /// Refuses a callback that returns an awaitable where nothing awaits it: it would compile, but its
 /// work would never be done.

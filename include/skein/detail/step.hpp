@@ -1,6 +1,7 @@
 #pragma once
 
 #include <skein/asio.hpp>
+#include <skein/decision.hpp>
 #include <skein/detail/plain_callback.hpp>
 #include <skein/detail/shared_function.hpp>
 #include <skein/export.hpp>
@@ -47,6 +48,8 @@ template <class Value>
 struct step_value<asio::awaitable<Value>> {
     using type = Value;
 };
+template <class Value>
+struct step_value<decision<Value>> : step_value<asio::awaitable<Value>> {};
 
 /// The value of a step that has this function.
 template <class Function>

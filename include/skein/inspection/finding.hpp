@@ -96,9 +96,8 @@ struct finding {
 struct check_options {
     /// How long a job may wait once it is due, and a message once it is published. If the
     /// registered workers of its queue or transport are gone, a tenth of this is already a warning.
-    /// A claim loop does not register, so its absence is noticed only as a backlog. Behind a limit
-    /// or a rate, the finding never becomes an error. Behind a pause, it is a warning after ten
-    /// times as long.
+    /// Behind a limit or a rate, the finding never becomes an error. Behind a pause, it is a
+    /// warning after ten times as long.
     ///
     /// A dead letter, and a wait that may never end, get a warning after a day, or after this
     /// threshold if that is longer.

@@ -18,12 +18,17 @@
 
 namespace skein::inline v1_0 {
 
-/// One call of `run`, as it has last reported itself; see `database::workers`.
+/// A worker, as it has last reported itself; see `database::workers`. That is one call of `run`, or
+/// the claim loops of one database object: one worker for all its queues, and one for each
+/// transport.
 ///
 /// A worker reports when it starts, 2 s after its numbers have changed, and otherwise every 60 s.
-/// It removes its entry when it stops. Times are whole seconds of the database's clock.
+/// It removes its entry when it stops. Claim loops start once their claims have waited or held
+/// leases for 2 s. They stop after a minute with neither, or when the database is closed.
+///
+/// Times are whole seconds of the database's clock.
 struct worker_info {
-    std::string name; ///< see `worker_options::worker`
+    std::string name; ///< see `worker_options::worker`; for claim loops, that of the first claim
     std::string host;
     std::int64_t pid = 0;
     std::string version; ///< the version of skein, such as "1.0.0"
@@ -37,8 +42,10 @@ struct worker_info {
     /// them, by queue or transport; at most 20 in all, each cut after 1,000 bytes.
     std::map<std::string, std::set<std::string>> unknown_kinds;
 
-    std::size_t slots = 0;      ///< see `worker_options::concurrency`
-    std::size_t busy_slots = 0; ///< the number of running handlers
+    /// See `worker_options::concurrency`. For claim loops: the most waiting claims and unsettled
+    /// handles that they have had at once.
+    std::size_t slots = 0;
+    std::size_t busy_slots = 0; ///< the number of running handlers, or of unsettled handles
 
     /// The work of the handlers that were cancelled and have not ended in time, such as "job 3 of
     /// 'mail'" or "message 7"; at most ten. Each keeps its lease and its slot until it ends. The
@@ -86,20 +93,22 @@ struct duration_histogram {
     }
 };
 
-/// What all registered workers, past and present, have done with one queue or transport.
+/// What all workers, past and present, have done with one queue or transport.
 ///
 /// The numbers only rise, and are removed after 30 days without work. They leave out work that was
-/// claimed without `run`, the last seconds of a killed worker, and a report that was lost with its
-/// connection.
+/// not reported, such as that of `skein claim`, the last seconds of a killed worker, and a report
+/// that was lost with its connection.
 struct work_totals {
     std::int64_t finished = 0; ///< attempts that have succeeded
     std::int64_t retried = 0;  ///< attempts that have failed, and are followed by another
     std::int64_t dead = 0;     ///< attempts that have failed for good
+    /// How many of these attempts come from claim loops that ended too soon to register.
+    std::int64_t unregistered = 0;
 
     /// The time from the due time of a job to its claim, in whole seconds. Messages have no due
     /// time.
     duration_histogram waiting;
-    /// The time from the start of a handler to its end.
+    /// The time from the start of a handler to its end, or from a loop's claim to its decision.
     duration_histogram running;
 
     /// Adds other work to this.
@@ -108,6 +117,7 @@ struct work_totals {
         finished += other.finished;
         retried += other.retried;
         dead += other.dead;
+        unregistered += other.unregistered;
         waiting += other.waiting;
         running += other.running;
         return *this;

@@ -127,7 +127,7 @@ private:
                                  "nobody works on " + transport + ", which has " + backlog,
                                  "start a worker for the transport", finding_subject::transport,
                                  prefix});
-        } else if (is_idle) { // a claim loop may be between two messages
+        } else if (is_idle) { // a script may be between two messages
             findings_.push_back({finding_kind::backlog, level,
                                  transport + " has no registered worker, and " + backlog,
                                  unregistered_advice, finding_subject::transport, prefix});
@@ -295,7 +295,11 @@ bool has_had_worker(const inventory& contents, finding_subject subject, const st
 {
     const auto& totals =
         subject == finding_subject::transport ? contents.transport_totals : contents.queue_totals;
-    return totals.contains(name) ||
+    const std::optional<work_totals> work = text::find_named(totals, name);
+    const bool is_all_unregistered =
+        work && work->unregistered != 0 &&
+        work->unregistered >= work->finished + work->retried + work->dead;
+    return (work && !is_all_unregistered) ||
            std::ranges::any_of(contents.workers, [&](const worker_info& worker) {
                return serves(worker, subject, name);
            });

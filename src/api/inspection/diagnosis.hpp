@@ -41,7 +41,7 @@ template <class Value>
 }
 
 inline constexpr const char* unregistered_advice =
-    "start a worker, unless a claim loop is at work: such a loop does not register";
+    "start a worker, unless a program claims from it without registering";
 
 /// Whether registered workers serve a queue or a transport, or have done so.
 [[nodiscard]] bool has_had_worker(const inventory& contents, finding_subject subject,

@@ -112,7 +112,7 @@ private:
         }
     }
 
-    /// A claim loop does not register, and has no lease between two jobs. So only a queue that
+    /// A script need not register, and has no lease between two jobs. So only a queue that
     /// registered workers have served can be known to have none now. A worker that waits for a
     /// permit has no lease, so held jobs count only after all of `max_job_age`.
     void check_due_jobs()

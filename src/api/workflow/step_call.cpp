@@ -133,7 +133,7 @@ void warn_occasionally(runtime::engine& database, std::string text)
 
 backend::step_log& log_of(backend::job_lease& lease)
 {
-    lease.is_attempt_started = true;
+    lease.note_touch();
     if (!lease.steps) {
         lease.steps = std::make_shared<backend::step_log>();
     }

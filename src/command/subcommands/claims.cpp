@@ -66,7 +66,7 @@ asio::awaitable<exit_code> claim(session ctx, claim_arguments args)
         print(ctx.out, *job,
               text_of({args.queue, job->id(), job->fence().claim_number(), args.worker}));
     } catch (...) { // the output is closed, so nobody has the job
-        static_cast<void>(job->release());
+        job->release();
         throw;
     }
     static_cast<void>(job->detach());
@@ -111,6 +111,7 @@ asio::awaitable<exit_code> retry(session ctx, settle_arguments args)
 {
     const skein::database db = co_await ctx.open(intent::change);
     skein::job job = co_await claimed_job(db, args.claim);
+    ctx.silence_warnings(); // they would repeat the script's own error
     const retry_outcome outcome =
         co_await in_one_attempt(db, job.retry(args.retry_delay, args.error));
     if (ctx.out.is_json() && outcome != retry_outcome::stale) {
@@ -125,6 +126,7 @@ asio::awaitable<exit_code> fail(session ctx, settle_arguments args)
 {
     const skein::database db = co_await ctx.open(intent::change);
     skein::job job = co_await claimed_job(db, args.claim);
+    ctx.silence_warnings();
     const bool is_ours = co_await in_one_attempt(db, job.fail(args.error));
     co_return code_of(is_ours);
 }

@@ -12,7 +12,7 @@
 namespace skein::postgres {
 
 /// A claim of jobs or of messages. The server leases what it finds before the client sees it, so a
-/// worker's claim holds the pass of `backend::suspect_gate` for as long as its call is under way.
+/// claim holds the pass of `backend::suspect_gate` for as long as its call is under way.
 class claim_waiter : public waiter {
 public:
     using waiter::waiter;

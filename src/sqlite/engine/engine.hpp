@@ -80,6 +80,7 @@ public:
     // For the committer, the checkpointer and operations, on the strand.
 
     using runtime::engine::grace;
+    using runtime::engine::has_overdue_leases;
     using runtime::engine::time;
 
     [[nodiscard]] store::file_tables& tables() noexcept { return file_->tables; }

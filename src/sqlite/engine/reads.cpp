@@ -7,6 +7,7 @@
 #include "sqlite/engine/engine.hpp"
 #include "sqlite/engine/errors.hpp"
 #include "sqlite/engine/open.hpp"
+#include "sqlite/engine/read_limit.hpp"
 
 #include <SQLiteCpp/Database.h>
 
@@ -16,9 +17,6 @@
 namespace skein::sqlite::engine {
 
 namespace {
-
-// SQLite takes less than a millisecond for this many steps.
-constexpr int steps_between_checks = 10'000;
 
 // How long reads may occupy the strand before other operations get their turn.
 constexpr std::chrono::milliseconds max_time_on_strand{25};
@@ -251,7 +249,8 @@ int read_thread::should_interrupt(void* self)
 read_queue::read_queue(const file_engine& owner, const strand_connection& strand,
                        runtime::event_sink& sink, asio::any_io_executor executor, bool has_threads,
                        const std::function<void()>& wake)
-    : owner_(owner), files_(strand.files), sink_(sink),
+    : owner_(owner), files_(strand.files), sink_(sink), connection_(strand.database.getHandle()),
+      is_in_memory_(sqlite::database_file(sqlite::connection(connection_)).empty()),
       reader_(owner, strand.database, strand.tables, strand.guard), executor_(std::move(executor))
 {
     if (has_threads) {
@@ -301,13 +300,29 @@ bool read_queue::run_some()
         const std::shared_ptr<read_op> op = waiting_.front();
         if (op->is_abandoned()) {
             op->complete(runtime::cancelled_failure());
-        } else if (reader_.run(*op)) {
+        } else if (run_on_strand(*op)) {
             complete(*op);
         } else {
             return false;
         }
         waiting_.pop_front();
         files_.check();
+    }
+    return true;
+}
+
+bool read_queue::run_on_strand(read_op& op)
+{
+    // In memory, no other process can take over a lease.
+    if (is_in_memory_ || op.length() != read_length::lookup) {
+        return reader_.run(op);
+    }
+    const read_limit limit(owner_, connection_);
+    if (!reader_.run(op)) {
+        return false;
+    }
+    if (std::exception_ptr interruption = limit.failure()) {
+        op.outcome->failure = std::move(interruption); // also if the callback has caught its own
     }
     return true;
 }

@@ -153,12 +153,15 @@ public:
 
 private:
     [[nodiscard]] read_thread* thread_for(const read_op& op) noexcept;
+    [[nodiscard]] bool run_on_strand(read_op& op);
     void complete(read_op& op);
     void complete_ended();
 
     const file_engine& owner_;
     file_guard& files_;
     runtime::event_sink& sink_;
+    sqlite3* const connection_;
+    const bool is_in_memory_;
     reader reader_;
     read_list waiting_;
     const asio::any_io_executor executor_;

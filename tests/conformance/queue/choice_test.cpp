@@ -54,9 +54,9 @@ TEST_F(QueueChoice, WaitsForAllQueuesAtOnce)
         EXPECT_FALSE(waiting.is_done());
         db_.run(target_queue.enqueue("1"));
         ASSERT_TRUE(waiting.is_done());
-        EXPECT_EQ(waiting.result().queue(), target_queue.name());
-        std::optional<job> again = db_.run(target_queue.claim_within(0s));
-        EXPECT_TRUE(db_.run(again->ack()));
+        job claimed = waiting.result();
+        EXPECT_EQ(claimed.queue(), target_queue.name());
+        EXPECT_TRUE(db_.run(claimed.ack()));
     }
 }
 

@@ -45,14 +45,12 @@ TEST_F(JobHeaders, AreKeptSeparatelyForEachJob)
     EXPECT_EQ(claimed[3].headers(), headers());
 }
 
-TEST_F(JobHeaders, ReadingThemDoesNotMakeTheAttemptCount)
+TEST_F(JobHeaders, StayWithAJobThatIsReleased)
 {
     const std::int64_t id = enqueue("1", {.headers = trace_headers});
-    {
-        const job dropped = claim();
-        EXPECT_EQ(dropped.headers(), trace_headers);
-    }
-    db_.settle();
+    job released = claim();
+    EXPECT_EQ(released.headers(), trace_headers);
+    db_.run(released.release());
     EXPECT_EQ(db_.run(queue_.find(id))->attempts, 0);
     EXPECT_EQ(claim().headers(), trace_headers);
 }

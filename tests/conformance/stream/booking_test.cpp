@@ -128,7 +128,7 @@ TEST_F(Booking, GoesOnAfterAnEventThatAnAwaitedOrUnawaitedSaveHasSkipped)
     book_next(reader);
     next_of(reader);
     const std::int64_t offset = next_of(reader);
-    std::ignore = reader.save(3);
+    reader.save(3);
     const auto work = [&](transaction& tx) { book(tx, reader, offset); };
     db_.launch(db_.database().transaction(work)).result();
     EXPECT_THAT(booked(), ElementsAre(2, 4));

@@ -248,8 +248,9 @@ TEST_F(MessageAttempts, AreCountedOnlyByClaimsThatAskForIt)
     message other = beside.run(beside.database().transport().claim({.counts_attempt = true}));
     EXPECT_EQ(other.attempt(), 2);
     EXPECT_TRUE(beside.run(other.nack()));
-    EXPECT_EQ(claim().attempt(), std::nullopt);
-    db_.settle();
+    message uncounted = claim();
+    EXPECT_EQ(uncounted.attempt(), std::nullopt);
+    EXPECT_TRUE(db_.run(uncounted.nack()));
     EXPECT_EQ(next_attempt(), 3);
 }
 
@@ -264,12 +265,12 @@ TEST_F(MessageAttempts, CountWhenTheLeaseHasLapsed)
     }
 }
 
-TEST_F(MessageAttempts, CountWhenSomebodyHasReadThePayload)
+TEST_F(MessageAttempts, CountWhenSomebodyHasLookedAtTheMessage)
 {
     publish("g", "m");
-    EXPECT_EQ(next_attempt(), 1);
+    claim({.counts_attempt = true});
+    db_.settle();
     EXPECT_EQ(next_attempt(), 1) << "nobody has looked at it";
-    EXPECT_EQ(held_.payload(), "m");
     held_ = message();
     db_.settle();
     db_.advance(6s);

@@ -45,6 +45,7 @@ TYPED_TEST(WaitWithALimit, TimeoutReturnsNothingAndLeavesNothingBehind)
     env.db.advance(1ms);
     ASSERT_TRUE(wait.is_done());
     EXPECT_FALSE(has_got(wait));
+    env.db.pass(65s, 5s); // a claim has registered a worker, which leaves after a minute
     EXPECT_EQ(env.db.clock().alarms(), env.alarms_at_rest);
     env.serve();
     EXPECT_TRUE(env.try_now());

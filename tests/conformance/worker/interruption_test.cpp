@@ -108,7 +108,7 @@ TEST_F(InterruptedHandler, FinishesItsJobWithAnExplicitAck)
 {
     const job_handler acknowledging = [this](job& held) -> asio::awaitable<void> {
         co_await return_when_cancelled(&gate_);
-        std::ignore = held.ack();
+        held.ack();
     };
     add_jobs(1);
     auto run = start(acknowledging);

@@ -39,7 +39,7 @@ protected:
             co_await asio::this_coro::reset_cancellation_state(asio::disable_cancellation());
             co_await gate_.pass();
             co_await queue_.enqueue("8"); // the database is still open for it
-            std::ignore = held.ack();
+            held.ack();
             ++deaf_ends_;
         };
         return start(handler, options);

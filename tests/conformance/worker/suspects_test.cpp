@@ -158,11 +158,11 @@ TEST_F(WorkerAfterACrash, StartsTheNextSuspectOfAQueueAfterAMinute)
     stop(run);
 }
 
-TEST_F(WorkerAfterACrash, DoesNotKeepManualClaimsFromTakingSuspects)
+TEST_F(WorkerAfterACrash, DoesNotKeepClaimsWithAFixedLeaseFromTakingSuspects)
 {
     enqueue_suspects(3);
     auto run = start(handler());
-    EXPECT_EQ(db_.run(queue_.claim_many_within(0s, 3)).size(), 2U);
+    EXPECT_EQ(db_.run(queue_.claim_many_within(0s, 3, {.visibility = 10s})).size(), 2U);
     gate_.open();
     stop(run);
 }

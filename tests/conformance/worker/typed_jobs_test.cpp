@@ -201,12 +201,10 @@ TEST_F(TypedJobs, AreNotDecodedAsAnotherKind)
                             [&] { return claimed.payload<typed::linear>(); });
 }
 
-TEST_F(TypedJobs, ReportTheirKindWithoutUsingAnAttempt)
+TEST_F(TypedJobs, ReportTheirKind)
 {
-    const std::int64_t id = add(typed::hurried());
+    add(typed::hurried());
     EXPECT_EQ(claim().kind(), "hurried");
-    db_.settle();
-    EXPECT_EQ(state_of(id), "pending");
     enqueue(R"({"kind":"no payload"})", {.priority = 1});
     EXPECT_EQ(claim().kind(), "");
 }
@@ -374,8 +372,9 @@ TEST_F(TypedJobs, MayBeMessages)
     const transport messages = db_.database().transport();
     const typed::linear value;
     db_.run(messages.publish("g", value));
-    EXPECT_EQ(db_.run(messages.claim()).kind(), "linear");
-    db_.settle();
+    message held = db_.run(messages.claim());
+    EXPECT_EQ(held.kind(), "linear");
+    db_.run(held.snooze());
     auto run = db_.launch(skein::run(messages, handlers(failing<typed::linear>())));
     for (const duration pause : {10s, 20s}) {
         const int earlier_calls = calls_;

@@ -463,7 +463,7 @@ TEST_F(Sagas, ClaimLoopGetsASuspensionAndThenAStepFailure)
     held = job();
     db_.settle();
     EXPECT_EQ(info_of(id).errors.at(0).text, "HTTP 503");
-    EXPECT_THAT(db_.warnings(), Contains(HasSubstr("has failed in attempt 1: HTTP 503")));
+    EXPECT_THAT(db_.warnings(), Contains(HasSubstr("has failed in attempt 1 of 2: HTTP 503")));
 
     db_.advance(backoff().initial);
     held = claim();

@@ -33,7 +33,7 @@ tried job_claim::attempt(plain_engine& engine)
             engine.try_again_at(runtime::from_exact_time(*next));
         }
     }
-    if (wish_.has_heartbeats && backend::local_state::of(engine).suspects.is_in_use()) {
+    if (wish_.keeps_suspects_apart && backend::local_state::of(engine).suspects.is_in_use()) {
         engine.try_again_at(engine.wall_now() + backend::suspect_gate::poll_interval);
     }
     return has_buried ? tried::changed : tried::waits;
@@ -46,7 +46,8 @@ bool job_claim::claim_from(const std::shared_ptr<const plain_queue>& queue)
         wish_.visibility.value_or(queue->settings().lease_length(wish_.has_heartbeats));
     backend::suspect_gate& gate = backend::local_state::of(*queue->engine()).suspects;
     const runtime::steady_time now = queue->engine()->steady_now();
-    const bool skips_suspects = wish_.has_heartbeats && !gate.is_open(from_.front()->name(), now);
+    const bool skips_suspects =
+        wish_.keeps_suspects_apart && !gate.is_open(from_.front()->name(), now);
     while (result.size() < wish_.max_count) {
         if (prefetch_ &&
             queue->jobs().stops_prefetch(queue->name(), queue->now(), skips_suspects, *prefetch_)) {
@@ -64,7 +65,7 @@ bool job_claim::claim_from(const std::shared_ptr<const plain_queue>& queue)
             std::make_shared<backend::job_lease>(queue, *std::move(claimed), length)));
         backend::renew_if_wanted(wish_, backend::job_lease::of(result.back()));
         backend::job_lease& lease = *backend::job_lease::of(result.back());
-        if (wish_.has_heartbeats && lease.is_crash_suspect()) {
+        if (wish_.keeps_suspects_apart && lease.is_crash_suspect()) {
             lease.suspect_pass = gate.enter(from_.front()->name(), now);
             return false;
         }

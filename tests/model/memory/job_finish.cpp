@@ -32,7 +32,7 @@ tried job_finish::attempt(plain_engine& engine)
             lease.is_stop_requested =
                 lease.is_stop_requested || job->stopping_attempt == job->attempts;
         }
-        apply_commit(ended, leased_until);
+        apply_commit(ended, leased_until, result.back());
     }
     return tried::done;
 }

@@ -134,7 +134,8 @@ public:
             result.push_back(
                 finish_one(from, lease->fence, lease->attempt.has_value(), action, now));
             const bool is_extended = result.back() && action.what == message_verb::extend;
-            apply_commit(ended, is_extended ? std::optional(now + action.seconds) : std::nullopt);
+            apply_commit(ended, is_extended ? std::optional(now + action.seconds) : std::nullopt,
+                         result.back());
         }
         return tried::done;
     }

@@ -141,13 +141,13 @@ TEST_F(DatedWaiting, ClockStepCostsOneQuery)
 
 TEST_F(DatedWaiting, ClockStepCostsNoQueryForWaitersWithoutADueTime)
 {
-    const skein::queue queue = db_.database().queue("q");
-    EXPECT_FALSE(db_.run(queue.try_claim()));
-    const auto claim = db_.start(queue.claim());
-    db_.settle();
+    skein::support::manual_database quiet = db_.beside({.report_status = false});
+    const skein::queue queue = quiet.database().queue("q");
+    EXPECT_FALSE(quiet.run(queue.try_claim()));
+    const auto claim = quiet.launch(queue.claim());
     step(-1h);
-    const statement_counter statements(db_.handle());
-    pass(600s);
+    const statement_counter statements(quiet.handle());
+    quiet.pass(600s, 1s);
     EXPECT_EQ(statements.count(), statements.count("PRAGMA data_version"));
     EXPECT_FALSE(claim.is_done());
 }

@@ -97,7 +97,12 @@ TEST_F(Idle, DatabaseWithWaitersTakesNoWriteLock)
     EXPECT_FALSE(waiting.is_done());
 }
 
-TEST_F(Idle, DatabaseSetsNoAlarm)
+class IdleWithoutReports : public skein::support::running_queue {
+protected:
+    IdleWithoutReports() : running_queue({.report_status = false}) {}
+};
+
+TEST_F(IdleWithoutReports, DatabaseSetsNoAlarm)
 {
     EXPECT_EQ(db_.clock().alarms(), 0u);
     publish("m");
@@ -122,6 +127,7 @@ TEST_F(Idle, DatabaseSetsNoAlarmOnceTheLastWaiterIsCancelled)
     EXPECT_GT(db_.clock().alarms(), 0u);
     second.cancel();
     db_.settle();
+    db_.advance(2s); // when the claims would have registered
     EXPECT_EQ(db_.clock().alarms(), 0u);
 }
 

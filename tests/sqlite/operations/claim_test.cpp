@@ -200,7 +200,7 @@ TEST_F(JobLease, IsUnchangedWhenASavepointRollsBackExtendAndAck)
     EXPECT_EQ(held.leased_until(), end);
     held = job();
     db_.settle();
-    EXPECT_EQ(attempts(), "pending 1 of 4");
+    EXPECT_EQ(attempts(), "scheduled 1 of 3");
 }
 
 TEST_F(JobLease, IsExtendedInsideATransaction)

@@ -8,6 +8,7 @@
 #include <skein/batch.hpp>
 #include <skein/sync_wait.hpp>
 
+#include <SQLiteCpp/SQLiteCpp.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -29,27 +30,59 @@ using namespace skein;
 
 class HeldLeaseOnAFile : public on_file::queue_fixture {
 protected:
-    /// Returns the statements of ten jobs that each take 20 s.
+    /// Returns the statements of ten jobs that each take 4 s, without reports.
     std::vector<std::string> statements_of_short_jobs(const claim_options& options)
     {
+        support::manual_database quiet = db_.beside({.report_status = false});
+        const queue jobs = quiet.database().queue("q");
         for (int count = 0; count != 10; ++count) {
-            enqueue();
+            quiet.run(jobs.enqueue("1"));
         }
-        const support::statement_counter statements(db_.handle());
+        const support::statement_counter statements(quiet.handle());
         for (int count = 0; count != 10; ++count) {
-            job held = claim(options);
-            db_.pass(20s, 1s);
-            EXPECT_TRUE(db_.run(held.ack()));
+            job held = quiet.run(jobs.claim(options));
+            quiet.pass(4s, 1s);
+            EXPECT_TRUE(quiet.run(held.ack()));
         }
         return statements.statements();
     }
 };
 
-TEST_F(HeldLeaseOnAFile, CostsNoStatementIfItIsDecidedWithinAThird)
+TEST_F(HeldLeaseOnAFile, CostsNoStatementIfItIsDecidedWithinFiveSeconds)
 {
     statements_of_short_jobs({.visibility = 300s}); // prepares the file
     const std::size_t with_fixed_leases = statements_of_short_jobs({.visibility = 300s}).size();
     EXPECT_EQ(statements_of_short_jobs({}).size(), with_fixed_leases);
+}
+
+/// Moves the clock by a second for each row, from inside the statement.
+std::function<void(const SQLite::Database&)> read_of(int seconds,
+                                                     skein::testing::manual_clock& time)
+{
+    return [seconds, &time](const SQLite::Database& file) {
+        SQLite::Statement rows(file, "WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM "
+                                     "n LIMIT ? * 1000) SELECT i FROM n WHERE i % 1000 = 0");
+        rows.bind(1, seconds);
+        while (rows.executeStep()) {
+            time.advance(1s);
+        }
+    };
+}
+
+TEST_F(HeldLeaseOnAFile, InterruptsAReadThatHoldsUpItsRenewal)
+{
+    db_.run(db_.database().read(read_of(40, db_.clock())));
+    const transport groups = db_.database().transport();
+    db_.run(groups.publish("g", "1"));
+    const message held = db_.run(groups.claim());
+    db_.run(db_.database().read(read_of(15, db_.clock())));
+    try {
+        db_.run(db_.database().read(read_of(40, db_.clock())));
+        ADD_FAILURE() << "the read has ended";
+    } catch (const error& failure) {
+        EXPECT_THAT(failure.what(), ::testing::HasSubstr("use read_long"));
+    }
+    EXPECT_GT(held.leased_until(), db_.now() + 20s);
 }
 
 TEST_F(HeldLeaseOnAFile, SharesItsTimerAndItsCommitWithTheOthers)
@@ -65,7 +98,7 @@ TEST_F(HeldLeaseOnAFile, SharesItsTimerAndItsCommitWithTheOthers)
     EXPECT_EQ(db_.clock().alarms(), alarms);
     const support::statement_counter statements(db_.handle());
     db_.pass(100s, 1s);
-    EXPECT_EQ(statements.count("COMMIT"), 1U);
+    EXPECT_EQ(statements.count("COMMIT") - statements.count("INSERT INTO _skein_workers"), 1U);
     EXPECT_EQ(value("SELECT DISTINCT claim_expires_at FROM _honker_live"), "500");
 }
 

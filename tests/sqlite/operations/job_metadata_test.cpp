@@ -139,7 +139,9 @@ TEST_F(Progress, CostsNoQueryWhileNothingHappens)
 {
     enqueue();
     enqueue();
-    const std::vector<job> both = db_.run(queue_.claim_many_within(0s, 2));
+    for (job& held : db_.run(queue_.claim_many_within(0s, 2))) {
+        static_cast<void>(held.detach()); // otherwise it would be checked and reported
+    }
     auto waiting = wait();
     const support::statement_counter statements(db_.handle());
     db_.advance(1min);

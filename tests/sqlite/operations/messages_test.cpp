@@ -283,7 +283,7 @@ TEST_F(Lease, IsUnchangedWhenASavepointRollsBackExtendAndAck)
     EXPECT_EQ(leased(), "1");
     message_ = message();
     db_.settle();
-    EXPECT_EQ(leased(), "0");
+    EXPECT_EQ(db_.run(db_.database().transport().counts()).parked, 1U);
 }
 
 } // namespace

@@ -267,8 +267,9 @@ TEST_P(TransportInspection, ChangesNothing)
 {
     fill();
     const support::plain_connection file(db_.path());
-    const std::string before = file.value("PRAGMA data_version");
     harness_.set_time(200);
+    db_.settle(); // the claims are reported
+    const std::string before = file.value("PRAGMA data_version");
     counts();
     groups();
     EXPECT_EQ(file.value("PRAGMA data_version"), before);

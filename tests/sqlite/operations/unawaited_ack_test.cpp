@@ -24,7 +24,7 @@ asio::awaitable<void> claim_without_awaiting_acks(Source source, int count)
 {
     for (; count != 0; --count) {
         auto held = co_await source.claim();
-        std::ignore = held.ack();
+        held.ack();
     }
 }
 

@@ -295,10 +295,11 @@ TEST_F(WorkflowInFile, WaitingJobsCauseNoStatement)
 {
     suspend_for_signal();
     enqueue_after(suspend_for({enqueue_other()}));
-    auto waiting = db_.launch(queue_.claim());
-    db_.pass(2s, 100ms);
-    const support::statement_counter counter(db_.handle());
-    db_.pass(1min, 1s);
+    support::manual_database quiet = db_.beside({.report_status = false});
+    auto waiting = quiet.launch(quiet.database().queue("q").claim());
+    quiet.pass(2s, 100ms);
+    const support::statement_counter counter(quiet.handle());
+    quiet.pass(1min, 1s);
     EXPECT_EQ(counter.count("_honker_") + counter.count("_skein_"), 0U);
     EXPECT_FALSE(waiting.is_done());
 }

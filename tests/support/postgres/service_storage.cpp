@@ -39,6 +39,7 @@ constexpr auto tests_of_the_owner = std::to_array<std::string_view>({
     "CallForms.",
     "Delivery.TransportsAreIndependent",
     "Inventory.HasEachTransportAndWhatWasPublished",
+    "LoopWorker.IsOneForEachTransport",
     "MessageWaiting.WaitsOnTwoTransportsAreIndependent",
     "ObservedMessages.AreReportedWhenTheyArePublished",
     "TransportPrefix.",

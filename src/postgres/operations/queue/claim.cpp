@@ -38,9 +38,7 @@ public:
     job_claim(std::shared_ptr<const backend::claim_source> owner, const claim_targets& targets,
               backend::job_claim_request request, runtime::timeout timeout)
         : claim_waiter(queue_schema(), timeout), owner_(std::move(owner)), targets_(targets),
-          request_(std::move(request)),
-          worker_key_(request_.has_heartbeats ? request_.worker_key(targets_.wait_key)
-                                              : std::string())
+          request_(std::move(request)), own_key_(request_.own_wait_key(targets_.wait_key))
     {
         result.reserve(1);
     }
@@ -57,7 +55,7 @@ public:
 
     const std::string& wait_key() const noexcept override
     {
-        return request_.has_heartbeats ? worker_key_ : targets_.wait_key;
+        return own_key_.empty() ? targets_.wait_key : own_key_;
     }
     std::size_t size() const noexcept override { return request_.max_count; }
 
@@ -250,7 +248,7 @@ private:
     std::optional<std::int64_t>
     reserve_suspects(std::span<const std::shared_ptr<waiter>> waiters) const
     {
-        if (!request_.has_heartbeats) {
+        if (!request_.keeps_suspects_apart) {
             return std::nullopt;
         }
         // A prefetch stops before a suspect, and so needs no pass.
@@ -307,7 +305,7 @@ private:
     const backend::job_claim_request request_;
     /// Only claims with the same default length of a lease, and the same rule to stop, share a
     /// call.
-    const std::string worker_key_;
+    const std::string own_key_;
     swept_jobs swept_;
     /// Where the answer of the full claim that is under way is remembered.
     mutable std::weak_ptr<prepared_queues::period> period_;

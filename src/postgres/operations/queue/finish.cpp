@@ -157,7 +157,8 @@ public:
         for (std::size_t index = 0; index != updates_.size(); ++index) {
             const bool is_extended = was_extended(index);
             apply_commit(updates_[index],
-                         is_extended ? std::optional(extensions_[index].lease_end) : std::nullopt);
+                         is_extended ? std::optional(extensions_[index].lease_end) : std::nullopt,
+                         result[index]);
             if (is_extended) {
                 backend::job_lease& lease = *updates_[index].lease;
                 lease.is_stop_requested = lease.is_stop_requested || extensions_[index].is_stopping;

@@ -185,7 +185,7 @@ void message_finish::committed() noexcept
         const bool is_extended =
             updates_[index].action.what == action_kind::extend && result[index];
         apply_commit(updates_[index],
-                     is_extended ? std::optional(lease_ends_[index]) : std::nullopt);
+                     is_extended ? std::optional(lease_ends_[index]) : std::nullopt, result[index]);
     }
 }
 

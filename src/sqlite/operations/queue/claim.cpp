@@ -38,9 +38,7 @@ public:
     job_claim_waiter(std::shared_ptr<const backend::claim_source> owner, const claim_target& target,
                      backend::job_claim_request&& request, runtime::timeout timeout)
         : waiter(kind::taker, timeout), owner_(std::move(owner)), target_(target),
-          request_(std::move(request)),
-          worker_key_(request_.has_heartbeats ? request_.worker_key(target_.wait_key)
-                                              : std::string())
+          request_(std::move(request)), own_key_(request_.own_wait_key(target_.wait_key))
     {
         result.reserve(1);
     }
@@ -48,7 +46,7 @@ public:
     engine::wait_source& origin() const noexcept override { return *target_.source; }
     const std::string& wait_key() const noexcept override
     {
-        return request_.has_heartbeats ? worker_key_ : target_.wait_key;
+        return own_key_.empty() ? target_.wait_key : own_key_;
     }
     engine::poll_result poll(store::file_tables& file, clock::wall_time now) override;
     engine::serve_result serve(std::span<waiter* const> waiters, engine::batch* tx) override;
@@ -91,7 +89,7 @@ private:
     const std::shared_ptr<const backend::claim_source> owner_;
     const claim_target& target_;
     const backend::job_claim_request request_;
-    const std::string worker_key_;
+    const std::string own_key_;
     lease_allocator<backend::job_lease> allocator_;
     runtime::small_vector<std::shared_ptr<backend::job_lease>> leases_;
 };
@@ -127,7 +125,7 @@ engine::serve_result job_claim_waiter::serve(std::span<waiter* const> waiters, e
             break;
         }
     }
-    if (request_.has_heartbeats && (was_gate_in_use || gate.is_in_use())) {
+    if (request_.keeps_suspects_apart && (was_gate_in_use || gate.is_in_use())) {
         total.next_poll = tx->now() + backend::suspect_gate::poll_interval;
     }
     return total;
@@ -172,7 +170,7 @@ std::int64_t job_claim_waiter::visibility_in(const file_queue& queue) const noex
 
 core::suspect_rule job_claim_waiter::rule_for_suspects() const noexcept
 {
-    if (!request_.has_heartbeats) {
+    if (!request_.keeps_suspects_apart) {
         return core::suspect_rule::take_all;
     }
     runtime::engine& database = *owner_->engine();
@@ -229,7 +227,7 @@ void job_claim_waiter::make_leases(engine::batch& batch, std::span<sourced_job> 
         const file_queue& queue = *target_.queues[queue_index];
         leases_.push_back(allocator_.make(queue.self(), std::move(job), visibility_in(queue)));
         backend::renew_if_wanted(request_, leases_.back());
-        if (request_.has_heartbeats && leases_.back()->is_crash_suspect()) {
+        if (request_.keeps_suspects_apart && leases_.back()->is_crash_suspect()) {
             // Until the commit, the batch owns the pass, so that a rollback opens the gate again.
             runtime::engine& database = *owner_->engine();
             const auto pass = backend::local_state::of(database).suspects.enter(

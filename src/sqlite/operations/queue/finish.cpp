@@ -384,7 +384,7 @@ void finish_jobs_op::committed() noexcept
         } else if (action.what == action_kind::extend && result[index] != retry_outcome::stale) {
             leased_until = core::saturating_add(ran_at_, action.seconds);
         }
-        apply_commit(updates_[index], leased_until);
+        apply_commit(updates_[index], leased_until, result[index]);
     }
     for (const std::size_t index : asked_to_stop_) {
         if (result[index] != retry_outcome::stale) { // a request stays stored after its claim ends

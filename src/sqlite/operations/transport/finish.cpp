@@ -167,13 +167,13 @@ void finish_messages_op::committed() noexcept
 {
     for (std::size_t index = 0; index != updates_.size(); ++index) {
         const message_action& action = updates_[index].action;
+        std::optional<double> leased_until;
         if (!still_leased_.empty()) {
-            apply_commit(updates_[index], still_leased_[index]);
+            leased_until = still_leased_[index];
         } else if (action.what == action_kind::extend && result[index]) {
-            apply_commit(updates_[index], std::optional(done_at_ + action.seconds));
-        } else {
-            apply_commit<double>(updates_[index], std::nullopt);
+            leased_until = done_at_ + action.seconds;
         }
+        apply_commit(updates_[index], leased_until, result[index]);
     }
 }
 

@@ -1,8 +1,7 @@
-#include "worker/reporter.hpp"
+#include "backend/reporter.hpp"
 
 #include "core/envelope.hpp"
 #include "core/error.hpp"
-#include "platform/process.hpp"
 #include "runtime/errors.hpp"
 #include "runtime/time.hpp"
 #include "text/percent_codes.hpp"
@@ -13,14 +12,14 @@
 #include <algorithm>
 #include <atomic>
 #include <functional>
+#include <new>
 #include <utility>
 
-namespace skein::worker {
+namespace skein::backend {
 
 namespace {
 
 constexpr std::chrono::seconds report_delay{2}; ///< after a change
-constexpr std::chrono::seconds last_report_timeout{1};
 constexpr std::chrono::hours error_margin{1};
 constexpr std::size_t max_reported_errors = 1000;
 constexpr std::size_t max_reported_hung_handlers = 10;
@@ -52,22 +51,20 @@ void observe(duration_histogram& histogram, duration length)
     histogram.sum += length;
 }
 
-work_totals work_of(const task& ended, task_end end)
+void add_attempt(work_totals& work, const ended_attempt& attempt)
 {
-    work_totals work;
-    ++(end == task_end::finished ? work.finished
-       : end == task_end::dead   ? work.dead
-                                 : work.retried);
-    if (const std::optional<duration> waited = ended.time_in_queue()) {
-        observe(work.waiting, *waited);
+    ++(attempt.end == attempt_end::finished ? work.finished
+       : attempt.end == attempt_end::dead   ? work.dead
+                                            : work.retried);
+    if (attempt.waiting) {
+        observe(work.waiting, *attempt.waiting);
     }
-    if (ended.running_time) {
-        observe(work.running, *ended.running_time);
+    if (attempt.running) {
+        observe(work.running, *attempt.running);
     }
-    return work;
 }
 
-/// This runs for every task, so it does not parse an envelope that skein itself has written.
+/// This runs for every attempt, so it does not parse an envelope that skein itself has written.
 std::string reported_kind_of(std::string_view payload)
 {
     constexpr std::string_view opening = R"({"kind":")";
@@ -111,26 +108,42 @@ bool has_code(const std::exception_ptr& failure, errc code)
 } // namespace
 
 reporter::reporter(std::shared_ptr<runtime::engine> engine,
-                   std::shared_ptr<const backend::worker_registry> registry, worker_info worker)
-    : engine_(std::move(engine)), registry_(std::move(registry)), id_(make_run_id(*engine_)),
-      started_at_(engine_->steady_now()), worker_(std::move(worker))
+                   std::shared_ptr<const worker_registry> registry, worker_info worker, role served)
+    : engine_(std::move(engine)), registry_(std::move(registry)), role_(served),
+      id_(make_run_id(*engine_)), started_at_(engine_->steady_now()), worker_(std::move(worker))
 {
-    worker_.host = platform::host_name();
-    worker_.pid = platform::process_id();
+    worker_.host = engine_->host_name();
+    worker_.pid = engine_->process_id();
     worker_.version = SKEIN_VERSION_STRING;
 }
 
 void reporter::start()
 {
-    engine_->post([self = shared_from_this()] { self->write(); });
+    engine_->post([self = shared_from_this()] { self->enter(); });
 }
 
-void reporter::set_busy_slots(std::size_t count)
+void reporter::set_slots(std::size_t count, std::size_t busy)
 {
     const std::lock_guard lock(mutex_);
-    if (std::exchange(worker_.busy_slots, count) != count) {
+    if (worker_.slots != count || worker_.busy_slots != busy) {
+        worker_.slots = count;
+        worker_.busy_slots = busy;
         mark_changed();
     }
+}
+
+void reporter::add_queue(const std::string& name)
+{
+    const std::lock_guard lock(mutex_);
+    worker_.queues.insert(std::ranges::lower_bound(worker_.queues, name), name);
+    mark_changed();
+}
+
+void reporter::remove_queue(const std::string& name)
+{
+    const std::lock_guard lock(mutex_);
+    std::erase(worker_.queues, name);
+    mark_changed();
 }
 
 void reporter::set_hung_handlers(std::vector<std::string> names)
@@ -151,34 +164,34 @@ void reporter::set_outage(const std::optional<std::string>& reason)
     }
 }
 
-void reporter::record(const task& ended, const verdict& decision, task_end end)
+void reporter::record(const ended_attempt& attempt)
 {
-    const bool has_failed = end == task_end::retried || end == task_end::dead;
-    if (!has_failed && end != task_end::finished) {
-        return;
-    }
-    const work_totals work = work_of(ended, end);
-    const std::string kind = reported_kind_of(ended.payload());
+    const bool has_failed = attempt.end != attempt_end::finished;
+    const std::string kind = reported_kind_of(attempt.payload);
     const std::lock_guard lock(mutex_);
     ++(has_failed ? worker_.failed : worker_.finished);
-    recent_.totals[ended.source_name()] += work;
-    if (!kind.empty() && kind.size() <= core::max_history_kind_bytes) {
-        add_to_kind(recent_.kinds[ended.source_name()], kind, work);
+    auto totals = recent_.totals.find(attempt.source);
+    if (totals == recent_.totals.end()) {
+        totals = recent_.totals.emplace(attempt.source, work_totals()).first;
     }
-    if (has_failed && worker_.transport && !decision.reason.empty()) {
-        const duration longest_pause = std::max(decision.delay, decision.retry_policy.max);
+    add_attempt(totals->second, attempt);
+    if (!kind.empty() && kind.size() <= core::max_history_kind_bytes) {
+        work_totals work;
+        add_attempt(work, attempt);
+        add_to_kind(recent_.kinds[totals->first], kind, work);
+    }
+    if (has_failed && worker_.transport && !attempt.error.empty()) {
         keep_error(recent_.errors,
-                   {ended.identity().id,
-                    core::storable_error_text(decision.reason, core::max_attempt_error_bytes),
-                    runtime::whole_seconds(longest_pause + error_margin)});
+                   {attempt.seq,
+                    core::storable_error_text(attempt.error, core::max_attempt_error_bytes),
+                    runtime::whole_seconds(attempt.longest_pause + error_margin)});
     }
     mark_changed();
 }
 
-void reporter::record_unknown_kind(const task& refused)
+void reporter::record_unknown_kind(const std::string& source, std::string_view payload)
 {
-    const std::pair key(refused.source_name(),
-                        core::kind_of(refused.payload()).substr(0, max_reported_kind_bytes));
+    const std::pair key(source, core::kind_of(payload).substr(0, max_reported_kind_bytes));
     const std::lock_guard lock(mutex_);
     if (const auto known = refused_at_.find(key); known != refused_at_.end()) {
         known->second = engine_->steady_now();
@@ -201,12 +214,56 @@ void reporter::update_unknown_kinds()
 }
 
 /// Needs the lock.
-void reporter::mark_changed()
-{
+void reporter::mark_changed() noexcept
+try {
     if (!changed_at_) {
         changed_at_ = engine_->steady_now();
-        engine_->recheck(timer_);
+        if (!timer_.expired()) {
+            engine_->recheck(timer_);
+        }
     }
+} catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): the next report is late
+}
+
+void reporter::enter()
+{
+    wants_entry_ = !is_stopping_;
+    write();
+}
+
+void reporter::leave()
+{
+    wants_entry_ = false;
+    cancel_timer();
+    write();
+}
+
+bool reporter::write_remainder()
+{
+    if (has_ended_ || !(is_writing_ || has_remainder())) {
+        return false;
+    }
+    write();
+    return true;
+}
+
+std::shared_ptr<runtime::operation> reporter::make_last_report()
+{
+    if (is_writing_ || !has_remainder()) {
+        return nullptr;
+    }
+    wants_entry_ = false;
+    has_ended_ = true;
+    const runtime::request<void> request = registry_->write(make_report());
+    unconfirmed_ = {};
+    may_have_entry_ = false;
+    return request.op;
+}
+
+bool reporter::has_remainder()
+{
+    const std::lock_guard lock(mutex_);
+    return may_have_entry_ || !recent_.totals.empty() || !unconfirmed_.totals.empty();
 }
 
 /// Only one report is in flight, so that none can overtake the last one.
@@ -216,17 +273,20 @@ void reporter::write()
         return;
     }
     const runtime::request<void> request = registry_->write(make_report());
-    engine_->when_done(*request.op,
-                       std::bind_front(&reporter::on_written, shared_from_this(), is_stopping_));
+    request.op->set_listener(shared_from_this());
     write_ = request.op;
-    engine_->submit(request.op);
     is_writing_ = true;
+    is_writing_entry_ = wants_entry_;
+    may_have_entry_ = may_have_entry_ || wants_entry_;
+    engine_->submit(request.op);
 }
 
 core::worker_report reporter::make_report()
 {
     const std::lock_guard lock(mutex_);
-    for (const auto& [name, totals] : std::exchange(recent_.totals, {})) {
+    const bool is_unregistered = role_ == role::loops && !wants_entry_ && !may_have_entry_;
+    for (auto& [name, totals] : std::exchange(recent_.totals, {})) {
+        totals.unregistered = is_unregistered ? totals.finished + totals.retried + totals.dead : 0;
         unconfirmed_.totals[name] += totals;
     }
     for (const auto& [name, kinds] : std::exchange(recent_.kinds, {})) {
@@ -242,14 +302,13 @@ core::worker_report reporter::make_report()
 
     core::worker_report report;
     report.id = id_;
-    if (!is_stopping_) {
-        report.description = backend::encode_worker(worker_);
+    if (wants_entry_) {
+        report.description = encode_worker(worker_);
     }
     report.uptime =
         std::chrono::floor<std::chrono::seconds>(engine_->steady_now() - started_at_).count();
     for (const auto& [name, totals] : unconfirmed_.totals) {
-        report.increments.push_back(
-            {worker_.transport.has_value(), name, backend::encode_totals(totals)});
+        report.increments.push_back({worker_.transport.has_value(), name, encode_totals(totals)});
     }
     report.transport = worker_.transport.value_or("");
     for (const auto& [seq, failure] : unconfirmed_.errors) {
@@ -280,42 +339,61 @@ void reporter::add_history(core::worker_report& report)
             worker_.transport ? core::history_scope::transport : core::history_scope::queue, name};
         report.history.push_back({source, "", counters});
         for (const auto& [kind, totals] : unconfirmed_.kinds[name]) {
-            report.history.push_back(
-                {source, text::percent_encoded(kind), backend::encode_totals(totals)});
+            report.history.push_back({source, text::percent_encoded(kind), encode_totals(totals)});
         }
     }
     const auto queue_count = std::max<std::int64_t>(std::ssize(worker_.queues), 1);
     report.backlog_limit = std::min(backlog_budget / queue_count, core::max_counted_backlog);
 }
 
-void reporter::on_written(bool was_last, const std::exception_ptr& failure)
+/// Unlike a posted callback, this has run by the time that a closing engine asks for the last
+/// report.
+void reporter::on_complete(std::exception_ptr failure, runtime::caller_group& /*callers*/) noexcept
+try {
+    on_written(failure);
+} catch (const std::bad_alloc&) {
+    has_ended_ = true;
+}
+
+void reporter::on_written(const std::exception_ptr& failure)
 {
     is_writing_ = false;
+    const bool is_refused = failure && has_code(failure, errc::storage_failure);
+    const bool is_given_up = is_refused && !is_writing_entry_;
     // Sending it again after a lost answer could count the same work twice.
-    if (!failure || has_code(failure, errc::outcome_unknown)) {
+    if (!failure || has_code(failure, errc::outcome_unknown) || is_given_up) {
         unconfirmed_ = {};
+        may_have_entry_ = is_writing_entry_;
     }
     // Claims meet the other failures too, and log them.
-    if (failure && has_code(failure, errc::storage_failure) && !std::exchange(has_warned_, true)) {
+    if (is_refused && is_writing_entry_ && !std::exchange(has_warned_, true)) {
         engine_->log(log_level::warning,
                      "a worker cannot register itself, and continues unregistered: " +
                          runtime::one_line_of(failure));
     }
-    if (was_last || (failure && runtime::is_final(failure))) {
+    if ((is_stopping_ && !is_writing_entry_) || (failure && runtime::is_final(failure))) {
         has_ended_ = true;
         const std::lock_guard lock(mutex_);
         engine_->recheck(stop_);
-    } else if (is_stopping_) {
+    } else if (wants_entry_ != is_writing_entry_) {
         write();
-    } else {
+    } else if (wants_entry_) {
         wait_for_next_report(failure != nullptr);
+    }
+}
+
+/// Its alarm would keep the database's context running.
+void reporter::cancel_timer()
+{
+    if (const auto timer = timer_.lock()) {
+        engine_->cancel(timer);
     }
 }
 
 void reporter::wait_for_next_report(bool has_failed)
 {
     const auto time_left = [this, has_failed, start = engine_->read_clocks()] {
-        const auto pause = has_failed ? backend::report_retry_pause : backend::report_interval;
+        const auto pause = has_failed ? report_retry_pause : report_interval;
         const auto until_heartbeat = pause - engine_->time_since(start);
         const std::lock_guard lock(mutex_);
         if (!changed_at_ || has_failed) {
@@ -324,14 +402,19 @@ void reporter::wait_for_next_report(bool has_failed)
         return std::min<std::chrono::nanoseconds>(
             until_heartbeat, report_delay - (engine_->steady_now() - *changed_at_));
     };
-    const auto timer = runtime::engine::make_timer(time_left);
+    const auto timer = role_ == role::run ? runtime::engine::make_timer(time_left)
+                                          : runtime::engine::make_background_timer(time_left);
     {
         const std::lock_guard lock(mutex_);
         timer_ = timer;
     }
     engine_->when_done(*timer, [self = shared_from_this()](const std::exception_ptr& failure) {
-        if (!failure) {
-            self->write();
+        try {
+            if (!failure && self->wants_entry_) {
+                self->write();
+            }
+        } catch (const std::bad_alloc&) {
+            self->has_ended_ = true;
         }
     });
     engine_->submit(timer);
@@ -339,8 +422,9 @@ void reporter::wait_for_next_report(bool has_failed)
 
 std::shared_ptr<runtime::operation> reporter::make_stop()
 {
-    auto stop = runtime::engine::make_timer(std::bind_front(
-        &reporter::continue_stop, shared_from_this(), engine_->steady_now() + last_report_timeout));
+    auto stop = runtime::engine::make_timer(
+        std::bind_front(&reporter::continue_stop, shared_from_this(),
+                        engine_->steady_now() + runtime::last_write_timeout));
     const std::lock_guard lock(mutex_);
     stop_ = stop;
     return stop;
@@ -350,10 +434,7 @@ std::shared_ptr<runtime::operation> reporter::make_stop()
 std::chrono::nanoseconds reporter::continue_stop(runtime::steady_time deadline)
 {
     if (!std::exchange(is_stopping_, true)) {
-        if (const auto timer = timer_.lock()) {
-            engine_->cancel(timer); // its alarm would keep the database's context running
-        }
-        write();
+        leave();
     } else if (engine_->steady_now() >= deadline) {
         has_ended_ = true;
         if (const auto pending = write_.lock()) {
@@ -363,4 +444,4 @@ std::chrono::nanoseconds reporter::continue_stop(runtime::steady_time deadline)
     return has_ended_ ? std::chrono::nanoseconds::zero() : deadline - engine_->steady_now();
 }
 
-} // namespace skein::worker
+} // namespace skein::backend
