@@ -54,11 +54,14 @@ std::shared_ptr<runtime::operation> loop_worker::make_last_report()
 
 loop_worker::usage& loop_worker::usage_of(const std::string& queue)
 {
-    const auto [entry, is_new] = queues_.try_emplace(queue);
-    if (is_new) {
-        reporter_->add_queue(queue);
+    if (latest_queue_ == nullptr || latest_queue_->first != queue) {
+        const auto [entry, is_new] = queues_.try_emplace(queue);
+        if (is_new) {
+            reporter_->add_queue(queue);
+        }
+        latest_queue_ = &*entry;
     }
-    return entry->second;
+    return latest_queue_->second;
 }
 
 void loop_worker::add_slot()
@@ -136,6 +139,7 @@ std::chrono::nanoseconds loop_worker::update_unregistered(runtime::steady_time n
 /// Otherwise a queue whose loops have ended would seem to have a worker.
 void loop_worker::forget_idle_queues(runtime::steady_time now)
 {
+    latest_queue_ = nullptr;
     std::erase_if(queues_, [&](const auto& queue) {
         const bool is_idle = queue.second.idle_time(now) >= time_to_leave;
         if (is_idle) {
@@ -216,15 +220,11 @@ bool loop_slot::take_over(loop_slot& waiting) noexcept
 
 void loop_slot::end() noexcept
 {
-    if (worker_ != nullptr && !has_ended_ && !worker_->engine_->is_forked_child()) {
-        const std::lock_guard lock(worker_->mutex_);
-        end_locked();
+    if (worker_ == nullptr || has_ended_ || worker_->engine_->is_forked_child()) {
+        return;
     }
-}
-
-void loop_slot::end_locked() noexcept
-{
-    if (has_ended_.exchange(true)) {
+    const std::lock_guard lock(worker_->mutex_);
+    if (has_ended_) {
         return;
     }
     ended_at_ = worker_->engine_->steady_now();
@@ -240,15 +240,17 @@ void loop_slot::end_locked() noexcept
         --worker_->busy_slots_;
         worker_->report_slots();
     }
+    has_ended_.store(true, std::memory_order_release); // publishes `ended_at_`
 }
 
 void loop_slot::record(ended_attempt attempt, runtime::steady_time began_at)
 {
-    const std::lock_guard lock(worker_->mutex_);
-    end_locked();
+    end();
     attempt.running = ended_at_ - began_at;
-    worker_->reporter_->record(attempt);
-    worker_->wake();
+    if (worker_->reporter_->record(attempt)) {
+        const std::lock_guard lock(worker_->mutex_);
+        worker_->wake();
+    }
 }
 
 std::shared_ptr<loop_worker> loop_workers::of(const claim_source& source, std::string_view name)

@@ -15,6 +15,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace skein::backend {
@@ -68,6 +69,7 @@ private:
 
     std::mutex mutex_; ///< guards the rest, and the state of the slots
     std::map<std::string, usage, std::less<>> queues_;
+    std::pair<const std::string, usage>* latest_queue_ = nullptr; ///< saves most lookups
     usage all_;
     std::size_t busy_slots_ = 0;
     std::size_t most_slots_ = 0;
@@ -106,7 +108,6 @@ public:
 private:
     template <class AddQueues>
     void begin(std::shared_ptr<loop_worker> worker, bool is_busy, AddQueues add_queues) noexcept;
-    void end_locked() noexcept;
 
     std::shared_ptr<loop_worker> worker_;
     runtime::small_vector<loop_worker::usage*> queues_;

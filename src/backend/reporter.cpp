@@ -164,12 +164,13 @@ void reporter::set_outage(const std::optional<std::string>& reason)
     }
 }
 
-void reporter::record(const ended_attempt& attempt)
+bool reporter::record(const ended_attempt& attempt)
 {
     const bool has_failed = attempt.end != attempt_end::finished;
     const std::string kind = reported_kind_of(attempt.payload);
     const std::lock_guard lock(mutex_);
     ++(has_failed ? worker_.failed : worker_.finished);
+    const bool is_first = recent_.totals.empty();
     auto totals = recent_.totals.find(attempt.source);
     if (totals == recent_.totals.end()) {
         totals = recent_.totals.emplace(attempt.source, work_totals()).first;
@@ -187,6 +188,7 @@ void reporter::record(const ended_attempt& attempt)
                     runtime::whole_seconds(attempt.longest_pause + error_margin)});
     }
     mark_changed();
+    return is_first;
 }
 
 void reporter::record_unknown_kind(const std::string& source, std::string_view payload)

@@ -62,7 +62,8 @@ public:
     /// `names`: of jobs or messages, as in the log. Only the first ten are reported.
     void set_hung_handlers(std::vector<std::string> names);
     void set_outage(const std::optional<std::string>& reason);
-    void record(const ended_attempt& attempt);
+    /// Returns whether it is the first attempt since the last report.
+    bool record(const ended_attempt& attempt);
     void record_unknown_kind(const std::string& source, std::string_view payload);
 
     /// Returns an operation that calls `leave`, and waits up to a second for that report.

@@ -33,8 +33,7 @@ bool leads_to_server(int descriptor)
     sockaddr_un peer{};
     socklen_t length = sizeof peer - 1;
     return ::getpeername(descriptor, reinterpret_cast<sockaddr*>(&peer), &length) == 0 &&
-           peer.sun_family == AF_UNIX &&
-           std::string_view(&peer.sun_path[0]).find(".s.PGSQL.") != std::string_view::npos;
+           peer.sun_family == AF_UNIX && std::string_view(&peer.sun_path[0]).contains(".s.PGSQL.");
 }
 
 /// A socket of the program, which waits for its peer.

@@ -65,7 +65,7 @@ TEST_P(Conversion, LeavesTheDefinitionsOfTheApplicationAlone)
     const auto own_definitions = [&] {
         std::vector<std::string> definitions = stored_->schema();
         std::erase_if(definitions, [](const std::string& definition) {
-            return definition.find("customers") == std::string::npos;
+            return !definition.contains("customers");
         });
         return definitions;
     };

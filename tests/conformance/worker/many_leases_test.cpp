@@ -18,7 +18,7 @@ namespace {
 using namespace std::chrono_literals;
 using namespace skein;
 
-using ManyLeases = conformance::worker_fixture;
+class ManyLeases : public conformance::worker_fixture {};
 
 TEST_F(ManyLeases, OfAWorkerAreRenewedAfterAStall)
 {

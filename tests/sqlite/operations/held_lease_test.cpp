@@ -119,7 +119,7 @@ TEST_F(HeldLeaseOnAFile, IsRenewedBeforeAnyClaimOnceTheFileIsUnlocked)
     EXPECT_TRUE(acking.result());
 }
 
-using ManyLeasesOnAFile = on_file::worker_fixture;
+class ManyLeasesOnAFile : public on_file::worker_fixture {};
 
 TEST_F(ManyLeasesOnAFile, OfAWorkerOutlastALockOfSevenSeconds)
 {
