@@ -32,7 +32,7 @@ step claim_and_await_ack(caller* self, std::size_t /*round*/)
 step claim_and_ack(caller* self, std::size_t /*round*/)
 {
     skein::job job = co_await self->jobs.claim();
-    static_cast<void>(job.ack());
+    job.ack();
 }
 
 step write_row_and_job(caller* self, std::size_t round)
@@ -76,7 +76,7 @@ step claim_message_and_await_ack(caller* self, std::size_t /*round*/)
 step claim_message_and_ack(caller* self, std::size_t /*round*/)
 {
     skein::message message = co_await self->messages.claim();
-    static_cast<void>(message.ack());
+    message.ack();
 }
 
 step publish_event(caller* self, std::size_t /*round*/)
