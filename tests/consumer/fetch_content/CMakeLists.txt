@@ -5,7 +5,7 @@ set(SKEIN_BUILD_POSTGRES OFF) # ON adds the target skein::postgres, and needs li
 set(SKEIN_USE_BOOST_ASIO OFF) # ON if your program uses Boost.Asio or Boost.Beast
 
 include(FetchContent)
-FetchContent_Declare(skein URL ${CMAKE_CURRENT_SOURCE_DIR}/skein.tar.gz) # or GIT_REPOSITORY
+FetchContent_Declare(skein URL ${CMAKE_CURRENT_SOURCE_DIR}/skein.tar.gz)
 FetchContent_MakeAvailable(skein)
 
 add_executable(program main.cpp)
