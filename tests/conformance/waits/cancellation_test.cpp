@@ -28,6 +28,7 @@ TYPED_TEST(CancelledWait, TakesNothingAndLeavesNothingBehind)
         wait.cancel(type);
         env.db.settle();
         EXPECT_EQ(wait.error(), support::operation_aborted);
+        env.db.advance(2s); // when a claim would have registered its worker
         EXPECT_EQ(env.db.clock().alarms(), env.alarms_at_rest);
         env.serve();
         EXPECT_TRUE(env.try_now());
