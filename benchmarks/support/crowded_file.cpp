@@ -84,7 +84,7 @@ asio::awaitable<void> crowded_file::step(double& microseconds)
     microseconds = took.count();
 }
 
-asio::awaitable<void> crowded_file::publish(std::string_view group)
+asio::awaitable<skein::published_message> crowded_file::publish(std::string_view group)
 {
     return transport_->publish(group, own_payload, population_.own);
 }

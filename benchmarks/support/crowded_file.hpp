@@ -43,7 +43,7 @@ public:
 
 private:
     asio::awaitable<void> step(double& microseconds);
-    asio::awaitable<void> publish(std::string_view group);
+    asio::awaitable<skein::published_message> publish(std::string_view group);
 
     const crowd population_;
     const scratch_file file_;

@@ -8,6 +8,7 @@
 #include <stdexcept>
 #include <stop_token>
 #include <string>
+#include <string_view>
 
 using namespace std::chrono_literals;
 
@@ -24,7 +25,7 @@ asio::awaitable<void> work(skein::database db)
     std::stop_source stopper;
     const auto handle = [&](skein::message& message) -> asio::awaitable<void> {
         std::cout << message.group() << ": " << message.payload() << ", tenant "
-                  << message.headers().at("tenant") << ", attempt " << *message.attempt() << '\n';
+                  << message.headers().at("tenant") << ", attempt " << message.attempt() << '\n';
         if (message.payload() == "paid in shells") {
             throw std::runtime_error("an unknown currency");
         }
@@ -44,23 +45,40 @@ asio::awaitable<void> work(skein::database db)
     }
 }
 
-/// A hand-written loop calls `message.fail`. Here the message moves to another group.
+void ship(std::string_view order)
+{
+    throw std::runtime_error("nobody knows the order '" + std::string(order) + "'");
+}
+
+/// One round of a claim loop. Its failed messages move to another group.
 asio::awaitable<void> work_by_hand(skein::transport orders)
 {
-    co_await orders.publish("order 2", "created");
-    skein::message message = co_await orders.claim({.counts_attempt = true});
-    co_await message.fail("nobody knows this order", skein::to_group{"to be inspected"});
-    skein::message moved = co_await orders.claim();
-    std::cout << moved.group() << ": " << moved.payload() << " of "
-              << moved.headers().at("skein-group") << '\n';
-    co_await moved.ack();
+    skein::message order = co_await orders.claim();
+    try {
+        ship(order.payload());
+        order.ack();
+    } catch (const std::exception& failure) {
+        if (order.attempt() < 3) {
+            order.nack(10ms, failure.what());
+        } else {
+            order.fail(failure.what(), skein::to_group{"to be inspected"});
+        }
+    }
 }
 
 asio::awaitable<void> show(skein::database db)
 {
     co_await publish(db.transport());
     co_await work(db);
-    co_await work_by_hand(db.transport());
+
+    co_await db.transport().publish("order 2", "created");
+    for (int round = 0; round != 3; ++round) {
+        co_await work_by_hand(db.transport());
+    }
+    skein::message moved = co_await db.transport().claim();
+    std::cout << moved.group() << ": " << moved.payload() << " of "
+              << moved.headers().at("skein-group") << '\n';
+    co_await moved.ack();
 }
 
 int main()

@@ -45,10 +45,6 @@ struct message_claim_options {
     /// How long the message is leased. Zero or more. skein does not renew such a lease. Absent:
     /// `transport_options::visibility`.
     std::optional<duration> visibility = {};
-
-    /// Whether the database counts this claim as an attempt; see `message::attempt`. Costs one more
-    /// write.
-    bool counts_attempt = false;
 };
 
 } // namespace skein::inline v1_0

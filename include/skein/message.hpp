@@ -70,9 +70,6 @@ using message_destination = std::variant<to_dead_letters, to_group>;
 /// with each failure up to an hour. If `ack` has failed with an error, dropping the handle keeps
 /// the lease, which then runs out.
 ///
-/// Attempts are counted only by claims that ask for it (see
-/// `message_claim_options::counts_attempt`).
-///
 /// Threads: use one handle from one thread at a time; different handles are independent.
 class SKEIN_EXPORT message {
 public:
@@ -107,10 +104,12 @@ public:
     [[nodiscard]] const skein::headers& headers() const noexcept;
 
     /// Returns the number of this attempt, counted from 1 across all workers, including those that
-    /// died.
-    ///
-    /// Returns: nothing when the claim does not count attempts.
-    [[nodiscard]] std::optional<std::int64_t> attempt() const noexcept;
+    /// died. A nack, a drop and a lapsed lease each use an attempt, and a snooze does not.
+    [[nodiscard]] std::int64_t attempt() const noexcept;
+
+    /// Returns when the message was published, redriven or moved to this group, by
+    /// `database_options::clock`. Absent if another program has published it without that time.
+    [[nodiscard]] std::optional<clock::wall_time> published_at() const noexcept;
 
     /// Returns the group it was published to; valid as long as this handle.
     [[nodiscard]] std::string_view group() const noexcept;
@@ -144,8 +143,9 @@ public:
     /// this claim.
     ///
     /// `delay`: zero or negative means at once.
-    /// `error`: why the attempt has failed. It is logged, counted, and shown by `transport::peek`,
-    /// as the exception of a handler is. A nack without an error is an ordinary way to wait.
+    /// `error`: why the attempt has failed. It is stored, logged, and shown by `transport::peek`.
+    /// `database::check` reports a message that has had an error, once it is too old. A nack
+    /// without an error is an ordinary way to wait.
     /// Returns: true when this call gave it back; false when the lease no longer belongs to this
     /// claim (see `ack`). The lease is over either way.
     /// Throws, cancellation: the same as for `ack`; dropping the handle then tries the same

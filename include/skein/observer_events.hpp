@@ -162,7 +162,8 @@ struct message_event {
         const skein::headers* headers;
     };
 
-    /// A worker has claimed the message.
+    /// A worker has claimed the message. Of a `message_batch`, only the first message is leased,
+    /// so the others have their outcomes without this event.
     struct claimed {
         std::int64_t seq = 0;
         std::string_view worker;

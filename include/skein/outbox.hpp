@@ -112,11 +112,11 @@ public:
     bool signal(std::string_view name, const new_payload& value = "null", time_to_live ttl = {});
 
     /// Appends a message to a group; see `transport::publish`.
-    void publish(std::string_view group, const new_payload& payload,
-                 const publish_options& options = {});
+    published_message publish(std::string_view group, const new_payload& payload,
+                              const publish_options& options = {});
 
     /// Appends messages; see `transport::publish_many`.
-    void publish_many(range_of<new_message> messages);
+    std::vector<published_message> publish_many(range_of<new_message> messages);
 
     /// Notifies the listeners of a channel; see `channel::notify`.
     std::int64_t notify(std::string_view channel, const new_payload& payload,

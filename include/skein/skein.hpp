@@ -50,8 +50,10 @@
 #include <skein/payload_codec.hpp> // encodes and decodes your own types
 
 // Ordered groups
-#include <skein/message.hpp>   // a claimed message: ack, nack, fail, snooze
-#include <skein/transport.hpp> // delivers each group's messages one at a time, in order
+#include <skein/message.hpp>       // a claimed message: ack, nack, fail, snooze
+#include <skein/message_batch.hpp> // several claimed messages of one group
+#include <skein/message_info.hpp>  // a stored message, and the result of a publish
+#include <skein/transport.hpp>     // delivers each group's messages one at a time, in order
 
 // Streams and notifications
 #include <skein/channel.hpp>      // sends notifications, and listens for them

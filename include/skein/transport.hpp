@@ -9,11 +9,14 @@
 #include <skein/fence.hpp>
 #include <skein/list_page.hpp>
 #include <skein/message.hpp>
+#include <skein/message_batch.hpp>
+#include <skein/message_info.hpp>
 #include <skein/parameters.hpp>
 #include <skein/payload.hpp>
 #include <skein/range_of.hpp>
 #include <skein/transaction.hpp>
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -85,20 +88,6 @@ struct transport_group {
     bool has_more_messages = false;
 };
 
-/// A stored message, as returned by `transport::peek` and `transport::messages`.
-struct message_info {
-    std::int64_t seq = 0; ///< its position in the order of all messages
-    std::string payload;
-    skein::headers headers;
-    /// The first 1024 bytes of the error of its last failed attempt. A worker reports it within
-    /// about 2 s; see `report_status` in `message_worker_options` and `database_options`. It is
-    /// kept for an hour beyond the longest pause after that attempt.
-    std::optional<std::string> last_error;
-    /// When the message was published, redriven or moved to this group. Older programs do not
-    /// record that.
-    std::optional<clock::wall_time> published_at = {};
-};
-
 /// Selects the messages of a group by their sequence numbers. Both ends are included.
 struct message_range {
     std::int64_t from_seq = 0;
@@ -132,11 +121,29 @@ struct transport_options {
     /// work. Absent: 30 seconds, and skein renews the lease while the message is held.
     std::optional<duration> visibility = {};
 
-    /// Whether a newly created group waits behind the existing ones. Otherwise a new group goes
-    /// first, and so does a group that has become empty and gets another message. A steady flow of
-    /// new groups, or a group whose handler always publishes a follow-up message, can then starve
-    /// the others. Set this option on the handle that publishes.
+    /// Whether a newly created group always waits behind the existing ones. Otherwise a new group
+    /// goes first, and so does a group that has become empty and gets another message, unless a
+    /// free group has had its last turn over a second ago. Set this option on the handle that
+    /// publishes.
     bool fair_turns = false;
+};
+
+/// Makes it safe to repeat a publish, for example after `errc::outcome_unknown`.
+struct message_unique_options {
+    /// The unique key, of up to 1,000 bytes. While a message of any group of the transport has
+    /// taken it, another one with this key is not published. Absent: the message is not unique.
+    required<std::optional<std::string>> key;
+
+    /// How long after the publish the key stays taken, whatever becomes of the message; more than
+    /// zero. A duplicate does not prolong it. Later publishes with a key remove the expired ones.
+    duration period = std::chrono::hours{24};
+};
+
+/// Which messages `transport::skip` takes.
+struct skip_options {
+    /// Whether it also takes a message that is in flight. The group then stays parked until that
+    /// lease would have ended, so that its next message does not run beside the skipped one.
+    bool includes_in_flight = false;
 };
 
 /// Options of a new message.
@@ -152,6 +159,9 @@ struct publish_options {
 
     /// Short strings that travel with the payload, see `skein::headers`.
     skein::headers headers = {};
+
+    /// The unique key: `{.key = "deposit-17"}`.
+    message_unique_options unique = {.key = detail::left_out};
 };
 
 /// One of the messages of `publish_many`. It owns its group, its payload and its options.
@@ -206,25 +216,32 @@ public:
     ///
     /// `group`: up to 2,684 bytes.
     /// `payload`: any string, delivered byte for byte, or a value (see `new_payload`).
-    /// Returns: nothing, once the message is committed (see `database_options::durability`).
+    /// Returns: its number and whether it is new, once the message is committed (see
+    /// `database_options::durability`).
     /// Throws: `errc::invalid_argument`, `errc::payload_too_large` and the errors of `database`.
     /// After `errc::storage_failure` you can publish it again at once; but if the program or the
-    /// machine dies before that, the message may exist anyway (see `database`).
-    [[nodiscard]] asio::awaitable<void> publish(std::string_view group, const new_payload& payload,
-                                                const publish_options& options = {}) const;
+    /// machine dies before that, the message may exist anyway (see `database`). With a unique
+    /// key, you can repeat the call after any error.
+    [[nodiscard]] asio::awaitable<published_message>
+    publish(std::string_view group, const new_payload& payload,
+            const publish_options& options = {}) const;
 
     /// Appends a message if and when the transaction commits.
     ///
     /// Throws: `errc::invalid_argument` for a transaction of another database.
-    void publish(transaction& tx, std::string_view group, const new_payload& payload,
-                 const publish_options& options = {}) const;
+    published_message publish(transaction& tx, std::string_view group, const new_payload& payload,
+                              const publish_options& options = {}) const;
 
-    /// Appends messages, in this order and in one commit: all of them or none.
+    /// Appends messages, in this order and in one commit: all of them or none. A duplicate is left
+    /// out, also if an earlier message of the same call has its key.
     ///
+    /// Returns: one result for each message.
     /// Cost: other operations, and other processes that want to write, wait until all of the
     /// messages are written.
-    [[nodiscard]] asio::awaitable<void> publish_many(range_of<new_message> messages) const;
-    void publish_many(transaction& tx, range_of<new_message> messages) const;
+    [[nodiscard]] asio::awaitable<std::vector<published_message>>
+    publish_many(range_of<new_message> messages) const;
+    std::vector<published_message> publish_many(transaction& tx,
+                                                range_of<new_message> messages) const;
 
     /// Leases the oldest message of the group whose turn it is, and waits for one indefinitely. To
     /// stop waiting, cancel the call, close the database, or use `claim_within`.
@@ -265,6 +282,23 @@ public:
     claim_many_within(duration limit, std::size_t max_count,
                       const message_claim_options& options = {}) const;
 
+    /// Leases the first messages of the group whose turn it is, in one commit and as one turn. It
+    /// waits until there is one, but not for more. In all other respects, it works like `claim` and
+    /// `claim_within`. A busy group is much faster so, because it needs two commits for a batch,
+    /// instead of for each message.
+    ///
+    /// If the first message has used an attempt, the batch is that message alone. So the failure of
+    /// a message further back is not blamed on it twice.
+    ///
+    /// `max_count`: 1 to 1000. A batch also ends before the message with which its payloads would
+    /// exceed 1 MiB, unless that is the first one.
+    /// Returns: nothing from `claim_batch_within` when the limit passes.
+    [[nodiscard]] asio::awaitable<message_batch>
+    claim_batch(std::size_t max_count, const message_claim_options& options = {}) const;
+    [[nodiscard]] asio::awaitable<std::optional<message_batch>>
+    claim_batch_within(duration limit, std::size_t max_count,
+                       const message_claim_options& options = {}) const;
+
     /// Acknowledges several messages in one commit, each as `message::ack` does.
     ///
     /// `messages`: the handles may be dropped once the call has returned.
@@ -277,8 +311,7 @@ public:
     /// Resumes a claim that was detached, here or in another process (see `message::detach`). It
     /// only reads: the lease is not extended.
     ///
-    /// Dropping the handle fails the attempt, even if the handle is untouched. `message::attempt`
-    /// has a value if any claim of the message was counted.
+    /// Dropping the handle fails the attempt, even if the handle is untouched.
     /// `fence`: from `message::detach`, from `message_fence::parse`, or of a claim that was made in
     /// SQL.
     ///
@@ -329,15 +362,17 @@ public:
     purge(std::string_view group, message_range range = {},
           const progress_callback& on_progress = {}) const;
 
-    /// Moves the first message of a parked group out of the way, as `message::fail` does, so that
-    /// the group continues. Its error is `message_info::last_error`, or else "skipped".
+    /// Moves the first message of a group out of the way, as `message::fail` does, so that the
+    /// group continues. The message may be free or parked, or its lease may have lapsed. Its error
+    /// is `message_info::last_error`, or else "skipped".
     ///
     /// `seq`: from `peek`, so that no other message is skipped by mistake.
-    /// Returns: false when that message is not parked, or has been claimed since. Nothing has
-    /// changed then.
+    /// Returns: false when that is not the first message of the group, or when it is in flight; see
+    /// `skip_options`. Nothing has changed then.
     /// Throws: `errc::invalid_argument` if the destination is the same group.
     [[nodiscard]] asio::awaitable<bool> skip(std::string_view group, std::int64_t seq,
-                                             const message_destination& destination) const;
+                                             const message_destination& destination,
+                                             const skip_options& options = {}) const;
 
     /// Counts messages and groups on one consistent snapshot of the database, without the write
     /// lock.

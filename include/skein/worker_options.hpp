@@ -116,8 +116,7 @@ struct message_worker_options {
     /// stays in its group until a handler succeeds.
     message_failure_options failures = {.destination = detail::left_out};
 
-    /// Whether `run` reports itself and its work, as in `worker_options`. The reports also carry
-    /// the errors that `transport::peek` shows.
+    /// Whether `run` reports itself and its work, as in `worker_options`.
     bool report_status = true;
 };
 

@@ -59,17 +59,20 @@ std::string to_string(reason_kind kind)
 
 std::string to_string(finding_kind kind)
 {
-    constexpr std::array names{
-        "no_worker",       "backlog",          "limited_backlog",  "long_running",
-        "crashing_job",    "crashing_workers", "lapsed_leases",    "unknown_kind",
-        "out_of_order",    "paused",           "queue_full",       "dropped_jobs",
-        "expired_jobs",    "waiting_jobs",     "dead_letters",     "parked_groups",
-        "orphaned_groups", "empty_groups",     "consumer_lag",     "overdue_schedule",
-        "dead_worker",     "hung_handler",     "low_disk",         "disk_full",
-        "damage",          "unchecked",        "large_log",        "free_pages",
-        "wrong_clock",     "unsafe_location",  "sqlite_bug",       "altered_index",
-        "older_program",   "unknown_state",    "open_transaction", "ambiguous_schema",
-        "no_tables",       "missing_jobs",     "unsafe_wrapper",   "locked"};
+    constexpr std::array names{"no_worker",        "backlog",       "limited_backlog",
+                               "long_running",     "crashing_job",  "crashing_workers",
+                               "lapsed_leases",    "unknown_kind",  "out_of_order",
+                               "paused",           "queue_full",    "dropped_jobs",
+                               "expired_jobs",     "waiting_jobs",  "dead_letters",
+                               "failing_message",  "parked_groups", "orphaned_groups",
+                               "empty_groups",     "consumer_lag",  "overdue_schedule",
+                               "dead_worker",      "hung_handler",  "low_disk",
+                               "disk_full",        "damage",        "unchecked",
+                               "large_log",        "free_pages",    "wrong_clock",
+                               "unsafe_location",  "sqlite_bug",    "altered_index",
+                               "older_program",    "unknown_state", "open_transaction",
+                               "ambiguous_schema", "no_tables",     "missing_jobs",
+                               "unsafe_wrapper",   "locked"};
     static_assert(names.size() == static_cast<std::size_t>(finding_kind::locked) + 1);
     return names.at(static_cast<std::size_t>(kind));
 }

@@ -36,18 +36,6 @@ std::int64_t seq_of_cursor(const std::optional<std::string_view>& cursor)
     return seq;
 }
 
-message_info info_of(core::claimed_message stored)
-{
-    message_info info;
-    info.seq = stored.fence.seq;
-    info.payload = std::move(stored.payload);
-    info.headers = backend::read_headers(stored.metadata.headers.value_or("{}"));
-    if (stored.published_at) {
-        info.published_at = runtime::from_epoch(*stored.published_at);
-    }
-    return info;
-}
-
 asio::awaitable<list_page<message_info>>
 read_messages(std::shared_ptr<const backend::transport> transport, std::string group,
               std::int64_t after_seq, std::int64_t limit)
@@ -56,7 +44,7 @@ read_messages(std::shared_ptr<const backend::transport> transport, std::string g
     auto messages = co_await runtime::await_request(transport->engine(), request);
     list_page<message_info> page;
     for (core::claimed_message& stored : messages) {
-        page.push_back(info_of(std::move(stored)));
+        page.push_back(backend::to_message_info(std::move(stored)));
     }
     if (std::cmp_equal(page.size(), limit) || core::fills_a_page(page)) {
         page.next = std::to_string(page.back().seq);
@@ -77,30 +65,29 @@ read_first_message(std::shared_ptr<const backend::transport> transport, std::str
     co_return page.empty() ? std::nullopt : std::optional(std::move(page.front()));
 }
 
-/// A park is a lease without a worker, so a parked message fails like a claimed one.
+/// The message fails like a claimed one. The engine decides whether `marker` stands for its lock.
 asio::awaitable<bool> skip_message(std::shared_ptr<const backend::transport> transport,
                                    std::string group, std::int64_t seq,
-                                   backend::message_action failure)
+                                   backend::message_action failure, std::string_view marker)
 {
     const auto request = transport->messages(std::move(group), before_first_seq, 1);
     auto messages = co_await runtime::await_request(transport->engine(), request);
     if (messages.empty() || messages.front().fence.seq != seq) {
         co_return false;
     }
-    const auto registry = transport->make_registry();
-    const auto last_error = co_await registry->find_error(transport->prefix(), seq);
-    failure.error = last_error.value_or(failure.error);
+    if (const auto registry = transport->make_registry()) {
+        const auto last_error = co_await registry->find_error(transport->prefix(), seq);
+        failure.error = last_error.value_or(failure.error);
+    }
     core::claimed_message& first = messages.front();
-    first.fence.locked_by = core::parked_marker;
-    const bool is_counted = first.metadata.attempts != 0;
+    first.fence.locked_by = marker;
     backend::message_updates updates;
-    updates.push_back(
-        {std::make_shared<backend::message_lease>(transport, std::move(first), 0, is_counted),
-         std::move(failure)});
+    updates.push_back({std::make_shared<backend::message_lease>(transport, std::move(first), 0),
+                       std::move(failure)});
     const auto finish = transport->finish(std::move(updates));
-    const std::vector<bool> were_parked =
+    const std::vector<bool> were_skipped =
         co_await runtime::await_request(transport->engine(), finish);
-    co_return were_parked.front();
+    co_return were_skipped.front();
 }
 
 } // namespace
@@ -135,12 +122,14 @@ asio::awaitable<std::size_t> transport::purge(std::string_view group, message_ra
 }
 
 asio::awaitable<bool> transport::skip(std::string_view group, std::int64_t seq,
-                                      const message_destination& destination) const
+                                      const message_destination& destination,
+                                      const skip_options& options) const
 {
     return runtime::await_verb(state_->engine(), [&] {
         return skip_message(
             state_, arguments::owned_text(*state_->engine(), "group", group), seq,
-            arguments::message_actions::fail(*state_, group, "skipped", destination));
+            arguments::message_actions::fail(*state_, group, "skipped", destination),
+            options.includes_in_flight ? core::any_marker : core::idle_marker);
     });
 }
 

@@ -122,12 +122,10 @@ void give_back(const std::shared_ptr<backend::message_lease>& lease)
         return;
     }
     const drop_verdict verdict = judge_drop(*lease);
-    backend::message_action action = actions::snooze(verdict.delay);
-    if (!verdict.error.empty()) {
-        action = nack_of(*lease, duration::zero(), verdict.error);
-        action.seconds = backoff().delay(action.failed_attempt, 1).count();
-    }
-    backend::message_updates updates{{lease, std::move(action)}};
+    backend::message_updates updates{
+        {lease, verdict.error.empty()
+                    ? actions::snooze(verdict.delay)
+                    : actions::nack(backoff().delay(lease->attempt, 1), verdict.error)}};
     std::make_shared<message_decision>(lease->transport, std::move(updates), verdict.warning)
         ->start();
 }
@@ -177,20 +175,6 @@ void take_over_lease(const std::shared_ptr<Lease>& lease) noexcept
 }
 
 } // namespace
-
-backend::message_action nack_of(const backend::message_lease& lease, duration delay,
-                                std::string_view error)
-{
-    backend::message_action action = arguments::message_actions::nack(delay);
-    if (!error.empty()) {
-        lease.engine().require_not_forked();
-        action.error = error;
-        action.failed_attempt =
-            lease.attempt ? *lease.attempt
-                          : backend::local_state::of(lease.engine()).failures.add(lease.name());
-    }
-    return action;
-}
 
 void require_lease(runtime::open_transaction& tx, const backend::job_lease& lease, bool is_held)
 {

@@ -10,7 +10,6 @@
 #include <memory>
 #include <span>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -54,10 +53,6 @@ using message_decision = lease_decision<backend::transport, backend::message_upd
 
 extern template class lease_decision<backend::queue, backend::job_update, retry_outcome::stale>;
 extern template class lease_decision<backend::transport, backend::message_update, false>;
-
-/// Returns the action for `message::nack`.
-[[nodiscard]] backend::message_action nack_of(const backend::message_lease& lease, duration delay,
-                                              std::string_view error);
 
 /// Fails the transaction with `errc::lease_lost`, unless the call in it has found its lease.
 void require_lease(runtime::open_transaction& tx, const backend::job_lease& lease, bool is_held);

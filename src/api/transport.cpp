@@ -2,6 +2,7 @@
 #include "api/arguments/common.hpp"
 #include "api/arguments/messages.hpp"
 #include "api/bulk.hpp"
+#include "api/claim_by_key.hpp"
 #include "api/hand_out.hpp"
 #include "api/leases.hpp"
 #include "backend/local_state.hpp"
@@ -20,23 +21,62 @@ namespace skein::inline v1_0 {
 
 namespace {
 
+template <class Convert, class MakeRequest>
+auto claim_with(const std::shared_ptr<const backend::transport>& source, std::string_view worker,
+                std::optional<duration> limit, MakeRequest make_request)
+{
+    return runtime::await_verb(source->engine(), [&] {
+        using hand_out = api::hand_out<backend::message_lease, backend::transport, Convert>;
+        backend::message_claim_request request = make_request();
+        const auto timeout = limit ? arguments::checked_timeout(*limit) : runtime::timeout();
+        if (backend::selects_by_key(request.filter) && !timeout.is_immediate()) {
+            return api::claim_by_key(source, std::move(request), timeout,
+                                     hand_out(*source, worker));
+        }
+        auto make_claim = [source, request = std::move(request)](runtime::timeout time_left) {
+            return source->claim(request, time_left);
+        };
+        return runtime::await_wait(source->engine(), timeout, std::move(make_claim),
+                                   hand_out(*source, worker));
+    });
+}
+
 template <class Convert>
 auto claim_messages(const std::shared_ptr<const backend::transport>& source, std::size_t max_count,
                     const message_claim_options& options, std::optional<duration> limit)
 {
-    return runtime::await_verb(source->engine(), [&] {
-        using hand_out = api::hand_out<backend::message_lease, backend::transport, Convert>;
-        auto make_claim = [source, request = arguments::checked_claim(*source, max_count, options)](
-                              runtime::timeout timeout) { return source->claim(request, timeout); };
-        return runtime::await_wait(source->engine(),
-                                   limit ? arguments::checked_timeout(*limit) : runtime::timeout(),
-                                   std::move(make_claim), hand_out(*source, options.worker));
+    return claim_with<Convert>(source, options.worker, limit, [&] {
+        return arguments::checked_claim(*source, max_count, options);
     });
 }
 
+/// A conversion like `runtime::one_or_none` or, if `Result` is no optional, `runtime::only_one`.
+template <class Result>
+struct to_batch {
+    Result operator()(std::vector<message>&& claimed) const noexcept
+    {
+        return claimed.empty() ? Result()
+                               : backend::message_lease::make_batch(std::move(claimed.front()));
+    }
+};
+
+template <class Result>
+auto claim_one_batch(const std::shared_ptr<const backend::transport>& source, std::size_t max_count,
+                     const message_claim_options& options, std::optional<duration> limit)
+{
+    return claim_with<to_batch<Result>>(source, options.worker, limit, [&] {
+        backend::message_claim_request request =
+            arguments::checked_claim(*source, max_count, options);
+        request.batch_size = std::exchange(request.max_count, 1);
+        return request;
+    });
+}
+
+using publication = runtime::request<std::vector<published_message>>;
+
 /// Throws `errc::invalid_argument` and `errc::payload_too_large`.
-runtime::request<void> publish_request(const backend::transport& transport, std::string_view group,
-                                       const new_payload& payload, const publish_options& options)
+publication publish_request(const backend::transport& transport, std::string_view group,
+                            const new_payload& payload, const publish_options& options)
 {
     std::string encoded;
     return transport.publish(arguments::checked_messages(group, payload.text(encoded), options,
@@ -44,8 +84,7 @@ runtime::request<void> publish_request(const backend::transport& transport, std:
                                                          transport.engine()->length_limit()));
 }
 
-runtime::request<void> publish_request(const backend::transport& transport,
-                                       range_of<new_message> messages)
+publication publish_request(const backend::transport& transport, range_of<new_message> messages)
 {
     return transport.publish(arguments::checked_messages(messages, transport.has_fair_turns(),
                                                          transport.engine()->length_limit()));
@@ -112,28 +151,34 @@ transport::transport(std::shared_ptr<const backend::transport> state) noexcept
 {
 }
 
-asio::awaitable<void> transport::publish(std::string_view group, const new_payload& payload,
-                                         const publish_options& options) const
+asio::awaitable<published_message> transport::publish(std::string_view group,
+                                                      const new_payload& payload,
+                                                      const publish_options& options) const
 {
-    return runtime::await_verb(state_->engine(),
+    return runtime::await_verb(state_->engine(), runtime::only_one(),
                                [&] { return publish_request(*state_, group, payload, options); });
 }
 
-void transport::publish(transaction& tx, std::string_view group, const new_payload& payload,
-                        const publish_options& options) const
+published_message transport::publish(transaction& tx, std::string_view group,
+                                     const new_payload& payload,
+                                     const publish_options& options) const
 {
-    runtime::run_in(tx.open_, *state_->engine(), publish_request(*state_, group, payload, options));
+    return runtime::run_in(tx.open_, *state_->engine(),
+                           publish_request(*state_, group, payload, options))
+        .front();
 }
 
-asio::awaitable<void> transport::publish_many(range_of<new_message> messages) const
+asio::awaitable<std::vector<published_message>>
+transport::publish_many(range_of<new_message> messages) const
 {
     return runtime::await_verb(state_->engine(),
                                [&] { return publish_request(*state_, messages); });
 }
 
-void transport::publish_many(transaction& tx, range_of<new_message> messages) const
+std::vector<published_message> transport::publish_many(transaction& tx,
+                                                       range_of<new_message> messages) const
 {
-    runtime::run_in(tx.open_, *state_->engine(), publish_request(*state_, messages));
+    return runtime::run_in(tx.open_, *state_->engine(), publish_request(*state_, messages));
 }
 
 asio::awaitable<message> transport::claim(const message_claim_options& options) const
@@ -170,6 +215,19 @@ transport::claim_many_within(duration limit, std::size_t max_count,
                              const message_claim_options& options) const
 {
     return claim_messages<runtime::whole_result>(state_, max_count, options, limit);
+}
+
+asio::awaitable<message_batch> transport::claim_batch(std::size_t max_count,
+                                                      const message_claim_options& options) const
+{
+    return claim_one_batch<message_batch>(state_, max_count, options, std::nullopt);
+}
+
+asio::awaitable<std::optional<message_batch>>
+transport::claim_batch_within(duration limit, std::size_t max_count,
+                              const message_claim_options& options) const
+{
+    return claim_one_batch<std::optional<message_batch>>(state_, max_count, options, limit);
 }
 
 decision<std::vector<bool>> transport::ack_many(std::span<const message> messages) const

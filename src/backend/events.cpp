@@ -265,12 +265,18 @@ void emit_outcome(runtime::event_sink& sink, std::string_view transport,
     if (!is_ours) {
         return emit(message_event::lease_lost{fence.seq, held, name_of(action.what)});
     }
+    if (action.what == message_action::kind::ack || action.failed_follower) {
+        emit(message_event::acked{fence.seq, held});
+        for (const std::int64_t seq : action.followers) {
+            emit(message_event::acked{seq, held});
+        }
+    }
     switch (action.what) {
     case message_action::kind::ack:
-        return emit(message_event::acked{fence.seq, held});
+        return;
     case message_action::kind::nack:
     case message_action::kind::snooze:
-        return emit(message_event::nacked{fence.seq, held,
+        return emit(message_event::nacked{action.failed_follower.value_or(fence.seq), held,
                                           duration(action.seconds > 0 ? action.seconds : 0)});
     case message_action::kind::fail:
         return emit(message_event::failed{fence.seq, held, action.error});

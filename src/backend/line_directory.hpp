@@ -8,8 +8,8 @@
 
 namespace skein::backend {
 
-/// The full queues of a database object in which enqueues wait for room, each with its line. Only
-/// the strand changes it. What a line is, only api/back_pressure knows.
+/// The lines in which calls of a database object wait, by the name of their queue or transport.
+/// Only the strand changes it. What a line is, only the code that adds it knows.
 class line_directory {
 public:
     /// Safe from any thread. Every enqueue asks, so it takes no lock while nobody waits.

@@ -6,6 +6,7 @@
 #include "backend/suspect_gate.hpp"
 #include "runtime/engine.hpp"
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -16,7 +17,7 @@
 
 namespace skein::backend {
 
-/// Counts the failures of jobs and messages whose attempts the database does not count.
+/// Counts the drops of untouched handles, which the database does not.
 class failure_counts {
 public:
     /// Returns how many failures the item has had, with this one. Safe from any thread.
@@ -50,6 +51,8 @@ struct local_state final : runtime::attachment {
 
     failure_counts failures;
     line_directory enqueue_lines;
+    line_directory key_watches;
+    std::atomic<std::size_t> keyed_claims = 0; ///< see `keyed_claim`
     loop_workers loops;
     suspect_gate suspects;
     suspect_decisions decided_suspects;

@@ -46,6 +46,24 @@ std::optional<attempt_end> end_of_attempt(const message_action& action) noexcept
     }
 }
 
+/// `end` is that of the last message which the action concerns; those before it are finished.
+void count_attempts(message_lease& message, const message_action& action,
+                    std::optional<attempt_end> end)
+{
+    const auto count = [&](std::size_t index, attempt_end how) {
+        const std::string& payload = index == 0 ? message.payload : message.batch[index].payload;
+        message.slot.record({.source = message.transport->prefix(), .payload = payload, .end = how},
+                            message.received_at.steady);
+    };
+    const std::size_t last = action.followers.size() + (action.failed_follower ? 1 : 0);
+    for (std::size_t index = 0; index != last; ++index) {
+        count(index, attempt_end::finished);
+    }
+    if (end) {
+        count(last, *end);
+    }
+}
+
 } // namespace
 
 void warn_with_reason(runtime::engine& database, const std::string& event, std::string_view reason)
@@ -106,24 +124,16 @@ try {
 void note_decision(message_lease& message, const message_action& action, bool is_applied) noexcept
 try {
     const std::optional<attempt_end> end = is_applied ? end_of_attempt(action) : std::nullopt;
-    if (!end) {
-        message.slot.end();
-        return;
-    }
-    if (message.slot.has_worker()) {
-        message.slot.record({.source = message.transport->prefix(),
-                             .payload = message.payload,
-                             .end = *end,
-                             .seq = message.fence.seq,
-                             .error = action.error,
-                             .longest_pause = duration(action.seconds)},
-                            message.received_at.steady);
+    message.slot.end();
+    if (is_applied && message.slot.has_worker()) {
+        count_attempts(message, action, end);
     }
     if (end == attempt_end::dead) {
         warn_of_moved_message(message.engine(), message.name(), action.error);
     } else if (end == attempt_end::retried) {
-        warn_of_failed_message(message.engine(), message.name(), action.failed_attempt,
-                               action.error);
+        warn_of_failed_message(message.engine(),
+                               message.name_of(action.failed_follower.value_or(message.fence.seq)),
+                               message.attempt, action.error);
     }
 } catch (const std::bad_alloc&) { // NOLINT(bugprone-empty-catch): the decision is committed
 }

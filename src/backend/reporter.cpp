@@ -20,8 +20,6 @@ namespace skein::backend {
 namespace {
 
 constexpr std::chrono::seconds report_delay{2}; ///< after a change
-constexpr std::chrono::hours error_margin{1};
-constexpr std::size_t max_reported_errors = 1000;
 constexpr std::size_t max_reported_hung_handlers = 10;
 constexpr std::size_t max_reported_unknown_kinds = 20;
 constexpr std::size_t max_reported_kind_bytes = 1000;
@@ -83,14 +81,6 @@ void add_to_kind(std::map<std::string, work_totals>& kinds, const std::string& k
 {
     if (kinds.size() < core::max_history_kinds || kinds.contains(kind)) {
         kinds[kind] += work;
-    }
-}
-
-void keep_error(std::map<std::int64_t, core::message_error>& errors, core::message_error latest)
-{
-    if (errors.size() < max_reported_errors || errors.contains(latest.seq)) {
-        core::message_error& entry = errors[latest.seq];
-        entry = std::move(latest);
     }
 }
 
@@ -180,12 +170,6 @@ bool reporter::record(const ended_attempt& attempt)
         work_totals work;
         add_attempt(work, attempt);
         add_to_kind(recent_.kinds[totals->first], kind, work);
-    }
-    if (has_failed && worker_.transport && !attempt.error.empty()) {
-        keep_error(recent_.errors,
-                   {attempt.seq,
-                    core::storable_error_text(attempt.error, core::max_attempt_error_bytes),
-                    runtime::whole_seconds(attempt.longest_pause + error_margin)});
     }
     mark_changed();
     return is_first;
@@ -296,9 +280,6 @@ core::worker_report reporter::make_report()
             add_to_kind(unconfirmed_.kinds[name], kind, totals);
         }
     }
-    for (auto& [seq, failure] : std::exchange(recent_.errors, {})) {
-        keep_error(unconfirmed_.errors, std::move(failure));
-    }
     update_unknown_kinds();
     changed_at_.reset();
 
@@ -312,10 +293,7 @@ core::worker_report reporter::make_report()
     for (const auto& [name, totals] : unconfirmed_.totals) {
         report.increments.push_back({worker_.transport.has_value(), name, encode_totals(totals)});
     }
-    report.transport = worker_.transport.value_or("");
-    for (const auto& [seq, failure] : unconfirmed_.errors) {
-        report.errors.push_back(failure);
-    }
+    report.is_of_transport = worker_.transport.has_value();
     add_history(report);
     return report;
 }

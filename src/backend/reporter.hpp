@@ -32,10 +32,6 @@ struct ended_attempt {
     attempt_end end = attempt_end::finished;
     std::optional<duration> waiting = {}; ///< how long it was due before its claim
     std::optional<duration> running = {};
-    // A message's error is kept until some time after its next attempt is due.
-    std::int64_t seq = 0;
-    std::string_view error = {};
-    duration longest_pause{0};
 };
 
 /// Keeps the entry of one worker in the registry; see `worker_info`. Like the heartbeat, it runs on
@@ -86,7 +82,6 @@ private:
     struct activity {
         std::map<std::string, work_totals, std::less<>> totals;          ///< by queue or transport
         std::map<std::string, std::map<std::string, work_totals>> kinds; ///< `totals` by kind
-        std::map<std::int64_t, core::message_error> errors;
     };
 
     void mark_changed() noexcept;

@@ -13,12 +13,14 @@
 #include <skein/payload.hpp>
 #include <skein/transport.hpp>
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -38,6 +40,8 @@ struct new_message {
     /// Whether a new group takes its turn after all existing groups.
     bool takes_last_turn = false;
     std::optional<std::string> headers; ///< see `header_text`
+    std::optional<std::string> unique_key = {};
+    double unique_period = core::default_unique_period; ///< seconds
 };
 using new_messages = runtime::small_vector<new_message>;
 
@@ -51,13 +55,15 @@ struct message_claim_request {
     double visibility = 0; ///< seconds
     /// Whether the leases are renewed while their handles live; see `renew_if_wanted`.
     bool renews_handles = false;
-    /// Whether the claim counts as an attempt.
-    bool counts_attempt = false;
+    /// For `claim_batch`: the most messages that the lease's `batch` may have. Otherwise 0.
+    std::size_t batch_size = 0;
     /// A worker's limit of attempts, or 0. With a limit, the claim takes crash suspects only as
     /// `suspect_gate` allows; see `core::is_suspect_message`.
     std::int64_t max_attempts = 0;
     core::claim_filter filter;
 };
+
+using routing_key_set = std::set<std::string>;
 
 /// Where a permanently failed message is moved: the checked form of `message_destination`.
 struct failure_destination {
@@ -92,8 +98,10 @@ struct message_action {
     bool is_heartbeat = false;
     /// See `job_action::is_holders_decision`.
     bool is_holders_decision = false;
-    /// A holder's `nack` with an error: the number of the attempt, for the log.
-    std::int64_t failed_attempt = 0;
+    /// Of a batch: the messages behind the leased one that are finished with it.
+    std::vector<std::int64_t> followers = {};
+    /// Of a batch: the message that a `nack` gives back. The leased one is finished instead.
+    std::optional<std::int64_t> failed_follower = {};
 
     [[nodiscard]] lease_stage final_stage() const noexcept
     {
@@ -161,8 +169,9 @@ public:
     /// Whether both are the same transport of one database object.
     [[nodiscard]] virtual bool is_same_as(const transport& other) const noexcept = 0;
 
-    /// Appends messages, all or none.
-    [[nodiscard]] virtual runtime::request<void> publish(new_messages messages) const = 0;
+    /// Appends messages, all or none, except the duplicates.
+    [[nodiscard]] virtual runtime::request<std::vector<published_message>>
+    publish(new_messages messages) const = 0;
 
     /// Waits for messages and claims between one and `max_count`. The result is empty on timeout.
     /// The engine wraps each message in its handle at the commit, so that the message is given back
@@ -170,8 +179,14 @@ public:
     [[nodiscard]] virtual runtime::request<std::vector<message>>
     claim(message_claim_request request, runtime::timeout timeout) const = 0;
 
+    /// Waits until a group with one of the keys may be free, and returns such keys. `keys` changes
+    /// on the strand meanwhile. Only one such request of a transport may be under way.
+    [[nodiscard]] virtual runtime::request<std::vector<std::string>>
+    next_keys_with_work(std::shared_ptr<const routing_key_set> keys) const = 0;
+
     /// Applies the actions in one transaction; see `finish_operation`. The result says for each
-    /// update whether its fence was valid. The fence of a parked message has `core::parked_marker`.
+    /// update whether its fence was valid. A skip is a `fail` whose fence has `core::idle_marker`
+    /// or `core::any_marker`.
     [[nodiscard]] virtual runtime::request<std::vector<bool>>
     finish(message_updates&& updates, lock_wait waiting = lock_wait::wait) const = 0;
 
@@ -216,20 +231,38 @@ private:
     const bool has_fair_turns_;
 };
 
+/// Converts a stored time. Other programs may leave it out, or write anything.
+[[nodiscard]] inline std::optional<clock::wall_time>
+to_publish_time(std::optional<double> stored) noexcept
+{
+    constexpr double latest = 1e15;
+    return stored && *stored >= 0 && *stored <= latest ? std::optional(runtime::from_epoch(*stored))
+                                                       : std::nullopt;
+}
+
+[[nodiscard]] inline message_info to_message_info(core::claimed_message&& stored)
+{
+    return {stored.fence.seq,
+            std::move(stored.payload),
+            stored.metadata.headers ? read_headers(*stored.metadata.headers) : headers(),
+            {},
+            to_publish_time(stored.published_at)};
+}
+
 /// The state behind a `message` handle.
 struct message_lease final : lease {
-    /// `lease_seconds` is the length of the lease, which each heartbeat renews. `is_counted` says
-    /// whether the claim counted as an attempt.
+    /// `lease_seconds` is the length of the lease, which each heartbeat renews.
     message_lease(std::shared_ptr<const backend::transport> source, core::claimed_message&& claimed,
-                  double lease_seconds, bool is_counted)
+                  double lease_seconds)
         : lease(source->engine()->read_clocks(), duration(lease_seconds)),
           transport(std::move(source)), fence(std::move(claimed.fence)),
           payload(std::move(claimed.payload)),
           headers(claimed.metadata.headers ? read_headers(*claimed.metadata.headers)
                                            : skein::headers()),
           routing_key(std::move(claimed.routing_key)),
-          attempt(is_counted ? std::optional(claimed.metadata.attempts) : std::nullopt),
-          visibility(lease_seconds), leased_until(claimed.expires_at)
+          attempt(std::max<std::int64_t>(claimed.metadata.attempts, 1)),
+          published_at(to_publish_time(claimed.published_at)), visibility(lease_seconds),
+          leased_until(claimed.expires_at)
     {
         had_lapsed = claimed.had_lapsed;
     }
@@ -238,6 +271,16 @@ struct message_lease final : lease {
     {
         return message(std::move(lease));
     }
+
+    [[nodiscard]] static message_batch make_batch(message first) noexcept
+    {
+        message_batch made;
+        made.first_ = std::move(first);
+        return made;
+    }
+
+    /// Makes this message the first of a batch.
+    void begin_batch() { batch.push_back({fence.seq, payload, headers, {}, published_at}); }
 
     /// Returns null for an empty handle.
     [[nodiscard]] static const std::shared_ptr<message_lease>& of(const message& handle) noexcept
@@ -248,9 +291,10 @@ struct message_lease final : lease {
     [[nodiscard]] runtime::engine& engine() const noexcept { return *transport->engine(); }
 
     /// Returns its name in log lines: "message 7 of 'chat'".
-    [[nodiscard]] std::string name() const
+    [[nodiscard]] std::string name() const { return name_of(fence.seq); }
+    [[nodiscard]] std::string name_of(std::int64_t seq) const
     {
-        return "message " + std::to_string(fence.seq) + " of '" + transport->prefix() + "'";
+        return "message " + std::to_string(seq) + " of '" + transport->prefix() + "'";
     }
 
     void take_slot(std::shared_ptr<loop_worker> worker) noexcept
@@ -261,7 +305,7 @@ struct message_lease final : lease {
     /// `max_attempts` is that of the claim.
     [[nodiscard]] bool is_crash_suspect(std::int64_t max_attempts) const noexcept
     {
-        return core::is_suspect_message(attempt.value_or(0), max_attempts, had_lapsed);
+        return core::is_suspect_message(attempt, max_attempts, had_lapsed);
     }
 
     const std::shared_ptr<const backend::transport> transport;
@@ -269,9 +313,12 @@ struct message_lease final : lease {
     const std::string payload;
     const skein::headers headers;
     const std::optional<std::string> routing_key;
-    const std::optional<std::int64_t> attempt; ///< absent if the claim did not count as one
-    const double visibility;                   ///< seconds
-    std::atomic<double> leased_until;          ///< epoch seconds
+    const std::int64_t attempt;
+    const std::optional<clock::wall_time> published_at;
+    const double visibility;          ///< seconds
+    std::atomic<double> leased_until; ///< epoch seconds
+    /// The messages of a `claim_batch`, including this one. Set before the handle exists.
+    std::vector<message_info> batch;
     /// See `job_lease::unwritten_decision`.
     std::optional<message_action> unwritten_decision;
 };

@@ -14,6 +14,7 @@
 namespace skein::backend {
 
 inline constexpr std::int64_t sampled_payloads = 16;
+inline constexpr std::int64_t sampled_message_errors = 10'000;
 inline constexpr std::int64_t sampled_leases = 1000;
 /// One more than the default of `check_options::max_dead_letters`. So if the sample misses a
 /// crashed job, the number of dead letters raises a warning anyway.

@@ -65,6 +65,20 @@ std::string without_layout(std::string_view value)
     return result;
 }
 
+/// Each line would become a message, although the input is probably one document.
+void refuse_json_over_lines(const std::string& first_line, std::size_t number)
+{
+    const std::string beginning = std::string(text::trimmed(first_line)) + '\n';
+    if (begins_container(beginning) &&
+        value_scanner().scan(beginning) == value_scanner::outcome::unfinished) {
+        throw failure(exit_code::misuse,
+                      "line " + std::to_string(number) +
+                          " begins JSON that spans lines, but each line would be a message. Pass "
+                          "the document as PAYLOAD, as in \"$(cat FILE)\", or put it on one line "
+                          "with `jq -c .`");
+    }
+}
+
 } // namespace
 
 std::string_view advice_for_plain_text(std::string_view text)
@@ -87,6 +101,9 @@ asio::awaitable<std::vector<input_text>> payload_reader::next_lines()
         for (std::string& line : lines) {
             ++number;
             if (!text::trimmed(line).empty()) {
+                if (!std::exchange(has_begun_, true) && format_ == payload_format::any) {
+                    refuse_json_over_lines(line, number);
+                }
                 texts.push_back({std::move(line), number});
             }
         }

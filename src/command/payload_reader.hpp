@@ -47,6 +47,7 @@ private:
 
     input source_;
     payload_format format_;
+    bool has_begun_ = false;
     std::string json_;           ///< whole lines that no value has taken yet
     std::size_t line_ = 1;       ///< the number of the first of them
     std::size_t tried_size_ = 0; ///< how much of them is known not to be a whole value

@@ -44,21 +44,13 @@ struct stored_totals {
     std::string counters; ///< a JSON object of numbers
 };
 
-/// Why a message has failed.
-struct message_error {
-    std::int64_t seq = 0;
-    std::string text;
-    std::int64_t retention = 0; ///< how long it is kept
-};
-
 /// What a worker writes in one transaction.
 struct worker_report {
     std::string id;
     std::optional<std::string> description; ///< absent if the worker has stopped
     std::int64_t uptime = 0;
     std::vector<stored_totals> increments; ///< ordered by name; each counter is added to its total
-    std::string transport;                 ///< of `errors`
-    std::vector<message_error> errors;
+    bool is_of_transport = false;
     /// Ordered by name and kind; empty if the worker is idle. The total of a queue also has its
     /// backlog counted, once a minute, and may have no counters.
     std::vector<history_entry> history;

@@ -32,7 +32,6 @@ asio::awaitable<bool> wait_attempts::pause_after(std::exception_ptr failure)
     co_return has_time;
 }
 
-/// Returns whether any time is left.
 bool wait_attempts::update_time_left() noexcept
 {
     if (limit_.limit) {

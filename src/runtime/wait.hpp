@@ -24,9 +24,10 @@ public:
     /// the caller must see.
     [[nodiscard]] asio::awaitable<bool> pause_after(std::exception_ptr failure);
 
-private:
+    /// Reads the clock. Returns whether any time is left.
     [[nodiscard]] bool update_time_left() noexcept;
 
+private:
     const std::shared_ptr<engine> engine_;
     const timeout limit_;
     const steady_time began_at_; ///< set only if there is a limit

@@ -138,6 +138,7 @@ void add_transport(plan_builder steps)
     constexpr std::string_view messages = "<prefix>_transport_messages";
     steps.copy("messages", messages, source::messages, target::messages);
     steps.copy("groups", "<prefix>_transport_groups", source::groups, target::groups);
+    steps.copy("", "skein_<prefix>_message_keys", source::message_keys, target::message_keys);
     steps.finish(steps.bind(target::advance_column, messages, "seq"),
                  steps.bind(source::last_rowid, messages));
     steps.finish(steps.bind(target::advance_sequence, "skein_<prefix>_turns"),
@@ -292,6 +293,7 @@ void add_transport(plan_builder steps, const std::string& prefix)
     steps.copy("", "_skein_<prefix>_message_notes", source::message_metadata,
                target::message_metadata,
                installing(optional_triggers::message_notes, store::transport_schema(prefix)));
+    steps.copy("", "_skein_<prefix>_message_keys", source::message_keys, target::message_keys);
     continue_ids(steps, messages, steps.bind(source::last_of_column, messages, "seq"));
 }
 

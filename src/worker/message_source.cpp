@@ -50,7 +50,6 @@ backend::message_claim_request checked_claim(const backend::transport& source,
     claim.visibility = settings.visibility;
     claim.min_priority = options.min_priority;
     claim.routing = options.routing;
-    claim.counts_attempt = options.failures.max_attempts.has_value();
     return arguments::checked_claim(source, 1, claim);
 }
 
@@ -105,10 +104,12 @@ backend::message_action message_task::action_for(const verdict& decision) const
     case verdict::kind::retry:
         action.what = kind::nack;
         action.seconds = decision.pause_after(attempt_).count();
+        action.error = decision.reason;
         break;
     case verdict::kind::dead_letter:
         action.what = kind::nack;
         action.seconds = decision.delay.count();
+        action.error = decision.reason;
         break;
     case verdict::kind::snooze:
         // A handler may snooze for any time, even NaN.
@@ -155,7 +156,7 @@ task_claim message_source::make_claim(const claim_size& size, claim_kind kind)
 std::shared_ptr<task> message_source::make_task(message claimed) const
 {
     const backend::message_lease& lease = *backend::message_lease::of(claimed);
-    const std::int64_t attempt = lease.attempt.value_or(failures_.of(lease.fence.seq) + 1);
+    const std::int64_t attempt = lease.attempt;
     const bool can_move = destination_ && destination_->accepts(lease.fence.group_id);
     auto held =
         std::make_shared<message_task>(std::move(claimed), attempt, can_move ? max_attempts_ : 0,
@@ -224,11 +225,6 @@ finish_request message_source::finish(const std::vector<ended_task>& ended,
 void message_source::on_recorded(const task& ended, const verdict& decision, task_end end)
 {
     const message_task& held = message_of(ended);
-    if (end == task_end::retried) {
-        failures_.increment(held.seq());
-    } else if (end != task_end::given_back && end != task_end::snoozed) {
-        failures_.forget(held.seq());
-    }
     if (end == task_end::retried) {
         backend::warn_of_failed_message(*engine(), held.name(), held.attempt(), decision.reason);
     } else if (end == task_end::dead && held.can_be_moved()) {

@@ -17,9 +17,9 @@
 
 namespace skein::worker {
 
-/// Counts each message's consecutive failures in this run, for claims that do not count attempts in
-/// the database. Other workers may finish these messages, so the oldest entries are evicted.
-class failure_counts {
+/// Counts how often this run has given each message back without using an attempt.
+/// Other workers may finish these messages, so the oldest entries are evicted.
+class refusal_counts {
 public:
     [[nodiscard]] std::int64_t of(std::int64_t seq) const
     {
@@ -35,8 +35,6 @@ public:
         }
     }
 
-    void forget(std::int64_t seq) { counts_.erase(seq); }
-
 private:
     static constexpr std::size_t max_entries = 10'000;
 
@@ -46,7 +44,7 @@ private:
 /// A message that a worker holds.
 class message_task final : public held_task<message, backend::message_lease> {
 public:
-    /// `attempt` counts from 1, and includes only the attempts that are known. `max_attempts` is 0
+    /// `attempt` counts from 1. `max_attempts` is 0
     /// for no limit. `destination` is null if the message cannot be moved when it fails
     /// permanently.
     message_task(message claimed, std::int64_t attempt, std::int64_t max_attempts,
@@ -132,8 +130,7 @@ private:
     const std::shared_ptr<const backend::failure_destination>
         destination_;                              ///< null if there is none
     const backend::message_claim_request request_; ///< each claim sets its own `max_count`
-    failure_counts failures_;
-    failure_counts refusals_; ///< see `count_refusal`
+    refusal_counts refusals_;                      ///< see `count_refusal`
     parking_plan parking_;
 };
 

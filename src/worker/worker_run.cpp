@@ -63,7 +63,7 @@ void worker_run::register_worker()
     }
 }
 
-void worker_run::report_attempt(const task& ended, const verdict& decision, task_end end)
+void worker_run::report_attempt(const task& ended, task_end end)
 {
     using backend::attempt_end;
     const bool has_failed = end == task_end::retried || end == task_end::dead;
@@ -76,10 +76,7 @@ void worker_run::report_attempt(const task& ended, const verdict& decision, task
                               : end == task_end::dead ? attempt_end::dead
                                                       : attempt_end::retried,
                        .waiting = ended.time_in_queue(),
-                       .running = ended.running_time,
-                       .seq = has_failed ? ended.identity().id : 0,
-                       .error = decision.reason,
-                       .longest_pause = std::max(decision.delay, decision.retry_policy.max)});
+                       .running = ended.running_time});
 }
 
 /// Writes the last report. Past the hard deadline, the run does not wait for that.
@@ -281,7 +278,7 @@ void worker_run::conclude(std::shared_ptr<task> claimed, handled&& outcome, canc
             warn(runtime::in_one_line("the result of " + claimed->name() +
                                       " is not kept, because its handler has acknowledged it"));
         }
-        report_attempt(*claimed, {}, end_of(stage));
+        report_attempt(*claimed, end_of(stage));
         heartbeat_->remove(claimed->lease());
     } else if (std::optional<verdict> decided = claimed->unwritten_decision()) {
         watch_for_outage(*claimed, outcome);
@@ -358,7 +355,7 @@ void worker_run::on_recorded(const task& claimed, const verdict& decision, task_
     if (!decision.is_handlers_own) {
         source->on_recorded(claimed, decision, end);
     }
-    report_attempt(claimed, decision, end);
+    report_attempt(claimed, end);
     counts_.finished += end == task_end::finished ? 1U : 0U;
     counts_.retried += end == task_end::retried ? 1U : 0U;
     counts_.dead += end == task_end::dead ? 1U : 0U;

@@ -83,7 +83,7 @@ private:
 
     [[nodiscard]] std::shared_ptr<worker_run> self();
     void register_worker();
-    void report_attempt(const task& ended, const verdict& decision, task_end end);
+    void report_attempt(const task& ended, task_end end);
     void leave();
     void listen_to_heartbeat();
     void take_lease_events();

@@ -55,6 +55,19 @@ TEST_F(Crowd, ManyKeysWithLimitsSlowNoJob)
         [&] { pass_job({.priority = 1, .concurrency = {.key = "ours"}}); });
 }
 
+TEST_F(Crowd, ManyWaitingRoutingKeysSlowNoMessage)
+{
+    const skein::transport groups = db_.database().transport();
+    const auto add = [&](const std::string& key) {
+        return groups.claim({.routing = {.keys = {key}}});
+    };
+    expect_flat(add, [&] {
+        auto claim = db_.launch(add("ours"));
+        db_.run(groups.publish("g", "1", {.routing_key = "ours"}));
+        EXPECT_TRUE(db_.run(claim.result().ack()));
+    });
+}
+
 TEST_F(Crowd, ManyExpiredResultsSlowNoResult)
 {
     const skein::results kept = db_.database().results();

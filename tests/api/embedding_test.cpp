@@ -81,8 +81,9 @@ TEST(Embedding, LetsEachCompletionOfABatchThrowItsOwnException)
     const database db(io.get_executor(),
                       ":memory:", {.clock = std::make_shared<skein::testing::manual_clock>()});
     for (int count = 0; count != 3; ++count) {
-        asio::co_spawn(io, db.transport().publish("g", "1"),
-                       [](const std::exception_ptr&) { throw std::range_error("own"); });
+        asio::co_spawn(
+            io, db.transport().publish("g", "1"),
+            [](const std::exception_ptr&, published_message) { throw std::range_error("own"); });
     }
     for (int count = 0; count != 3; ++count) {
         EXPECT_THROW(io.run(), std::range_error);

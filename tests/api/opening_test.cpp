@@ -267,7 +267,8 @@ TEST_F(Opening, MakesThePathAbsoluteAtOnce)
     const skein::database database(context_.get_executor(), "test.db");
     std::filesystem::current_path(before);
     EXPECT_EQ(database.path(), path_);
-    skein::support::operation<void> publish(context_, database.transport().publish("g", "m"));
+    skein::support::operation<skein::published_message> publish(
+        context_, database.transport().publish("g", "m"));
     context_.run();
     EXPECT_FALSE(publish.has_failed());
     EXPECT_FALSE(std::filesystem::exists(before / "test.db-wal"));

@@ -197,7 +197,8 @@ TEST_F(Schema, PlainWorkInstallsNoOptionalTriggers)
     database.run(database.database().channel("c").notify("1"));
     EXPECT_THAT(skeins_.sql("SELECT name FROM _skein_meta ORDER BY name"),
                 ElementsAre("main", "notifications", "revision of job_ends", "revision of queues",
-                            "revision of side_rows", "revision of steps", "revision of workers"));
+                            "revision of side_rows", "revision of steps", "revision of versions",
+                            "revision of workers"));
 
     const std::string of_keys = "type = 'trigger' AND tbl_name = '_honker_live'";
     EXPECT_THAT(definitions(skeins_, of_keys), IsEmpty());

@@ -84,6 +84,15 @@ TEST_F(CommandInput, AValueMayArriveInPieces)
               R"({"a":[1,2]}|)");
 }
 
+TEST_F(CommandInput, JsonOfSeveralLinesIsNotSplitIntoMessages)
+{
+    for (const char* const document : {R"({\n"a": 1\n}\n)", R"(\357\273\277\r\n [1,\r\n2]\r\n)"}) {
+        EXPECT_THAT(refusal_of(document, "publish q"), HasSubstr("jq -c"));
+    }
+    output_of(R"(printf '[info] a\n{"a":1}\n' | skein publish g)");
+    EXPECT_EQ(printed_by("skein group work"), R"([info] a|{"a":1}|)");
+}
+
 TEST_F(CommandInput, OtherEncodingsAreRefusedWithTheirLine)
 {
     for (const char* const command : {"enqueue q", "enqueue q --text", "publish q", "notify q"}) {

@@ -105,6 +105,29 @@ skein dead ls lost --json | grep -o '"last_error":"exit code 1"\|"payload":"bad"
               "\"last_error\":\"exit code 1\"\n\"payload\":\"bad\"\n");
 }
 
+TEST_F(CommandWork, GetsARepeatedMessageOnce)
+{
+    EXPECT_EQ(output_of(R"sh(
+skein publish ann a --unique-key k --unique-for 1h --json
+skein group work --until-empty -- sh -c 'cat; echo'
+skein publish ben b --unique-key k --json
+skein group work --until-empty -- cat)sh"),
+              "{\"group\":\"ann\",\"seq\":1,\"is_new\":true}\na\n"
+              "{\"group\":\"ben\",\"seq\":1,\"is_new\":false}\n");
+}
+
+TEST_F(CommandWork, LosesItsMessageToASkipOnlyWithTheOption)
+{
+    EXPECT_THAT(output_of(R"sh(
+skein publish ann a b
+skein group work --until-empty -- sh -c '
+    skein group skip ann 1 2>&1
+    skein group skip ann 1 --in-flight' 2> /dev/null
+skein group ls --json)sh"),
+                ::testing::AllOf(HasSubstr("add --in-flight"), HasSubstr(R"("messages":1,)"),
+                                 HasSubstr(R"("state":"parked")")));
+}
+
 TEST_F(CommandWork, RefusesAProgramThatIsNotThere)
 {
     EXPECT_EQ(

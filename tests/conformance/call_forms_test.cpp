@@ -201,8 +201,8 @@ TEST_F(CallForms, IncludeAStandardExpected)
     const std::expected<bool, std::exception_ptr> cancelled{missed};
     EXPECT_EQ(cancelled, false);
 
-    const std::expected<void, std::error_code> sent = db_.run(as_expected(chat_.publish("g", "1")));
-    EXPECT_TRUE(sent.has_value());
+    const std::expected<void, std::error_code> pinged = db_.run(as_expected(db_.database().ping()));
+    EXPECT_TRUE(pinged.has_value());
 
     const auto failed = db_.run(as_expected(queue_.enqueue("not JSON")));
     const std::expected<enqueued_job, std::error_code> by_code = failed;

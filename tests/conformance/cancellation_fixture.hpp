@@ -49,7 +49,7 @@ protected:
         using namespace std::chrono_literals;
         const auto has_message = [this] { return stored() == 1; };
         if (verb == "publish") {
-            return {[this] { return transport_.publish("g", "m"); }, has_message};
+            return {[this] { return expect_new(transport_.publish("g", "m")); }, has_message};
         }
         if (verb == "transaction") {
             const auto work = [this](transaction& tx) { transport_.publish(tx, "g", "m"); };
@@ -110,6 +110,11 @@ private:
     {
         const bool is_true = co_await std::move(answer);
         EXPECT_TRUE(is_true);
+    }
+
+    static asio::awaitable<void> expect_new(asio::awaitable<published_message> answer)
+    {
+        EXPECT_TRUE((co_await std::move(answer)).is_new);
     }
 
     std::optional<message> kept_;

@@ -303,7 +303,7 @@ TEST_F(LoopLog, HasTheFailuresOfMessages)
     db_.run(db_.run(groups_.claim()).fail("hopeless", to_dead_letters{"q"}));
     EXPECT_THAT(db_.warnings(),
                 ElementsAre(EndsWith("message 1 of 'harel' has failed in attempt 1: no answer"),
-                            EndsWith("message 1 of 'harel' has failed in attempt 2: still none"),
+                            EndsWith("message 1 of 'harel' has failed in attempt 3: still none"),
                             EndsWith("and is moved to its destination: hopeless")));
 }
 

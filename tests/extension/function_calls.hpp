@@ -80,6 +80,10 @@ inline constexpr const char* writing_calls[] = {
     "skein_ack_message('harel/1/w')",
     "skein_nack_message('harel/1/w')",
     "skein_nack_message('harel/1/w', '{}')",
+    "* FROM skein_claim_batch('w')",
+    "skein_ack_batch('harel/1/w', '[1]')",
+    "skein_nack_batch('harel/1/w', '[1]')",
+    "skein_nack_batch('harel/1/w', '[1]', '{}')",
     "skein_extend_message('harel/1/w')",
     "skein_extend_message('harel/1/w', '{}')",
 };

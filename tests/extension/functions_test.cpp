@@ -36,6 +36,7 @@ TEST_F(Functions, MatchTheSharedFormatPlusSkeinsAdditions)
             " (SELECT name, narg FROM pragma_function_list WHERE name LIKE 'skein\\_%' ESCAPE '\\'"
             " ORDER BY name, narg) GROUP BY name ORDER BY name"),
         ::testing::ElementsAreArray({"skein_ack 3 4 5",
+                                     "skein_ack_batch 2",
                                      "skein_ack_message 1",
                                      "skein_cancel_job 1",
                                      "skein_enqueue 2 3",
@@ -47,6 +48,7 @@ TEST_F(Functions, MatchTheSharedFormatPlusSkeinsAdditions)
                                      "skein_lock_acquire 3",
                                      "skein_lock_release 2",
                                      "skein_lock_renew 3",
+                                     "skein_nack_batch 2 3",
                                      "skein_nack_message 1 2",
                                      "skein_next_claim_in 0",
                                      "skein_notify 2 3",

@@ -166,6 +166,9 @@ std::string likely_text(const std::string& parameter, input& from)
     if (parameter == "cron_expr" || parameter == "expression") {
         return is_simple ? "@hourly" : cron_text(from);
     }
+    if (parameter == "seqs") {
+        return is_simple ? "[1,2]" : from.one_in(2) ? "[1]" : json_text(from);
+    }
     if (parameter == "report") {
         return is_simple ? R"({"queue":"a","dead":1,"running_s":[0.5]})" : options_text(from);
     }

@@ -144,7 +144,7 @@ TEST_F(TransportFunctions, RefuseInvalidOptionsAndNameTheValidValues)
     refused("publish_message('g', 'm', '{\"fair_turns\":1}')", "must be true or false");
     refused("publish_message('g', 'm', '{\"key\":1}')",
             "option \"key\" is not known (the options are priority, routing_key, fair_turns, "
-            "headers, prefix)");
+            "headers, unique_key, unique_period_s, prefix)");
     refused("extend_message('harel/1/t', '{\"visibility_s\":-1}')", "must be zero or more");
     EXPECT_EQ(value("SELECT count(*) FROM harel_transport_messages"), "0");
 }

@@ -227,7 +227,8 @@ TEST_P(MemoryShortage, IsSafeInATransport)
     };
     run_short_of_memory(prepare, [](short_of_memory& program) {
         const skein::transport transport = program.db().transport({.visibility = lease()});
-        const bool is_there = program.run([&] { return transport.publish("name", "1"); });
+        const bool is_there =
+            program.run([&] { return transport.publish("name", "1"); }).has_value();
         auto found = program.run([&] { return transport.try_claim(); });
         if (found && *found) {
             EXPECT_TRUE(is_there || program.has_doubts());

@@ -43,8 +43,12 @@ void player::publish()
     if (pick(2) == 0) {
         options.routing_key = pick_name("key", 3);
     }
+    if (pick(4) == 0) {
+        options.unique = {.key = std::string(pick_name("unique", 3)),
+                          .period = pick_seconds("period", 1, 9)};
+    }
     const transport target = subject_->messages({.fair_turns = pick("fair", 0, 3) == 3});
-    run(target.publish(group, std::to_string(last_payload_), options));
+    said_ << ": " << run(target.publish(group, std::to_string(last_payload_), options)).is_new;
 }
 
 void player::claim_messages()
@@ -56,8 +60,8 @@ void player::claim_messages()
     for (message& claimed :
          run(subject_->messages().claim_many_within(duration::zero(), max_count, options))) {
         said_ << ' ' << claimed.payload() << " (group " << claimed.group() << ", key "
-              << claimed.routing_key().value_or("-") << ", until "
-              << describe(claimed.leased_until()) << ')';
+              << claimed.routing_key().value_or("-") << ", attempt " << claimed.attempt()
+              << ", until " << describe(claimed.leased_until()) << ')';
         keep(std::move(claimed), message_claims_);
     }
 }
@@ -82,6 +86,50 @@ void player::finish_messages()
         return;
     default:
         return say_outcomes("ack", source.ack_many(held));
+    }
+}
+
+/// A batch cannot be detached, so it ends within the step. Its lease may lapse before.
+void player::work_on_batch()
+{
+    said_ << "batch";
+    const auto max_count = static_cast<std::size_t>(pick("most", 1, 4));
+    const message_claim_options options = choose_message_claim();
+    std::optional<message_batch> batch =
+        run(subject_->messages().claim_batch_within(duration::zero(), max_count, options));
+    if (!batch) {
+        return;
+    }
+    said_ << ": attempt " << batch->attempt() << " of";
+    for (const message_info& entry : batch->messages()) {
+        said_ << ' ' << entry.payload;
+    }
+    static constexpr std::array events{&player::publish, &player::purge, &player::move_clock,
+                                       &player::claim_messages, &player::skip};
+    for (int left = pick(3); left != 0; --left) {
+        said_ << "\n  then ";
+        (this->*events[random_() % events.size()])();
+    }
+    const auto size = static_cast<int>(batch->messages().size());
+    const int done = pick("done", 0, size);
+    const duration delay = pick_seconds("delay", 0, 3);
+    said_ << ": "
+          << (done == size ? run<bool>(batch->ack())
+                           : run<bool>(batch->nack_at(static_cast<std::size_t>(done), delay)));
+}
+
+void player::skip()
+{
+    said_ << "skip";
+    const std::string_view group = pick_name("group", 6);
+    const transport source = subject_->messages();
+    const list_page<message_info> stored = run(source.messages(group, {.limit = 2}));
+    // Otherwise an engine keeps an empty group until the lease ends, which the model does not show.
+    const skip_options options{.includes_in_flight =
+                                   pick("in_flight", 0, 1) == 1 && stored.size() == 2};
+    if (!stored.empty()) {
+        said_ << ' ' << stored.front().payload << ": "
+              << run(source.skip(group, stored.front().seq, to_dead_letters{"skipped"}, options));
     }
 }
 

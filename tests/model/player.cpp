@@ -34,6 +34,8 @@ std::string player::play(step next, std::string_view expected)
                                      {&player::claim_messages, 24},
                                      {&player::finish_messages, 24},
                                      {&player::move_clock, 10},
+                                     {&player::work_on_batch, 10},
+                                     {&player::skip, 3},
                                      {&player::unpark, 2},
                                      {&player::purge, 3},
                                      {&player::count_messages, 3},

@@ -92,6 +92,8 @@ private:
     void publish();
     void claim_messages();
     void finish_messages();
+    void work_on_batch();
+    void skip();
     void unpark();
     void purge();
     void count_messages();

@@ -2,6 +2,7 @@
 
 #include "backend/driver.hpp"
 #include "model/memory/memory_engine.hpp"
+#include "model/memory/message_groups.hpp"
 #include "support/run_coroutine.hpp"
 
 #include <skein/scheduler.hpp>
@@ -23,12 +24,14 @@ public:
 
     void publish_as_stranger(const std::string& group, const std::string& payload) override
     {
-        support::run_coroutine(context, messages().publish(group, payload));
+        support::run_coroutine(
+            context, messages().publish(group, payload, {.headers = {{memory::stranger, ""}}}));
     }
 
     std::string claim_as_stranger(duration lease, bool dies) override
     {
-        auto held = support::run_coroutine(context, messages().try_claim({.visibility = lease}));
+        auto held = support::run_coroutine(
+            context, messages().try_claim({.worker = memory::stranger, .visibility = lease}));
         const std::string payload(held ? held->payload() : "nothing");
         if (held && dies) {
             static_cast<void>(held->detach());
@@ -106,7 +109,10 @@ bool subject::ack_as_stranger(const queue& source, const job_fence& fence)
 
 void subject::finish_as_stranger(message held, std::optional<duration> delay)
 {
-    support::run_coroutine(context, delay ? held.nack(*delay) : held.ack());
+    // Other programs count no attempt, and the first one is not stored until it has failed.
+    support::run_coroutine(context, !delay                ? held.ack()
+                                    : held.attempt() == 1 ? held.snooze(*delay)
+                                                          : held.nack(*delay));
 }
 
 void lasting_subject::restart()

@@ -29,7 +29,7 @@ std::string job_claim(const std::string& time)
 
 std::string message_claim(const std::string& time)
 {
-    return "_skein_harel_claim(0, NULL, false, " + time + ", '{w}', '{300}', '{true}')";
+    return "_skein_harel_claim(0, NULL, false, " + time + ", '{w}', '{300}')";
 }
 
 /// The pages that a claim reads. The first one of each second also sweeps its queue.

@@ -130,6 +130,9 @@ constexpr std::array calls_in_transactions{
     "_skein_harel_finish(1000, '{1}', '{g}', '{w}', '{extend}', '{0}', '{true}', '{}', '{}', '{}',"
     " '{}', '{}', '{}')",
     "skein_ack_message('harel/1/w')",
+    "skein_ack_batch('harel/1/w', '[1,3]')",
+    "skein_nack_batch('harel/1/w', '[1,3]')",
+    "_skein_harel_publish_once(NULL, '{new}', '{1}', '{0}', '{}', '{false}', '{}', '{key}', '{9}')",
     "_skein_renew_locks(1000, '{l}', '{w}', '{60}')",
     "_skein_take_in_window(1000, 'r', 5, 10, 1)",
     "_skein_take_paced(1000, 'r', 5, 10, 1)",
@@ -150,7 +153,8 @@ constexpr std::array other_calls{
     "_skein_set_key_settings(1000, 's', 'tenant', 2)",
     "_skein_remove_dead_letters('{5}')",
     "_skein_find_end(1000, 1)",
-    "_skein_harel_claim(0, NULL, false, 1000, '{w}', '{300}', '{true}')",
+    "_skein_harel_claim(0, NULL, false, 1000, '{w}', '{300}')",
+    "_skein_harel_claim_batches(0, NULL, false, 1000, '{w}', '{300}', '{3}')",
     "_skein_prune_rate_limits(1000, 500)",
     "_skein_prune_events('t', 0, 1, NULL, false)",
 };

@@ -173,6 +173,25 @@ TEST_F(PostgresRace, AckAndRolledBackCancellationHoldNoJobForever)
     EXPECT_TRUE(sync_wait(jobs_.try_claim()));
 }
 
+TEST_F(PostgresRace, TwoPublishersOfOneUniqueKeyStoreOneMessage)
+{
+    const transport messages = db_.transport();
+    EXPECT_FALSE(sync_wait(messages.try_claim()));
+    for (const std::string end : {"ROLLBACK", "COMMIT"}) {
+        const publish_options once{.unique = {.key = end}};
+        other_.sql("BEGIN");
+        const published_message first =
+            postgres::outbox(other_.handle(), {.schema = schema_}).publish("a", "1", once);
+        EXPECT_TRUE(first.is_new);
+        auto racing = begin([&] { return sync_wait(messages.publish("b", "2", once)); });
+        other_.sql(end);
+        const published_message second = racing.get();
+        EXPECT_EQ(second.is_new, end == "ROLLBACK");
+        EXPECT_EQ(second.seq == first.seq, end == "COMMIT");
+    }
+    EXPECT_EQ(sync_wait(messages.counts()).messages, 2U);
+}
+
 TEST_F(PostgresRace, AckAndOpenPublisherLoseNoMessage)
 {
     const transport messages = db_.transport();

@@ -125,7 +125,7 @@ TEST_F(PostgresSharedCalls, TakeSeveralLocksInOneCommit)
 TEST_F(PostgresSharedCalls, PublishThroughSeveralHandlesInOneCommit)
 {
     finish(support::operation(io_, hosted_.transport().publish("first", "1")));
-    std::vector<support::operation<void>> calls;
+    std::vector<support::operation<skein::published_message>> calls;
     for (const char* const group : {"a", "b", "c"}) {
         calls.emplace_back(io_, hosted_.transport().publish(group, "1"));
     }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <concepts>
+#include <span>
 #include <string_view>
 #include <tuple>
 #include <utility>
@@ -53,6 +54,22 @@ std::string name_in_loop(const message& held)
     return "loop " + name_of_message(held.seq());
 }
 
+std::string name_in_loop(const message_batch& held)
+{
+    return "loop " + name_of_message(held.messages().front().seq);
+}
+
+/// Claims batches with the verbs that claim single messages.
+struct batch_source {
+    transport groups;
+
+    [[nodiscard]] auto claim() const { return groups.claim_batch(3); }
+    [[nodiscard]] auto claim_within(duration limit) const
+    {
+        return groups.claim_batch_within(limit, 3);
+    }
+};
+
 } // namespace
 
 claim_loops::claim_loops(const stage& parts) : stage_(parts)
@@ -77,6 +94,7 @@ void claim_loops::act(process& host)
             loop& added = loops_.emplace_back();
             added.host = &host;
             added.takes_messages = takes_messages;
+            added.takes_batches = takes_messages && chance.one_in(2);
             added.method =
                 chance.one_of({stop_method::signal, stop_method::race, stop_method::task_group});
             host.spawn(run_until_stopped(&added), added.cancellation.slot());
@@ -99,7 +117,8 @@ asio::awaitable<void> claim_loops::produce(process* host)
     }
     const queue target = queue_of_loops(*host, stage_.plan);
     const transport groups = transport_of_loops(*host, stage_.plan);
-    co_await groups.publish(group, "1");
+    co_await groups.publish_many(
+        std::vector(1 + stage_.surroundings.below(3), new_message(group, "1")));
     co_await target.enqueue_many(jobs);
 }
 
@@ -150,8 +169,9 @@ asio::awaitable<void> claim_loops::run_loop(loop* self, std::stop_token stop)
         try {
             auto rest = self->host->sleep(std::exchange(pause, 0s));
             co_await std::move(rest);
-            auto turn = self->takes_messages ? handle_next(self, messages, stop)
-                                             : handle_next(self, jobs, stop);
+            auto turn = self->takes_batches    ? handle_next(self, batch_source{messages}, stop)
+                        : self->takes_messages ? handle_next(self, messages, stop)
+                                               : handle_next(self, jobs, stop);
             co_await std::move(turn);
         } catch (const loop_failure&) { // NOLINT(bugprone-empty-catch): the loop goes on
         } catch (const error& failure) {
@@ -178,7 +198,12 @@ asio::awaitable<void> claim_loops::handle_next(loop* self, Source source, std::s
         co_return;
     }
     auto& held = *claimed;
-    std::ignore = held.payload();
+    constexpr bool is_batch = std::same_as<Source, batch_source>;
+    if constexpr (is_batch) {
+        std::ignore = held.messages();
+    } else {
+        std::ignore = held.payload();
+    }
     auto is_begun = self->host->sleep(0s); // like any call, this throws in a cancelled coroutine
     co_await std::move(is_begun);
 
@@ -208,13 +233,46 @@ asio::awaitable<void> claim_loops::handle_next(loop* self, Source source, std::s
     }
     chance.note(name, "is finished");
     record.is_finished = true;
+    const auto decide = [&] {
+        if constexpr (is_batch) {
+            return finish(*self->host, held);
+        } else {
+            return held.ack();
+        }
+    };
     if (chance.one_in(2)) {
-        held.ack();
+        decide();
     } else if (stop.stop_possible()) {
-        co_await until(stop, held.ack());
+        co_await until(stop, decide());
     } else {
-        co_await held.ack();
+        co_await decide();
     }
+}
+
+/// Works on the messages behind the first one, of which one may fail.
+decision<bool> claim_loops::finish(const process& host, message_batch& held)
+{
+    world& chance = stage_.surroundings;
+    const std::span<const message_info> messages = held.messages();
+    if (held.attempt() > 1 && messages.size() > 1) {
+        chance.fail("a message that has failed before is not alone", {name_in_loop(held)});
+    }
+    for (std::size_t index = 1; index != messages.size(); ++index) {
+        const std::string name = "loop " + name_of_message(messages[index].seq);
+        if (messages[index].seq <= messages[index - 1].seq) {
+            chance.fail("a batch is out of order", {name});
+        }
+        item& record = begin(name, host);
+        record.is_running = false;
+        record.active_at = chance.now();
+        record.leader = name_in_loop(held);
+        if (stage_.plan.has_failures && !stage_.plan.is_winding_down && chance.one_in(4)) {
+            chance.reach("a batch of messages fails half way");
+            return held.nack_at(index, 0s, "failed");
+        }
+        record.is_finished = true;
+    }
+    return held.ack();
 }
 
 /// The suspect counts as running for as long as the result lives.
@@ -294,6 +352,9 @@ claim_loops::item& claim_loops::begin(const std::string& name, const process& ho
 {
     item& record = items_[name];
     stage_.surroundings.note(name, "begins on " + host.name);
+    if (const auto leader = items_.find(record.leader); leader != items_.end()) {
+        record.is_excused = record.is_excused || leader->second.is_excused;
+    }
     if ((record.is_finished || record.is_running) && !record.is_excused) {
         stage_.surroundings.fail(name + " runs again", {name});
     }
@@ -310,7 +371,9 @@ void claim_loops::on_event(const process& host, const std::string& name, const s
     }
     item& record = items_[name];
     record.active_at = stage_.surroundings.now();
-    record.leases[&host] += what == "claimed" ? 1 : -1;
+    int& leases = record.leases[&host];
+    const bool is_follower = !record.leader.empty() && leases == 0;
+    leases += what == "claimed" ? 1 : is_follower ? 0 : -1;
     record.has_lapsed = record.has_lapsed || what == "lease_lapsed";
     record.is_cancelled = record.is_cancelled || what == "cancelled";
     const bool is_dead = what == "exhausted" || what == "abandoned";

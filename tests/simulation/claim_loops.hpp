@@ -41,6 +41,7 @@ private:
         process* host = nullptr;
         stop_method method = stop_method::signal;
         bool takes_messages = false;
+        bool takes_batches = false; ///< of messages
         bool has_ended = false;
         std::stop_source stopper;
         instant stopped_at{};
@@ -59,6 +60,8 @@ private:
         bool is_cancelled = false;
         int uncharged_failures = 0;
         bool is_excused = false; ///< a fault may have cost it a lease
+        /// The first message of the batch in which it has last been, without a lease of its own.
+        std::string leader;
     };
 
     [[nodiscard]] asio::awaitable<void> produce(process* host);
@@ -68,6 +71,7 @@ private:
     template <class Source>
     [[nodiscard]] asio::awaitable<void> handle_next(loop* self, Source source,
                                                     std::stop_token stop);
+    [[nodiscard]] decision<bool> finish(const process& host, message_batch& held);
     [[nodiscard]] asio::awaitable<void> meet_trouble(loop* self, const job* held, item* record);
     [[nodiscard]] asio::awaitable<void> await_cancel(loop* self, const job* held, item* record);
     [[nodiscard]] std::shared_ptr<const instant> begin_suspect(const std::string& name,

@@ -35,6 +35,7 @@ const case_set main_cases{
     "a handler returns at its stop",
     "the work of a loop outlasts its lease",
     "a loop learns of a cancel",
+    "a batch of messages fails half way",
     "a loop takes a crash suspect",
 };
 

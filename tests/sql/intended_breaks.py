@@ -1,7 +1,7 @@
 """What this version has changed on purpose, for released_test.py. The changelog explains each entry."""
 
 # The programs of these releases are refused, so their queries and their tables need not stay.
-REFUSED_RELEASES = {"sqlite": {"1.0.0-rc.1"}, "postgres": {"1.0.0-rc.1", "1.0.0-rc.2"}}
+REFUSED_RELEASES = {"sqlite": {"1.0.0-rc.1"}, "postgres": {"1.0.0-rc.1", "1.0.0-rc.2", "1.0.0-rc.3"}}
 
 # Each pattern matches the beginning of facts that those releases have stored, and that no longer hold.
 LOST_FACTS = [

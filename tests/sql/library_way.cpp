@@ -316,10 +316,14 @@ void add_messages(function_table& table, const skein::database& db)
         json& given = call[2];
         const auto prefix = value_or<std::string>(given["prefix"], "harel");
         const auto headers = value_or<skein::headers>(given["headers"]);
-        const skein::publish_options options{value_or(given["priority"], 0),
-                                             optional_text(given["routing_key"]), headers};
-        sync_wait(db.transport({.prefix = prefix}).publish(text(call[0]), text(call[1]), options));
-        return single(true);
+        const skein::publish_options options{
+            value_or(given["priority"], 0),
+            optional_text(given["routing_key"]),
+            headers,
+            {optional_text(given["unique_key"]),
+             duration(value_or(given["unique_period_s"], 86400.0))}};
+        const skein::transport groups = db.transport({.prefix = prefix});
+        return single(sync_wait(groups.publish(text(call[0]), text(call[1]), options)).is_new);
     };
     table["claim_messages"] = [&](json& call) { return claim_messages(db, call); };
     table["ack_message"] = [&](json& call) {

@@ -36,7 +36,7 @@ def column_of(db, query):
 
 def revision_name(script):
     """See `script::name` in src/sqlite/store/schema/schema.hpp."""
-    return "revision of " + ("harel_" if script.stem in ("transport", "message_notes") else "") + script.stem
+    return "revision of " + ("harel_" if script.stem in ("transport", "message_notes", "message_keys") else "") + script.stem
 
 
 def imitate_on_file(db):

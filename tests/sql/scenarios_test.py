@@ -9,7 +9,7 @@ from fixture import LANGUAGE, LIBRARY_WAY, Fixture, wait_until
 from newer_release import imitate_newer_release, schema_of
 
 HERE = Path(__file__).parent
-RETURN_ROWS = {"claim", "claim_messages", "enqueue_many", "rate_limit_try", "read_events",
+RETURN_ROWS = {"claim", "claim_batch", "claim_messages", "enqueue_many", "rate_limit_try", "read_events",
                "read_notifications", "result", "settings", "settings_of_key", "counts"}
 
 

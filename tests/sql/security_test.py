@@ -48,6 +48,7 @@ DYNAMIC_SQL = {
     "migrations/003_from_0_4.sql": (3, "quoted names from the catalog"),
     "migrations/004_from_rc_1.sql": (4, "quoted names from the catalog, and the prefixes that the owner has recorded"),
     "migrations/005_from_rc_2.sql": (1, "the signatures of functions, from the catalog"),
+    "migrations/006_from_rc_3.sql": (1, "the prefixes that the owner has recorded, inside quoted names"),
     "queues/dead_letters.sql": (1, "a stored prefix, inside the quoted name of a function of skein"),
     "queues/inspect.sql": (1, "the options that the owner has given to the view"),
     "transport/low_watermarks.sql": (1, "the quoted schema of the checked table"),

@@ -37,7 +37,8 @@ protected:
     }
 
     /// Starts an operation; it is in the next batch once the test settles.
-    operation<void> start_publish(std::string_view payload, std::string_view group = "g")
+    operation<skein::published_message> start_publish(std::string_view payload,
+                                                      std::string_view group = "g")
     {
         return db_.start(queue_.publish(group, payload));
     }

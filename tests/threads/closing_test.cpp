@@ -57,7 +57,7 @@ TEST_F(Closing, LeasesNothingThatCouldNoLongerBeAcknowledged)
 
 TEST_F(Closing, FinishesEarlierOperationsAcrossManyBatches)
 {
-    std::vector<operation<void>> before;
+    std::vector<operation<skein::published_message>> before;
     for (int iteration = 0; iteration < 3500; ++iteration) {
         before.push_back(db_.start(transport_.publish("g", "m")));
     }

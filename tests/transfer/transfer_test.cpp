@@ -334,7 +334,7 @@ TEST_F(PostgresTransfer, KeepsTheOrderOfMessagesAndTheTurnsOfGroups)
         sync_wait(orders.publish("ben", "b1"));
         sync_wait(orders.publish("cid", "c1", {.routing_key = "k"}));
         sync_wait(orders.publish("ann", "a\t2\r\n\\N", {.headers = about}));
-        message ann = sync_wait(orders.claim({.counts_attempt = true}));
+        message ann = sync_wait(orders.claim());
         message ben = sync_wait(orders.claim());
         sync_wait(ann.nack());
         sync_wait(ben.nack(10h));
@@ -344,7 +344,7 @@ TEST_F(PostgresTransfer, KeepsTheOrderOfMessagesAndTheTurnsOfGroups)
         const transport orders = db.transport();
         message cid = sync_wait(orders.claim()); // the only group that was never served
         EXPECT_EQ(cid.payload(), "c1");
-        message ann = sync_wait(orders.claim({.counts_attempt = true}));
+        message ann = sync_wait(orders.claim());
         EXPECT_EQ(ann.payload(), "a1");
         EXPECT_EQ(ann.attempt(), 2);
         EXPECT_FALSE(sync_wait(orders.try_claim()));
@@ -360,6 +360,20 @@ TEST_F(PostgresTransfer, KeepsTheOrderOfMessagesAndTheTurnsOfGroups)
         sync_wait(cid.nack());
         EXPECT_EQ(sync_wait(orders.claim({.routing = {.keys = {"k"}}})).payload(), "c1");
         EXPECT_EQ(sync_wait(db.transport({.prefix = "other"}).claim()).payload(), "d1");
+    });
+}
+
+TEST_F(PostgresTransfer, KeepsTheUniqueKeysOfMessagesThatAreGone)
+{
+    const publish_options once{.unique = {.key = "deposit"}};
+    const auto fill = [&](const database& db) {
+        sync_wait(db.transport().publish("ann", "1", once));
+        sync_wait(sync_wait(db.transport().claim()).ack());
+    };
+    expect_both_ways(fill, [&](const auto& db, auto& /*time*/) {
+        const published_message again = sync_wait(db.transport().publish("ann", "2", once));
+        EXPECT_FALSE(again.is_new);
+        EXPECT_EQ(again.seq, 1);
     });
 }
 

@@ -48,6 +48,7 @@ enum class finding_kind {
     expired_jobs,     ///< a job has recently expired before it could finish
     waiting_jobs,     ///< jobs wait for signals or for other jobs
     dead_letters,     ///< a queue has dead letters
+    failing_message,  ///< an old message has failed, and still blocks its group
     parked_groups,    ///< groups wait for the delay of their first message
     orphaned_groups,  ///< claims cannot find groups, because their rows are missing
     empty_groups,     ///< rows of groups are left without messages

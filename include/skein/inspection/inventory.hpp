@@ -86,6 +86,11 @@ struct message_vitals {
     std::optional<clock::wall_time> running_since;
     std::string running_group; ///< the group that has been in flight longest
 
+    /// When the oldest message that has a `message_info::last_error` was published, among the first
+    /// 10,000 errors. Absent if there is none.
+    std::optional<clock::wall_time> failing_since;
+    std::string failing_group; ///< the group of that message
+
     /// How many leases and parks begin more than five minutes in the future, among the 100 that end
     /// last; see `database::repair_future_times`.
     std::int64_t future_times = 0;

@@ -74,11 +74,11 @@ public:
                 time_to_live ttl = {}) const;
 
     /// Appends a message to a group; see `transport::publish`.
-    void publish(std::string_view group, const new_payload& payload,
-                 const publish_options& options = {}) const;
+    published_message publish(std::string_view group, const new_payload& payload,
+                              const publish_options& options = {}) const;
 
     /// Appends messages; see `transport::publish_many`.
-    void publish_many(range_of<new_message> messages) const;
+    std::vector<published_message> publish_many(range_of<new_message> messages) const;
 
     /// Notifies the listeners of a channel; see `channel::notify`.
     ///

@@ -59,9 +59,17 @@ backend::new_message checked_message(std::string_view group, std::string_view pa
     require_name("routing_key", routing_key.value_or(""));
     require_room(length_limit, payload,
                  {{"group", group}, {"routing_key", routing_key.value_or("")}});
-    return {std::string(group), std::string(payload),
-            options.priority,   std::optional<std::string>(routing_key),
-            fair_turns,         backend::header_text(options.headers)};
+    backend::new_message message{std::string(group), std::string(payload),
+                                 options.priority,   std::optional<std::string>(routing_key),
+                                 fair_turns,         backend::header_text(options.headers)};
+    if (const auto key = checked_key("unique.key", options.unique.key)) {
+        require_name("unique.key", *key);
+        message.unique_key = *key;
+        message.unique_period =
+            checked_length("unique.period", options.unique.period, accepted_length::more_than_zero)
+                .count();
+    }
+    return message;
 }
 
 } // namespace
@@ -104,7 +112,6 @@ backend::message_claim_request checked_claim(const backend::transport& transport
             .visibility =
                 options.visibility ? checked_lease(*options.visibility) : transport.visibility(),
             .renews_handles = !options.visibility && !transport.has_named_visibility(),
-            .counts_attempt = options.counts_attempt,
             .filter = checked_filter(database, options)};
 }
 
@@ -135,9 +142,11 @@ backend::message_action ack()
     return make_action(message_kind::ack, 0);
 }
 
-backend::message_action nack(duration delay)
+backend::message_action nack(duration delay, std::string_view error)
 {
-    return make_action(message_kind::nack, checked_delay(delay));
+    backend::message_action action = make_action(message_kind::nack, checked_delay(delay));
+    action.error = error;
+    return action;
 }
 
 backend::message_action snooze(duration delay)

@@ -41,7 +41,7 @@ checked_destination(const backend::transport& transport, const message_destinati
 namespace skein::arguments::message_actions {
 
 [[nodiscard]] backend::message_action ack();
-[[nodiscard]] backend::message_action nack(duration delay);
+[[nodiscard]] backend::message_action nack(duration delay, std::string_view error);
 [[nodiscard]] backend::message_action snooze(duration delay);
 [[nodiscard]] backend::message_action extend(duration visibility);
 /// `group` is the message's own group, which cannot be its destination.

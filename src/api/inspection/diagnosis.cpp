@@ -88,6 +88,7 @@ private:
                  "repair the transport, unless another program is publishing right now",
                  finding_subject::transport, prefix});
         }
+        check_failing_message(prefix);
         if (counts.parked != 0) { // only a note, since every retry parks its group for a while
             findings_.push_back({finding_kind::parked_groups, log_level::info,
                                  transport + " has " + text::about(counts.is_estimated) +
@@ -102,6 +103,22 @@ private:
                  transport + " has " + text::at_least(counts.is_estimated) +
                      counted(counts.ghosts, "group") + " without messages",
                  "no action is needed, because claims remove them; a repair removes them at once",
+                 finding_subject::transport, prefix});
+        }
+    }
+
+    void check_failing_message(const std::string& prefix)
+    {
+        const message_vitals vitals = text::transport_vitals(inventory_, prefix);
+        const duration age = age_of(vitals.failing_since.value_or(inventory_.at));
+        if (const log_level level = severity_of(age, options_.max_job_age);
+            level != log_level::info) {
+            findings_.push_back(
+                {finding_kind::failing_message, level,
+                 "in the transport " + in_quotes(prefix) + ", a message that was published " +
+                     format_duration(age) + " ago has failed, and blocks the group " +
+                     in_quotes(vitals.failing_group),
+                 "show the group to read its error, then fix the cause or skip the message",
                  finding_subject::transport, prefix});
         }
     }

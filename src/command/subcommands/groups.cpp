@@ -24,6 +24,8 @@ struct publish_arguments {
     int priority = 0;
     std::optional<std::string> routing_key;
     skein::headers headers;
+    std::optional<std::string> unique_key;
+    std::optional<duration> unique_for;
 };
 
 asio::awaitable<std::vector<sent_payload>>
@@ -34,15 +36,24 @@ publish_batch(skein::transport transport, std::shared_ptr<const publish_argument
     options.priority = args->priority;
     options.routing_key = args->routing_key;
     options.headers = args->headers;
+    options.unique.key = args->unique_key;
+    options.unique.period = args->unique_for.value_or(options.unique.period);
     std::vector<new_message> messages;
     messages.reserve(payloads.size());
     for (const std::string& payload : payloads) {
         messages.emplace_back(args->group, payload, options);
     }
-    co_await transport.publish_many(messages);
-    json_object object;
-    object.add("group", args->group);
-    co_return std::vector<sent_payload>(payloads.size(), sent_payload{"", object});
+    std::vector<sent_payload> sent;
+    for (const published_message& published : co_await transport.publish_many(messages)) {
+        json_object object;
+        object.add("group", args->group).add("seq", published.seq).add("is_new", published.is_new);
+        sent.push_back({published.is_new
+                            ? ""
+                            : "not published: message " + std::to_string(published.seq) +
+                                  " has taken the unique key",
+                        std::move(object)});
+    }
+    co_return sent;
 }
 
 asio::awaitable<exit_code> publish(session ctx, publish_arguments args)
@@ -61,6 +72,7 @@ struct group_arguments {
     std::vector<std::string> names;
     std::string name;
     std::int64_t seq = 0;
+    bool includes_in_flight = false;
     std::optional<std::string> dead_letter_queue;
     std::string beginning;
     std::string state;
@@ -193,11 +205,16 @@ asio::awaitable<exit_code> skip_message(session ctx, group_arguments args)
     co_await require_transport(db, args.transport);
     const std::string queue = args.dead_letter_queue.value_or(args.transport);
     const message_destination destination = to_dead_letters{queue};
-    const bool was_parked = co_await transport.skip(args.name, args.seq, destination);
+    const bool is_skipped = co_await transport.skip(
+        args.name, args.seq, destination, {.includes_in_flight = args.includes_in_flight});
     const std::string subject = "message " + std::to_string(args.seq);
-    if (!was_parked) {
+    if (!is_skipped) {
+        const std::optional<message_info> first = co_await transport.peek(args.name);
         throw failure(exit_code::nothing,
-                      subject + " is not parked in '" + args.name + "'. See `skein group show`");
+                      first && first->seq == args.seq
+                          ? subject + " is in flight. To skip it anyway, add --in-flight"
+                          : subject + " is not the first of '" + args.name +
+                                "'. See `skein group show`");
     }
     if (ctx.out.is_json()) {
         ctx.out.print(json_object().add("seq", args.seq).add("queue", queue));
@@ -265,6 +282,11 @@ void add_publish(const command_group& program)
                        "The routing key of a new group, which selects its workers");
     command.add_option("--transport", args->transport,
                        "The table prefix of the transport (default: harel)");
+    CLI::Option* const key = command.add_option(
+        "--unique-key", args->unique_key, "Publish nothing if a recent message has had this key");
+    add_duration(command, "--unique-for", args->unique_for,
+                 "Keep the unique key taken for this long (default: 1d)")
+        .needs(key);
     add_headers(command, args->headers);
 }
 
@@ -294,7 +316,8 @@ void add_groups(const command_group& program)
     add_group_messages(group);
 
     CLI::App& skipping = add_group_command(
-        group.add("skip", "Turn a parked message into a dead letter, so that its group continues",
+        group.add("skip",
+                  "Turn a group's first message into a dead letter, so that the group continues",
                   args, skip_message),
         *args);
     skipping.add_option("GROUP", args->name, "The group")->required();
@@ -302,6 +325,8 @@ void add_groups(const command_group& program)
         ->required();
     skipping.add_option("--dead-queue", args->dead_letter_queue,
                         "The queue of the dead letter (default: the name of the transport)");
+    skipping.add_flag("--in-flight", args->includes_in_flight,
+                      "Even if a worker holds it; the group then waits for the end of that lease");
     skipping.footer("`dead redrive` returns the message to the end of its group.");
 
     add_group_work(group);

@@ -36,10 +36,10 @@ namespace skein::postgres {
 namespace {
 
 // Each release that changes a table or a function raises this.
-constexpr std::int64_t schema_version = 102;
+constexpr std::int64_t schema_version = 103;
 
 // Programs whose `schema_version` is lower than this are refused.
-constexpr std::int64_t min_program_version = 102;
+constexpr std::int64_t min_program_version = 103;
 
 void append_scripts(std::vector<std::string>& statements, const std::vector<sql_script>& scripts,
                     const std::string& prefix = {})

@@ -266,17 +266,15 @@ asio::awaitable<inventory> take_inventory(std::shared_ptr<server_engine> engine)
     const std::optional<std::int64_t> size =
         co_await fetch_if_allowed(engine, std::move(size_call));
     contents.size = static_cast<std::uint64_t>(size.value_or(0));
+    if (server->has_modules) {
+        // This read names its module, so that the engine refuses a schema of another version.
+        const auto read_versions = make_read(common_schema(), sql::schema::versions.unprepared());
+        for (const auto& recorded : co_await runtime::await_result(engine, read_versions)) {
+            contents.additions[recorded.name] = recorded.version;
+        }
+    }
     co_await inspect_transports(engine, &contents);
     co_await read_message_vitals(engine, &contents);
-    if (!server->has_modules) {
-        co_return contents;
-    }
-    // This read names its module, so that the engine refuses a schema of another version.
-    const auto read_versions = make_read(common_schema(), sql::schema::versions.unprepared());
-    const auto modules = co_await runtime::await_result(engine, read_versions);
-    for (const auto& recorded : modules) {
-        contents.additions[recorded.name] = recorded.version;
-    }
     if (contents.additions.contains("queues")) {
         co_await inspect_queues(engine, &contents);
         co_await inspect_settings(engine, &contents);

@@ -67,13 +67,20 @@ std::vector<enqueued_job> store_jobs(const outbox_target& target,
     return read_enqueued(rows(run_qualified(target, enqueue_call(std::nullopt, requests))));
 }
 
-void store_messages(const outbox_target& target, const std::string& prefix,
-                    const backend::new_messages& messages)
+std::vector<published_message> store_messages(const outbox_target& target,
+                                              const std::string& prefix,
+                                              const backend::new_messages& messages)
 {
     require_room_for_escapes(messages);
-    sql::transport::publish_parameters parameters{};
-    add_messages(parameters, messages);
-    run_qualified(target, prefixed_call(sql::transport::publish, prefix, parameters));
+    const auto store =
+        [&]<class Parameters, class Result>(const query<Parameters, Result>& publish) {
+            Parameters parameters{};
+            add_messages(parameters, messages);
+            return read_published(
+                rows(run_qualified(target, prefixed_call(publish, prefix, parameters))));
+        };
+    return has_unique_key(messages) ? store(sql::transport::publish_once)
+                                    : store(sql::transport::publish);
 }
 
 /// Stores events or notifications, and returns their ids.
@@ -132,19 +139,20 @@ bool outbox::signal(std::string_view name, const new_payload& value, time_to_liv
     return send.read(result).value_or(false);
 }
 
-void outbox::publish(std::string_view group, const new_payload& payload,
-                     const publish_options& options) const
+published_message outbox::publish(std::string_view group, const new_payload& payload,
+                                  const publish_options& options) const
 {
     std::string encoded;
-    store_messages({connection_, schema_, wakes_waiters_}, prefix_,
-                   arguments::checked_messages(group, payload.text(encoded), options, fair_turns_,
-                                               max_text_bytes));
+    return store_messages({connection_, schema_, wakes_waiters_}, prefix_,
+                          arguments::checked_messages(group, payload.text(encoded), options,
+                                                      fair_turns_, max_text_bytes))
+        .front();
 }
 
-void outbox::publish_many(range_of<new_message> messages) const
+std::vector<published_message> outbox::publish_many(range_of<new_message> messages) const
 {
-    store_messages({connection_, schema_, wakes_waiters_}, prefix_,
-                   arguments::checked_messages(messages, fair_turns_, max_text_bytes));
+    return store_messages({connection_, schema_, wakes_waiters_}, prefix_,
+                          arguments::checked_messages(messages, fair_turns_, max_text_bytes));
 }
 
 std::int64_t outbox::notify(std::string_view channel, const new_payload& payload,

@@ -3,6 +3,7 @@
 #include "backend/vitals.hpp"
 #include "core/error.hpp"
 #include "postgres/engine/query.hpp"
+#include "postgres/operations/schema.hpp"
 #include "postgres/operations/transport/transport.hpp"
 #include "postgres/sql/vitals.hpp"
 #include "runtime/await.hpp"
@@ -113,6 +114,15 @@ auto query_message_vitals(const std::string& prefix, const transport_counts& cou
                                               .examined = backend::sampled_future_times}));
 }
 
+auto query_failing_message(const std::string& prefix, clock::wall_time now)
+{
+    const backend::credible_times credible(now);
+    return make_query(nullptr, prefixed_call(sql::vitals::failing_message, prefix,
+                                             {.earliest = credible.earliest,
+                                              .latest = credible.latest,
+                                              .limit = backend::sampled_message_errors}));
+}
+
 message_vitals to_message_vitals(const sql::vitals::messages_row& row,
                                  const transport_counts& counts, clock::wall_time now)
 {
@@ -164,6 +174,16 @@ asio::awaitable<void> read_message_vitals(std::shared_ptr<server_engine> engine,
         const auto row = co_await runtime::await_result(engine, request);
         contents->transport_vitals[counted.first] =
             to_message_vitals(row.value(), counted.second, contents->at);
+        if (!contents->additions.contains(transport_schema(counted.first)->name)) {
+            continue; // only other programs have used it
+        }
+        const auto search = query_failing_message(counted.first, contents->at);
+        if (auto failing = co_await runtime::await_result(engine, search)) {
+            message_vitals& vitals = contents->transport_vitals[counted.first];
+            vitals.failing_since =
+                std::min(runtime::from_epoch(failing->published_at), contents->at);
+            vitals.failing_group = std::move(failing->group_id);
+        }
     }
 }
 

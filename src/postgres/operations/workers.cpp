@@ -26,12 +26,6 @@ typed_call<core::exists> report_call(const core::worker_report& report, std::opt
         arguments.names.add(increment.name);
         arguments.increments.add(increment.counters);
     }
-    arguments.transport = report.transport;
-    for (const core::message_error& failure : report.errors) {
-        arguments.seqs.add(failure.seq);
-        arguments.errors.add(failure.text);
-        arguments.error_retentions.add(failure.retention);
-    }
     arguments.worker_retention = core::worker_retention;
     arguments.totals_retention = core::totals_retention;
     for (const core::history_entry& entry : report.history) {

@@ -1,30 +1,49 @@
 -- The messages and groups of a transport. The statements are written for the default prefix; for
 -- another one, C++ replaces `harel_` in them.
 
+-- row: published_row(number: index, seq: int, is_new: bool)
+
 -- name: publish(clock: real?, groups: text[], payloads: text[], priorities: int[],
---     routing_keys: text[], take_last_turn: bool[], headers: text[]) -> many int
+--     routing_keys: text[], take_last_turn: bool[], headers: text[]) -> many published_row
 SELECT * FROM _skein_harel_publish(:clock, :groups, :payloads, :priorities, :routing_keys,
     :take_last_turn, :headers);
 
+-- name: publish_once(clock: real?, groups: text[], payloads: text[], priorities: int[],
+--     routing_keys: text[], take_last_turn: bool[], headers: text[], unique_keys: text[],
+--     periods: real[]) -> many published_row
+SELECT * FROM _skein_harel_publish_once(:clock, :groups, :payloads, :priorities, :routing_keys,
+    :take_last_turn, :headers, :unique_keys, :periods);
+
+-- row: claim_row(number: index, pause: real?, seq: int, group_id: text, event: text,
+--     lease_end: real, had_lapsed: bool, headers: text?, attempts: int, routing_key: text?,
+--     published_at: real?)
+
 -- name: claim(min_priority: int, routing_keys: text[]?, or_without_key: bool, clock: real?,
---     tokens: text[], lease_lengths: real[], count_attempt: bool[], max_attempts: int,
---     may_take_suspect: bool)
---     -> many (number: index, pause: real?, seq: int, group_id: text, event: text,
---     lease_end: real, had_lapsed: bool, headers: text?, attempts: int, routing_key: text?)
+--     tokens: text[], lease_lengths: real[], max_attempts: int, may_take_suspect: bool)
+--     -> many claim_row
 SELECT * FROM _skein_harel_claim(:min_priority, :routing_keys, :or_without_key, :clock, :tokens,
-    :lease_lengths, :count_attempt, :max_attempts, :may_take_suspect);
+    :lease_lengths, :max_attempts, :may_take_suspect);
+
+-- name: claim_batches(min_priority: int, routing_keys: text[]?, or_without_key: bool, clock: real?,
+--     tokens: text[], lease_lengths: real[], sizes: int[]) -> many claim_row
+SELECT * FROM _skein_harel_claim_batches(:min_priority, :routing_keys, :or_without_key, :clock,
+    :tokens, :lease_lengths, :sizes);
 
 -- name: finish(clock: real?, seqs: int[], groups: text[], tokens: text[], actions: text[],
 --     lengths: real[], unattempted: bool[], new_groups: text[], new_keys: text[],
---     new_payloads: text[], new_headers: text[], dead_letter_queues: text[], errors: text[])
+--     new_payloads: text[], new_headers: text[], dead_letter_queues: text[], errors: text[],
+--     finished_numbers: int[], finished_seqs: int[])
 --     -> many (number: index, lease_end: real)
 SELECT * FROM _skein_harel_finish(:clock, :seqs, :groups, :tokens, :actions, :lengths, :unattempted,
-    :new_groups, :new_keys, :new_payloads, :new_headers, :dead_letter_queues, :errors);
+    :new_groups, :new_keys, :new_payloads, :new_headers, :dead_letter_queues, :errors,
+    :finished_numbers, :finished_seqs);
 
 -- name: attach(seq: int, group_id: text, token: text)
---     -> one (payload: text, lease_end: real, headers: text?, attempts: int, routing_key: text?)
+--     -> one (payload: text, lease_end: real, headers: text?, attempts: int, routing_key: text?,
+--     published_at: real?)
 -- A claimed message, if the token still holds its group.
-SELECT m.event AS payload, g.lock_expiry AS lease_end, m.headers, m.attempts, g.routing_key
+SELECT m.event AS payload, g.lock_expiry AS lease_end, m.headers, m.attempts, g.routing_key,
+    m.published_at
 FROM harel_transport_messages m JOIN harel_transport_groups g ON g.group_id = m.group_id
 WHERE m.seq = :seq AND m.group_id = :group_id
     AND (g.locked_by = :token) IS TRUE;
@@ -59,6 +78,33 @@ FROM _skein_harel_purge(:clock, :group_id, :first, :last, :limit) AS p;
 
 -- fragment: now
 coalesce(:clock::float8, extract(epoch FROM now())::float8)
+
+-- name: keys_with_work(limit: int, keys: text[]?, clock: real?)
+--     -> many (number: index, pause: real?, routing_key: text)
+-- The routing keys of the groups that are free or have lapsed, with one lookup for each key. With
+-- `keys`, it looks up only those. The last row is that of `_skein_harel_claim`.
+WITH RECURSIVE free (routing_key) AS (
+    SELECT min(g.routing_key) FROM harel_transport_groups g
+    WHERE :keys::text[] IS NULL AND g.locked_by IS NULL AND g.priority >= 0
+    UNION ALL
+    SELECT (SELECT min(g.routing_key) FROM harel_transport_groups g
+        WHERE g.routing_key > f.routing_key AND g.locked_by IS NULL AND g.priority >= 0)
+    FROM free f WHERE f.routing_key IS NOT NULL
+)
+(SELECT 1::bigint AS number, NULL::float8 AS pause, found.routing_key FROM (
+    SELECT f.routing_key FROM free f
+    UNION ALL
+    SELECT g.routing_key FROM unnest(:keys) AS k CROSS JOIN LATERAL (
+        SELECT g.routing_key FROM harel_transport_groups g
+        WHERE g.routing_key = k AND g.locked_by IS NULL AND g.priority >= 0 LIMIT 1) AS g
+    UNION ALL
+    SELECT DISTINCT g.routing_key FROM harel_transport_groups g
+    WHERE g.locked_by IS NOT NULL AND g.lock_expiry < {{now}}
+        AND (g.priority >= 0 AND (:keys IS NULL OR g.routing_key = ANY (:keys))) IS TRUE
+) AS found WHERE found.routing_key IS NOT NULL LIMIT :limit)
+UNION ALL
+SELECT 0, min(g.lock_expiry) - {{now}} + 0.000001, NULL FROM harel_transport_groups g
+WHERE g.locked_by IS NOT NULL AND g.lock_expiry >= {{now}};
 
 -- name: unpark(group_id: text, clock: real?) -> exists
 UPDATE harel_transport_groups SET locked_by = NULL, lock_expiry = NULL

@@ -175,3 +175,14 @@ LEFT JOIN LATERAL (
         ORDER BY lock_expiry LIMIT (SELECT :lease_limit::bigint)) AS g
     WHERE g.locked_by <> '__parked__' AND g.claimed_at BETWEEN :earliest::bigint AND :now::float8
     ORDER BY g.claimed_at LIMIT 1) AS running ON true;
+
+-- name: failing_message(earliest: int, latest: int, limit: int)
+--     -> one (group_id: text, published_at: real)
+-- Written for the default prefix. An error outlives its message.
+SELECT m.group_id, m.published_at FROM (
+    SELECT e.seq FROM skein_message_errors e WHERE e.transport = left('harel_', -1)
+        AND e.seq >= (SELECT min(seq) FROM harel_transport_messages)
+    ORDER BY e.seq LIMIT (SELECT :limit::bigint)) AS failed
+CROSS JOIN LATERAL (SELECT group_id, published_at FROM harel_transport_messages
+    WHERE seq = failed.seq OFFSET 0) AS m
+WHERE m.published_at BETWEEN :earliest::bigint AND :latest::bigint ORDER BY failed.seq LIMIT 1;

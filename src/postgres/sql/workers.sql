@@ -1,13 +1,12 @@
 -- The worker registry. `:clock` is the user's time in epoch seconds, or NULL for the server's.
 
 -- name: report(clock: real?, id: text, description: text?, uptime: int, are_transports: bool[],
---     names: text[], increments: text[], transport: text, seqs: int[], errors: text[],
---     error_retentions: int[], worker_retention: int, totals_retention: int, entry_scopes: text[],
---     entry_names: text[], entry_kinds: text[], entry_counters: text[], backlog_limit: int)
+--     names: text[], increments: text[], worker_retention: int, totals_retention: int,
+--     entry_scopes: text[], entry_names: text[], entry_kinds: text[], entry_counters: text[],
+--     backlog_limit: int)
 --     -> exists
 SELECT _skein_report_worker(:clock, :id, :description, :uptime, :are_transports, :names,
-    :increments, :transport, :seqs, :errors, :error_retentions, :worker_retention,
-    :totals_retention),
+    :increments, :worker_retention, :totals_retention),
     _skein_record_history(:clock, :entry_scopes, :entry_names, :entry_kinds, :entry_counters,
         :backlog_limit);
 

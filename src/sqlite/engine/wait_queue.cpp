@@ -55,7 +55,9 @@ void wait_list::register_queue(wait_queue& queue, std::string_view wait_key, con
     queue.wait_key = wait_key;
     queue.origin = &first.origin();
     queue.ticket = first.ticket_;
-    sources_[queue.origin].queues.insert(&queue);
+    source_state& state = sources_[queue.origin];
+    state.queues.insert(&queue);
+    state.due_is_known = false; // a claim wakes nobody, but its lease may end for this queue
     dirty_.emplace(queue.ticket, &queue);
     queue.is_dirty = true;
 }

@@ -8,6 +8,7 @@
 #include "sqlite/c_api/safe_checkpoints.hpp"
 #include "sqlite/c_api/transaction.hpp"
 #include "sqlite/engine/errors.hpp"
+#include "sqlite/operations/transport/transport.hpp"
 #include "sqlite/sql/file.hpp"
 #include "sqlite/store/disk_space.hpp"
 #include "sqlite/store/log.hpp"
@@ -206,19 +207,21 @@ std::vector<enqueued_job> write_jobs(sqlite::operations::outbox_state& state,
     return state.write(state.main_tables, enqueue);
 }
 
-void write_messages(sqlite::operations::outbox_state& state, const backend::new_messages& messages)
+std::vector<published_message> write_messages(sqlite::operations::outbox_state& state,
+                                              const backend::new_messages& messages)
 {
-    state.write(state.transport_tables, [&](sqlite::session& db, std::int64_t /*now*/) {
+    return state.write(state.transport_tables, [&](sqlite::session& db, std::int64_t /*now*/) {
         state.space().note_new_work();
-        const double now = runtime::to_epoch(state.wall_now());
+        std::vector<sqlite::store::new_message> rows;
         for (const backend::new_message& message : messages) {
-            sqlite::store::publish_message(db,
-                                           {message.group, message.payload, message.priority,
-                                            message.routing_key, message.takes_last_turn,
-                                            message.headers},
-                                           now);
+            rows.push_back(sqlite::operations::to_stored(message));
         }
-        return messages.size();
+        std::vector<published_message> results;
+        for (const auto [seq, is_new] :
+             sqlite::store::publish_messages(db, rows, runtime::to_epoch(state.wall_now()))) {
+            results.push_back({seq, is_new});
+        }
+        return results;
     });
 }
 
@@ -297,19 +300,20 @@ bool outbox::signal(std::string_view name, const new_payload& value, time_to_liv
     });
 }
 
-void outbox::publish(std::string_view group, const new_payload& payload,
-                     const publish_options& options)
+published_message outbox::publish(std::string_view group, const new_payload& payload,
+                                  const publish_options& options)
 {
     std::string encoded;
-    write_messages(*state_,
-                   arguments::checked_messages(group, payload.text(encoded), options,
-                                               state_->fair_turns(), state_->length_limit()));
+    return write_messages(*state_,
+                          arguments::checked_messages(group, payload.text(encoded), options,
+                                                      state_->fair_turns(), state_->length_limit()))
+        .front();
 }
 
-void outbox::publish_many(range_of<new_message> messages)
+std::vector<published_message> outbox::publish_many(range_of<new_message> messages)
 {
-    write_messages(*state_, arguments::checked_messages(messages, state_->fair_turns(),
-                                                        state_->length_limit()));
+    return write_messages(*state_, arguments::checked_messages(messages, state_->fair_turns(),
+                                                               state_->length_limit()));
 }
 
 std::int64_t outbox::notify(std::string_view channel, const new_payload& payload,

@@ -119,6 +119,13 @@ message_vitals read_message_vitals(session& db, const transport_counts& counts,
         vitals.running_since = runtime::from_epoch(running->claimed_at);
         vitals.running_group = std::move(running->group_id);
     }
+    auto failing = samples::oldest_failing(db, {.earliest = credible.earliest,
+                                                .latest = credible.latest,
+                                                .limit = backend::sampled_message_errors});
+    if (failing) {
+        vitals.failing_since = std::min(runtime::from_epoch(failing->published_at), now);
+        vitals.failing_group = std::move(failing->group_id);
+    }
     vitals.future_times = std::ssize(sql::future_times::list_groups(
         db,
         {.now = runtime::to_epoch(now), .examined = backend::sampled_future_times, .limit = -1}));

@@ -23,7 +23,7 @@ public:
     runtime::request<void> write(core::worker_report report) const override
     {
         return make_write_op([report = std::move(report)](engine::batch& batch) {
-            const bool counts_jobs = report.transport.empty() && !report.history.empty();
+            const bool counts_jobs = !report.is_of_transport && !report.history.empty();
             store::write_report(counts_jobs ? batch.tables() : batch.tables(store::worker_schema()),
                                 report, runtime::to_seconds(batch.now()));
             return true;

@@ -21,10 +21,6 @@ ON CONFLICT (is_transport, name) DO UPDATE SET reported_at = :now,
         SELECT json_group_object(key, value + coalesce(json_extract(stored.counters, fullkey), 0))
         FROM json_each(:counters)));
 
--- name: write_error(transport: text, seq: int, error: text, expires_at: int)
-REPLACE INTO _skein_message_errors (transport, seq, last_error, expires_at)
-VALUES (:transport, :seq, :error, :expires_at);
-
 -- name: prune_workers(before: int, now: int)
 -- A worker that died before the clock was set back would seem alive until its time comes.
 DELETE FROM _skein_workers WHERE reported_at NOT BETWEEN :before AND :now + :MAX_CLOCK_SKEW;
@@ -33,7 +29,7 @@ DELETE FROM _skein_workers WHERE reported_at NOT BETWEEN :before AND :now + :MAX
 DELETE FROM _skein_work_totals WHERE reported_at >= {{first_true_time}} AND reported_at < :before;
 
 -- name: prune_errors(now: int)
--- The limit keeps a report short. It is more than one report can add.
+-- The limit keeps the commit short.
 DELETE FROM _skein_message_errors WHERE (transport, seq) IN (
     SELECT transport, seq FROM _skein_message_errors WHERE expires_at < :now LIMIT 2000);
 

@@ -24,12 +24,6 @@ void write_report(session& db, const core::worker_report& report, std::int64_t n
                                       .counters = increment.counters,
                                       .now = now});
     }
-    for (const core::message_error& error : report.errors) {
-        sql::workers::write_error(db, {.transport = report.transport,
-                                       .seq = error.seq,
-                                       .error = error.text,
-                                       .expires_at = core::saturating_add(now, error.retention)});
-    }
     record_history(db, report, now);
     sql::workers::prune_workers(
         db, {.before = core::saturating_subtract(now, core::worker_retention), .now = now});

@@ -317,10 +317,10 @@ asio::awaitable<reply> change_group(context_ptr ctx)
             true);
     }
     const message_destination destination = to_dead_letters{prefix};
-    const bool was_parked = co_await transport.skip(name, *seq, destination);
-    log_change(*ctx, "skip", audit_name(prefix, name) + ", " + subject, was_parked ? 1 : 0);
-    co_return back(*ctx, was_parked ? "The message is skipped."
-                                    : "Nothing was done: the message is no longer parked.");
+    const bool is_skipped = co_await transport.skip(name, *seq, destination);
+    log_change(*ctx, "skip", audit_name(prefix, name) + ", " + subject, is_skipped ? 1 : 0);
+    co_return back(*ctx, is_skipped ? "The message is skipped."
+                                    : "Nothing was done: the message is in flight, or gone.");
 }
 
 } // namespace skein::web

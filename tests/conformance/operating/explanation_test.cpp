@@ -202,9 +202,8 @@ TEST_F(ParkedGroup, ShowsItsFirstMessageWithItsErrorAndGoesOnAfterASkip)
     db_.settle();
 }
 
-TEST_F(ParkedGroup, SkipRemovesOnlyAParkedMessageWithTheGivenId)
+TEST_F(ParkedGroup, SkipRemovesOnlyAFirstMessageWithTheGivenId)
 {
-    EXPECT_FALSE(skip(1)) << "it is free";
     message first = db_.run(orders_.claim());
     EXPECT_FALSE(skip(1)) << "it is in flight";
     db_.run(first.nack(1h));

@@ -24,7 +24,7 @@ TEST_F(JobDeaths, PoisonMessageRecordsItsAttempts)
 {
     db_.run(transport_.publish("g", "1"));
     for (int attempt = 0; attempt != 3; ++attempt) {
-        static_cast<void>(db_.run(transport_.claim({.counts_attempt = true})).detach());
+        static_cast<void>(db_.run(transport_.claim()).detach());
         db_.advance(1min);
     }
     const auto handle = [](message&) -> asio::awaitable<void> {
@@ -39,12 +39,12 @@ TEST_F(JobDeaths, PoisonMessageRecordsItsAttempts)
     EXPECT_EQ(letter.max_attempts, 3);
 }
 
-TEST_F(JobDeaths, MessageRecordsItsAttemptsEvenIfTheLastClaimDidNotCount)
+TEST_F(JobDeaths, MessageRecordsItsAttempts)
 {
     db_.run(transport_.publish("g", "1"));
-    db_.run(db_.run(transport_.claim({.counts_attempt = true})).nack());
+    db_.run(db_.run(transport_.claim()).nack());
     db_.run(db_.run(transport_.claim()).fail("why", to_dead_letters{"q"}));
-    EXPECT_EQ(db_.run(queue_.dead_letters().list()).at(0).attempts, 1);
+    EXPECT_EQ(db_.run(queue_.dead_letters().list()).at(0).attempts, 2);
 }
 
 TEST_F(JobDeaths, SweepReportsAndLogsThem)

@@ -197,7 +197,7 @@ TEST_F(TransportBadInput, APayloadOverTheDefaultLimitIsTooLarge)
 
 TEST_F(TransportBadInput, ArgumentsAreOwnedFromTheCallOn)
 {
-    std::optional<support::operation<void>> publish;
+    std::optional<support::operation<skein::published_message>> publish;
     std::optional<support::operation<std::optional<message>>> claim;
     {
         std::string group = "a group whose name is not short at all";

@@ -57,7 +57,7 @@ TEST_P(TransportBatches, CarryPrioritiesAndKeys)
 
 TEST_P(TransportBatches, AreOwnedFromTheCallOn)
 {
-    asio::awaitable<void> publishing;
+    asio::awaitable<std::vector<skein::published_message>> publishing;
     {
         const std::string group(100, 'g');
         const std::string payload(100, 'p');

@@ -104,13 +104,14 @@ TEST_P(TransportDelivery, GroupsAreServedRoundRobin)
     EXPECT_EQ(harness_.claim_payload(), "b");
 }
 
-TEST_P(TransportDelivery, NewGroupsPrecedeGroupsThatWereServed)
+TEST_P(TransportDelivery, NewGroupsPrecedeGroupsThatWereJustServed)
 {
     for (int iteration = 0; iteration < 5; ++iteration) {
         harness_.publish("a", "a");
     }
-    harness_.serve(1);
     harness_.set_time(200);
+    harness_.serve(1);
+    harness_.set_time(200.5);
     harness_.publish("b", "b");
     EXPECT_EQ(harness_.claim_payload(), "b");
 }
@@ -269,7 +270,7 @@ TEST_F(Delivery, ReturnsTheFieldsOfTheMessage)
     EXPECT_EQ(claimed.group(), "a");
     EXPECT_EQ(claimed.seq(), 1);
     EXPECT_EQ(claimed.headers(), about);
-    EXPECT_EQ(claimed.attempt(), std::nullopt);
+    EXPECT_EQ(claimed.attempt(), 1);
     EXPECT_EQ(claimed.leased_until(), db_.now() + 7s);
 }
 

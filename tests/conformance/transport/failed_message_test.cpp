@@ -42,7 +42,7 @@ TEST_F(FailedMessage, IsADeadLetterAndItsGroupGoesOn)
 {
     publish("g", R"({"n": 1})");
     publish("g", "2");
-    message first = claim({.counts_attempt = true});
+    message first = claim();
     EXPECT_TRUE(db_.run(first.fail("no such address", to_dead_letters{"q"})));
     const std::vector<job_info> letters = db_.run(queue_.dead_letters().list());
     ASSERT_THAT(letters, SizeIs(1));
@@ -62,7 +62,7 @@ TEST_F(FailedMessage, IsRedrivenToTheEndOfItsGroupAsItWas)
     db_.run(transport_.publish("g", bytes, {.headers = about}));
     publish("g", "2");
     publish("g", "3");
-    EXPECT_TRUE(db_.run(claim({.counts_attempt = true}).fail("no", to_dead_letters{"q"})));
+    EXPECT_TRUE(db_.run(claim().fail("no", to_dead_letters{"q"})));
     EXPECT_TRUE(db_.run(claim().fail("no", to_dead_letters{"q"})));
     EXPECT_EQ(db_.run(queue_.dead_letters().list()).at(0).origin, (message_origin{"harel", "g"}));
 
@@ -72,7 +72,7 @@ TEST_F(FailedMessage, IsRedrivenToTheEndOfItsGroupAsItWas)
     message next = claim();
     EXPECT_EQ(next.payload(), "3");
     EXPECT_TRUE(db_.run(next.ack()));
-    next = claim({.counts_attempt = true});
+    next = claim();
     EXPECT_EQ(next.payload(), bytes);
     EXPECT_EQ(next.headers(), about);
     EXPECT_EQ(next.attempt(), 1);
@@ -239,18 +239,15 @@ TEST_F(FailedMessage, NonJsonPayloadReportsItsEncodingInItsDeadLetter)
 
 class MessageAttempts : public conformance::message_attempts_fixture {};
 
-TEST_F(MessageAttempts, AreCountedOnlyByClaimsThatAskForIt)
+TEST_F(MessageAttempts, AreCountedAcrossProcesses)
 {
     publish("g", "m");
     EXPECT_EQ(next_attempt(), 1);
     EXPECT_TRUE(db_.run(held_.nack()));
     manual_database beside = db_.beside();
-    message other = beside.run(beside.database().transport().claim({.counts_attempt = true}));
+    message other = beside.run(beside.database().transport().claim());
     EXPECT_EQ(other.attempt(), 2);
     EXPECT_TRUE(beside.run(other.nack()));
-    message uncounted = claim();
-    EXPECT_EQ(uncounted.attempt(), std::nullopt);
-    EXPECT_TRUE(db_.run(uncounted.nack()));
     EXPECT_EQ(next_attempt(), 3);
 }
 
@@ -258,7 +255,7 @@ TEST_F(MessageAttempts, CountWhenTheLeaseHasLapsed)
 {
     publish("g", "m");
     for (int attempt = 1; attempt < 4; ++attempt) {
-        message lost = claim({.visibility = 10s, .counts_attempt = true});
+        message lost = claim({.visibility = 10s});
         EXPECT_EQ(lost.attempt(), attempt);
         static_cast<void>(lost.detach());
         db_.advance(11s);
@@ -268,7 +265,7 @@ TEST_F(MessageAttempts, CountWhenTheLeaseHasLapsed)
 TEST_F(MessageAttempts, CountWhenSomebodyHasLookedAtTheMessage)
 {
     publish("g", "m");
-    claim({.counts_attempt = true});
+    claim();
     db_.settle();
     EXPECT_EQ(next_attempt(), 1) << "nobody has looked at it";
     held_ = message();

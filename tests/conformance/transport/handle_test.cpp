@@ -273,7 +273,7 @@ TEST_F(AttachedMessage, HasTheFieldsOfTheOriginalClaim)
     const headers about{{"trace", "7"}};
     publish("a", "1", {.headers = about});
     const clock::wall_time end = db_.now() + 10s;
-    const message_fence fence = claim({.visibility = 10s, .counts_attempt = true}).detach();
+    const message_fence fence = claim({.visibility = 10s}).detach();
     db_.advance(1s);
     const message held = attach(fence).value();
     EXPECT_EQ(held.group(), "a");
@@ -282,8 +282,6 @@ TEST_F(AttachedMessage, HasTheFieldsOfTheOriginalClaim)
     EXPECT_EQ(held.headers(), about);
     EXPECT_EQ(held.attempt(), 1);
     EXPECT_EQ(held.leased_until(), end);
-    publish("b", "2");
-    EXPECT_EQ(attach(claim().detach()).value().attempt(), std::nullopt);
 }
 
 TEST_F(AttachedMessage, IsAbsentAfterTheClaimHasEnded)
@@ -321,13 +319,13 @@ TEST_F(AttachedMessage, NeedsAWellFormedFence)
 TEST_F(AttachedMessage, IsGivenBackWhenItsHandleIsDropped)
 {
     publish("a", "1");
-    const message_fence fence = claim({.counts_attempt = true}).detach();
+    const message_fence fence = claim().detach();
     db_.settle();
     EXPECT_TRUE(is_empty());
     static_cast<void>(attach(fence));
     db_.settle();
     db_.advance(6s);
-    EXPECT_EQ(claim({.counts_attempt = true}).attempt(), 2) << "the attempt counts";
+    EXPECT_EQ(claim().attempt(), 2) << "the attempt counts";
 }
 
 TEST_F(AttachedMessage, CanBeFinishedAfterItsLeaseHasLapsed)

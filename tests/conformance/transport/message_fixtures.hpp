@@ -129,7 +129,7 @@ protected:
     {
         held_ = message();
         db_.settle();
-        held_ = claim({.visibility = std::chrono::seconds{10}, .counts_attempt = true});
+        held_ = claim({.visibility = std::chrono::seconds{10}});
         return held_.attempt();
     }
 

@@ -255,7 +255,7 @@ std::size_t done(const std::vector<support::operation<message>>& started)
 TEST_F(MessageWaiting, HundredMessagesWakeExactlyAHundredWaiters)
 {
     std::vector<support::operation<message>> waiting = start_claims(150);
-    std::vector<operation<void>> publishers;
+    std::vector<operation<skein::published_message>> publishers;
     for (int index = 0; index < 100; ++index) {
         publishers.push_back(db_.start(transport_.publish(std::to_string(index), "m")));
     }
@@ -300,7 +300,7 @@ TEST_F(MessageWaiting, CancelledWaitDoesNotBlockOthers)
         waiting.push_back(db_.start(transport_.claim()));
     }
     db_.settle();
-    std::vector<operation<void>> published;
+    std::vector<operation<skein::published_message>> published;
     for (int index = 0; index < 50; ++index) {
         waiting[static_cast<std::size_t>(2 * index)].cancel();
         published.push_back(db_.start(transport_.publish(std::to_string(index), "m")));

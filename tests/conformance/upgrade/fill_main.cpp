@@ -222,7 +222,7 @@ void add_messages(const skein::database& db)
     const skein::transport transport = db.transport();
     sync_wait(transport.publish("parked", "p1"));
     sync_wait(transport.publish("parked", "p2"));
-    sync_wait(sync_wait(transport.claim({.counts_attempt = true})).nack(10min));
+    sync_wait(sync_wait(transport.claim()).nack(10min));
     sync_wait(transport.publish("leased", "l1"));
     sync_wait(transport.publish("leased", "l2"));
     const std::string fence = to_string(sync_wait(transport.claim("old")).detach());

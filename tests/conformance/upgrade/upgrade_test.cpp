@@ -320,7 +320,7 @@ TEST_P(StoredDatabase, KeepsTheLeasesAndDelaysOfGroups)
     EXPECT_TRUE(db_.run(db_.run(messages.attach(fence)).value().ack()));
     EXPECT_THAT(deliver(messages), ElementsAre("l2"));
     db_.advance(10min + 1s);
-    message parked = db_.run(messages.claim({.counts_attempt = true}));
+    message parked = db_.run(messages.claim());
     EXPECT_EQ(parked.attempt(), 2);
     EXPECT_TRUE(db_.run(parked.ack()));
     EXPECT_THAT(deliver(messages), ElementsAre("p2"));

@@ -100,7 +100,7 @@ TEST_F(MessageFailure, MessageThatAlwaysKillsItsWorkerBecomesADeadLetter)
     publish("a", "1");
     publish("a", "2");
     for (int attempt = 0; attempt < 2; ++attempt) {
-        message lost = db_.run(mails_.claim({.visibility = 10s, .counts_attempt = true}));
+        message lost = db_.run(mails_.claim({.visibility = 10s}));
         static_cast<void>(lost.detach()); // as when its process dies
         db_.advance(11s);
     }
@@ -136,7 +136,7 @@ TEST_F(MessageFailure, StopsAndSnoozesUseNoAttempt)
     EXPECT_EQ(calls, 6);
     EXPECT_THAT(letters(), IsEmpty());
     EXPECT_EQ(messages(), 1U);
-    EXPECT_EQ(db_.run(mails_.claim({.counts_attempt = true})).attempt(), 1);
+    EXPECT_EQ(db_.run(mails_.claim()).attempt(), 1);
 }
 
 TEST_F(MessageFailure, MessageThatFailsInTheDestinationGroupStaysThere)

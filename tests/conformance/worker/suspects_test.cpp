@@ -173,8 +173,7 @@ TEST_F(WorkerAfterACrash, LeasesOneSuspectMessageAtATimeAndGoesOnWithOtherGroups
     for (const char* group : {"a", "b", "c"}) {
         db_.run(mails.publish(group, "1"));
     }
-    for (message& claimed :
-         db_.run(mails.claim_many(3, {.visibility = 10s, .counts_attempt = true}))) {
+    for (message& claimed : db_.run(mails.claim_many(3, {.visibility = 10s}))) {
         static_cast<void>(claimed.detach());
     }
     db_.advance(11s);

@@ -1,5 +1,6 @@
 #include "model/memory/message_groups.hpp"
 
+#include "core/true_time.hpp"
 #include "runtime/time.hpp"
 
 #include <algorithm>
@@ -38,28 +39,59 @@ bool meets(const backend::group_query& wish, const transport_group& shown)
 
 } // namespace
 
-void message_groups::publish(backend::new_message message)
+published_message message_groups::publish(backend::new_message message, double now)
 {
+    if (message.unique_key) {
+        taken_key& key = keys_[*message.unique_key];
+        if (key.seq != 0 && key.expires_at > now &&
+            key.published_at <= now + core::max_clock_skew) {
+            return {key.seq, false};
+        }
+        key = {last_seq_ + 1, now, now + message.unique_period};
+    }
     const double last = last_stamp();
+    const bool is_foreign = message.headers && message.headers->contains(stranger);
+    const bool goes_last = message.takes_last_turn || (!is_foreign && is_any_starving(now));
     const auto [place, is_new] = groups_.try_emplace(std::move(message.group));
     group& to = place->second;
     if (is_new) {
         to.priority = message.priority;
         to.routing_key = std::move(message.routing_key);
-        to.last_claimed_at = message.takes_last_turn ? last : 0;
+        to.last_claimed_at = goes_last ? last : 0;
+        to.waits_since = now;
         to.number = ++last_group_;
+        apply_hold_up(place->first);
     }
-    to.messages.push_back({++last_seq_, std::move(message.payload), {std::move(message.headers)}});
+    to.messages.push_back(
+        {++last_seq_, std::move(message.payload), {std::move(message.headers)}, now});
+    return {last_seq_, true};
+}
+
+bool message_groups::is_any_starving(double now) const
+{
+    return std::ranges::any_of(groups_, [now](const auto& named) {
+        const group& which = named.second;
+        return which.is_free(now) && which.last_claimed_at > 0 &&
+               which.waits_since < now - core::max_wait_for_turn;
+    });
+}
+
+void message_groups::apply_hold_up(const std::string& name)
+{
+    if (const auto end = held_up_until_.extract(name)) {
+        groups_.at(name).lock = {std::string(), end.mapped()};
+    }
 }
 
 std::optional<core::claimed_message>
 message_groups::claim(const backend::message_claim_request& wish, double now, bool skips_suspects)
 {
     const auto is_skipped = [&](const group& candidate) {
+        const bool is_lapsed = candidate.lock && !candidate.lock->name.empty();
+        const std::int64_t attempts = candidate.messages.front().metadata.attempts;
         return skips_suspects &&
-               core::is_suspect_message(candidate.messages.front().metadata.attempts + 1,
-                                        wish.max_attempts,
-                                        candidate.lock && !candidate.lock->name.empty());
+               core::is_suspect_message(core::next_message_attempt(attempts, is_lapsed),
+                                        wish.max_attempts, is_lapsed);
     };
     const auto turn_of = [](const group& candidate) {
         return std::tuple(candidate.last_claimed_at, candidate.number);
@@ -83,7 +115,10 @@ message_groups::claim(const backend::message_claim_request& wish, double now, bo
         std::max(now, std::nextafter(last_stamp(), std::numeric_limits<double>::infinity()));
     const bool had_lapsed = chosen.lock && !chosen.lock->name.empty();
     chosen.lock = {wish.worker + '#' + std::to_string(++last_claim_), now + wish.visibility};
-    head.metadata.attempts += wish.counts_attempt ? 1 : 0;
+    chosen.waits_since = now;
+    if (wish.worker != stranger) {
+        head.metadata.attempts = core::next_message_attempt(head.metadata.attempts, had_lapsed);
+    }
     std::optional<core::claimed_message> claimed = find({head.seq, name, chosen.lock->name});
     claimed->had_lapsed = had_lapsed;
     return claimed;
@@ -112,6 +147,7 @@ std::optional<core::claimed_message> message_groups::find(const core::message_fe
     claimed.expires_at = held->lock->end;
     claimed.metadata = held->messages.front().metadata;
     claimed.routing_key = held->routing_key;
+    claimed.published_at = held->messages.front().published_at;
     return claimed;
 }
 
@@ -124,9 +160,51 @@ std::optional<core::claimed_message> message_groups::take_out(const core::messag
         from.lock.reset();
         if (from.messages.empty()) {
             groups_.erase(fence.group_id);
+        } else {
+            apply_hold_up(fence.group_id);
         }
     }
     return taken;
+}
+
+void message_groups::remove_followers(const core::message_fence& fence,
+                                      const std::vector<std::int64_t>& seqs)
+{
+    if (group* const held = find_held(fence)) {
+        std::erase_if(held->messages, [&](const kept_message& stored) {
+            return std::ranges::contains(seqs, stored.seq);
+        });
+    }
+}
+
+void message_groups::nack_first(const std::string& name, std::int64_t seq,
+                                std::optional<double> end)
+{
+    const auto found = groups_.find(name);
+    if (found != groups_.end() && found->second.messages.front().seq == seq) {
+        ++found->second.messages.front().metadata.attempts;
+        if (end) {
+            found->second.lock = {std::string(), *end};
+        }
+    }
+}
+
+std::optional<core::message_fence> message_groups::seize(const core::message_fence& fence,
+                                                         double now)
+{
+    const auto found = groups_.find(fence.group_id);
+    if (found == groups_.end() || found->second.messages.front().seq != fence.seq) {
+        return std::nullopt;
+    }
+    group& which = found->second;
+    if (!which.is_free(now) && !which.lock->name.empty()) {
+        if (fence.locked_by != core::any_marker) {
+            return std::nullopt;
+        }
+        held_up_until_[fence.group_id] = which.lock->end;
+    }
+    which.lock = {fence.locked_by, now};
+    return fence;
 }
 
 bool message_groups::release(const core::message_fence& fence)
@@ -205,7 +283,8 @@ message_groups::messages(const std::string& name, std::int64_t after_seq, std::i
             if (stored.seq > after_seq && std::ssize(page) < limit) {
                 page.push_back({.fence = {stored.seq, name, {}},
                                 .payload = stored.payload,
-                                .metadata = stored.metadata});
+                                .metadata = stored.metadata,
+                                .published_at = stored.published_at});
             }
         }
     }

@@ -28,6 +28,37 @@ const plain_transport& transport_of(const backend::message_lease& lease)
 /// In seconds. A lease still holds at its very end, and a double is coarser than the clock.
 constexpr double after_end = 1e-6;
 
+class key_search final : public step {
+public:
+    key_search(transport_handle from, std::shared_ptr<const backend::routing_key_set> keys)
+        : step(runtime::timeout()), from_(std::move(from)), keys_(std::move(keys))
+    {
+    }
+
+    tried attempt(plain_engine& engine) override
+    {
+        const double now = from_->now();
+        for (const std::string& key : *keys_) {
+            backend::group_query wish;
+            wish.state = group_state::free;
+            wish.routing_key = key;
+            if (!from_->groups().list(wish, now).empty()) {
+                result.push_back(key);
+            }
+        }
+        if (const std::optional<double> end = from_->groups().next_lapse(now)) {
+            engine.try_again_at(runtime::from_epoch(*end + after_end));
+        }
+        return result.empty() ? tried::waits : tried::done;
+    }
+
+    std::vector<std::string> result;
+
+private:
+    const transport_handle from_;
+    const std::shared_ptr<const backend::routing_key_set> keys_;
+};
+
 class message_claim final : public step {
 public:
     message_claim(transport_handle from, backend::message_claim_request wish,
@@ -48,9 +79,10 @@ public:
             }
             result.push_back(
                 backend::message_lease::make_message(std::make_shared<backend::message_lease>(
-                    from_, *std::move(claimed), wish_.visibility, wish_.counts_attempt)));
+                    from_, *std::move(claimed), wish_.visibility)));
             backend::renew_if_wanted(wish_, backend::message_lease::of(result.back()));
             backend::message_lease& lease = *backend::message_lease::of(result.back());
+            fill_batch(lease);
             if (lease.is_crash_suspect(wish_.max_attempts)) {
                 lease.suspect_pass = gate.enter(from_->prefix(), engine.steady_now());
             }
@@ -70,6 +102,22 @@ public:
     std::vector<message> result;
 
 private:
+    void fill_batch(backend::message_lease& first) const
+    {
+        if (wish_.batch_size == 0) {
+            return;
+        }
+        first.begin_batch();
+        const auto count = first.attempt > 1 ? 0 : static_cast<std::int64_t>(wish_.batch_size) - 1;
+        std::size_t bytes = first.payload.size();
+        for (auto& next : from_->groups().messages(first.fence.group_id, first.fence.seq, count)) {
+            bytes += next.payload.size();
+            if (bytes <= core::max_message_batch_bytes) {
+                first.batch.push_back(backend::to_message_info(std::move(next)));
+            }
+        }
+    }
+
     const transport_handle from_;
     const backend::message_claim_request wish_;
 };
@@ -94,22 +142,34 @@ bool move(const plain_transport& from, const core::message_fence& fence,
     from.groups().publish({.group = place.group,
                            .payload = std::move(moved.payload),
                            .routing_key = place.routing_key,
-                           .headers = std::move(moved.headers)});
+                           .headers = std::move(moved.headers)},
+                          from.now());
     return true;
 }
 
-/// Returns false when the fence is stale. `is_counted`: whether the claim counted an attempt.
-bool finish_one(const plain_transport& from, const core::message_fence& fence, bool is_counted,
+/// Returns false when the fence is stale.
+bool finish_one(const plain_transport& from, const core::message_fence& fence,
                 const message_action& action, double now)
 {
     message_groups& stored_groups = from.groups();
-    if (is_counted && (action.what == message_verb::snooze || action.is_unattempted)) {
+    if (action.what == message_verb::snooze || action.is_unattempted) {
         stored_groups.forget_attempt(fence);
     }
+    stored_groups.remove_followers(fence, action.followers);
     switch (action.what) {
     case message_verb::ack:
         return stored_groups.take_out(fence).has_value();
     case message_verb::nack:
+        if (action.failed_follower) {
+            const bool is_held = stored_groups.take_out(fence).has_value();
+            if (is_held) {
+                stored_groups.nack_first(fence.group_id, *action.failed_follower,
+                                         action.seconds > 0 ? std::optional(now + action.seconds)
+                                                            : std::nullopt);
+            }
+            return is_held;
+        }
+        [[fallthrough]];
     case message_verb::snooze:
         return action.seconds > 0 ? stored_groups.park(fence, now + action.seconds)
                                   : stored_groups.release(fence);
@@ -118,7 +178,11 @@ bool finish_one(const plain_transport& from, const core::message_fence& fence, b
     case message_verb::fail:
         break;
     }
-    return move(from, fence, action);
+    if (fence.locked_by != core::idle_marker && fence.locked_by != core::any_marker) {
+        return move(from, fence, action);
+    }
+    const std::optional<core::message_fence> seized = stored_groups.seize(fence, now);
+    return seized && move(from, *seized, action);
 }
 
 class message_finish final : public backend::finish_operation<step, backend::message_update> {
@@ -131,8 +195,7 @@ public:
             const auto& [lease, action] = ended;
             const plain_transport& from = transport_of(*lease);
             const double now = from.now();
-            result.push_back(
-                finish_one(from, lease->fence, lease->attempt.has_value(), action, now));
+            result.push_back(finish_one(from, lease->fence, action, now));
             const bool is_extended = result.back() && action.what == message_verb::extend;
             apply_commit(ended, is_extended ? std::optional(now + action.seconds) : std::nullopt,
                          result.back());
@@ -151,13 +214,15 @@ bool plain_transport::is_same_as(const backend::transport& other) const noexcept
            &groups_ == &static_cast<const plain_transport&>(other).groups_;
 }
 
-runtime::request<void> plain_transport::publish(backend::new_messages messages) const
+runtime::request<std::vector<published_message>>
+plain_transport::publish(backend::new_messages messages) const
 {
     return make_step([to = self(), all = std::move(messages)] {
+        std::vector<published_message> results;
         for (const backend::new_message& published : all) {
-            to->groups().publish(published);
+            results.push_back(to->groups().publish(published, to->now()));
         }
-        return true; // a step needs a result
+        return results;
     });
 }
 
@@ -165,6 +230,12 @@ runtime::request<std::vector<message>> plain_transport::claim(backend::message_c
                                                               runtime::timeout timeout) const
 {
     return std::make_shared<message_claim>(self(), std::move(wish), timeout);
+}
+
+runtime::request<std::vector<std::string>>
+plain_transport::next_keys_with_work(std::shared_ptr<const backend::routing_key_set> keys) const
+{
+    return std::make_shared<key_search>(self(), std::move(keys));
 }
 
 runtime::request<std::vector<bool>> plain_transport::finish(backend::message_updates&& ended,
@@ -178,9 +249,8 @@ plain_transport::attach(core::message_fence fence) const
 {
     return make_step([of = self(), held = std::move(fence)] {
         std::optional<core::claimed_message> found = of->groups().find(held);
-        const bool is_counted = found && found->metadata.attempts != 0;
         return found ? std::make_shared<backend::message_lease>(of, *std::move(found),
-                                                                of->visibility(), is_counted)
+                                                                of->visibility())
                      : nullptr;
     });
 }

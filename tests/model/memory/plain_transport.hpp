@@ -26,9 +26,12 @@ public:
     [[nodiscard]] double now() const noexcept { return runtime::to_epoch(engine()->wall_now()); }
 
     bool is_same_as(const backend::transport& other) const noexcept override;
-    runtime::request<void> publish(backend::new_messages messages) const override;
+    runtime::request<std::vector<published_message>>
+    publish(backend::new_messages messages) const override;
     runtime::request<std::vector<message>> claim(backend::message_claim_request wish,
                                                  runtime::timeout timeout) const override;
+    runtime::request<std::vector<std::string>>
+    next_keys_with_work(std::shared_ptr<const backend::routing_key_set> keys) const override;
     runtime::request<std::vector<bool>> finish(backend::message_updates&& ended,
                                                backend::lock_wait waiting) const override;
     runtime::request<std::shared_ptr<backend::message_lease>>

@@ -69,7 +69,7 @@ asio::awaitable<std::vector<job>> claim_on_server(queue from)
 }
 asio::awaitable<std::vector<message>> claim_on_server(transport from)
 {
-    return from.claim_many_within(3s, 4, {.counts_attempt = true});
+    return from.claim_many_within(3s, 4);
 }
 
 std::int64_t number_of(const job& which)
@@ -93,7 +93,7 @@ asio::awaitable<void> work_on_server(database /*open*/, Handle from,
             co_return;
         }
         for (auto& claimed_job : taken) {
-            notes->begin(number_of(claimed_job), std::optional(claimed_job.attempt()).value());
+            notes->begin(number_of(claimed_job), claimed_job.attempt());
             const bool is_ours = co_await claimed_job.ack();
             if (is_ours) {
                 notes->finish(number_of(claimed_job));

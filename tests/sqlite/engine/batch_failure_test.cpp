@@ -62,9 +62,9 @@ protected:
         EXPECT_NO_THROW(db_.run(db_.database().transaction(insert)));
     }
 
-    std::optional<operation<void>> before_;
+    std::optional<operation<skein::published_message>> before_;
     std::optional<operation<void>> between_;
-    std::optional<operation<void>> after_;
+    std::optional<operation<skein::published_message>> after_;
 };
 
 /// Interrupts the next statement on a connection that begins with this text, before it does

@@ -87,7 +87,7 @@ class CancelledOperation : public skein::support::running_queue {};
 
 TEST_F(CancelledOperation, DoesNothingIfCancelledDuringItsBatch)
 {
-    std::optional<operation<void>> second;
+    std::optional<operation<skein::published_message>> second;
     const auto first = start_transaction([&](auto&) { second->cancel(); });
     second = start_publish("cancelled");
     auto third = start_publish("kept");

@@ -272,7 +272,8 @@ TEST_F(GrowingLog, IsNotReportedWhileCheckpointsKeepUp)
 TEST_F(Checkpoint, ComesAfterTheResultsHaveBeenDelivered)
 {
     asio::io_context callers;
-    operation<void> large(callers, queue_.publish("g", std::string(20'000'000, 'x')));
+    operation<skein::published_message> large(callers,
+                                              queue_.publish("g", std::string(20'000'000, 'x')));
     operation<skein::message> claim(callers, queue_.claim());
     int writes = 0;
     int late = 0;

@@ -12,9 +12,9 @@ using skein::support::statement_counter;
 
 class GroupCommit : public skein::support::running_queue {
 protected:
-    std::vector<operation<void>> start_publishers(int count)
+    std::vector<operation<skein::published_message>> start_publishers(int count)
     {
-        std::vector<operation<void>> started;
+        std::vector<operation<skein::published_message>> started;
         for (int index = 0; index < count; ++index) {
             started.push_back(start_publish("m", std::to_string(index)));
         }
@@ -24,7 +24,8 @@ protected:
     statement_counter statements_{handle_};
 };
 
-std::size_t done(const std::vector<operation<void>>& started)
+template <class Result>
+std::size_t done(const std::vector<operation<Result>>& started)
 {
     std::size_t count = 0;
     for (const auto& call : started) {

@@ -150,7 +150,8 @@ TEST_F(Idle, DatabaseLetsItsContextRunOutOfWork)
     context.run(); // returns although the database is open
     context.restart();
     const skein::transport queue = database.transport();
-    const skein::support::operation<void> publish(context, queue.publish("g", "m"));
+    const skein::support::operation<skein::published_message> publish(context,
+                                                                      queue.publish("g", "m"));
     context.run();
     EXPECT_TRUE(publish.is_done());
     context.restart();

@@ -50,7 +50,7 @@ TEST_F(Waiting, OneMessageWakesOneOfTenThousandWaiters)
     publish("m");
     EXPECT_EQ(done(waiting), 1u);
     EXPECT_TRUE(waiting.front().is_done());
-    EXPECT_LE(statements.count(), 60u);
+    EXPECT_LE(statements.count(), 62u);
     EXPECT_EQ(statements.count("COMMIT"), 1u) << "the claim was not in the batch of the publish";
 }
 

@@ -138,9 +138,9 @@ protected:
     TransportOperationsTogether() { EXPECT_FALSE(database_.run(transport_.try_claim())); }
 
     /// Publishes "0", "1", …, each by a call and to a group of its own.
-    std::vector<operation<void>> publish()
+    std::vector<operation<skein::published_message>> publish()
     {
-        std::vector<operation<void>> all;
+        std::vector<operation<skein::published_message>> all;
         for (int index = 0; index < group_count_at_once; ++index) {
             const std::string name = std::to_string(index);
             all.push_back(database_.start(transport_.publish(name, name)));
@@ -165,7 +165,7 @@ TEST_F(TransportOperationsTogether, FailedPublishDoesNotFailTheRestOfTheBatch)
 {
     file_.sql("CREATE TRIGGER fault BEFORE INSERT ON harel_transport_messages"
               " WHEN NEW.event = '77' BEGIN SELECT RAISE(FAIL, 'injected'); END");
-    std::vector<operation<void>> all = publish();
+    std::vector<operation<skein::published_message>> all = publish();
     for (int index = 0; index < group_count_at_once; ++index) {
         EXPECT_EQ(all[static_cast<std::size_t>(index)].has_failed(), index == 77) << index;
     }

@@ -20,13 +20,13 @@ protected:
         file_.sql(
             "CREATE TABLE harel_transport_groups (group_id TEXT, priority INT, routing_key TEXT);"
             "CREATE TABLE harel_transport_messages (seq INTEGER PRIMARY KEY, group_id TEXT,"
-            " event TEXT, locked_by TEXT, lock_expiry REAL);"
+            " event TEXT, locked_by TEXT, lock_expiry REAL, published_at REAL);"
             "CREATE TABLE _skein_harel_message_notes (seq INTEGER PRIMARY KEY, headers, attempts);"
             "INSERT INTO harel_transport_groups (rowid, group_id)"
             " VALUES (1, 'a'), (2, 'b'), (3, 'c'), (5, 'e'),"
             " (9223372036854775807, 'last'), (-9223372036854775808, 'first');"
             "INSERT INTO harel_transport_messages"
-            " SELECT rowid, group_id, '', 'worker', 0 FROM harel_transport_groups");
+            " SELECT rowid, group_id, '', 'worker', 0, 0 FROM harel_transport_groups");
     }
 
     /// The name and the rowid of each group that is found.

@@ -40,7 +40,7 @@ TEST_P(EachSchema, IsCurrentOnlyAfterUpgrade)
     EXPECT_TRUE(is_current(target_));
     EXPECT_TRUE(is_current(worker_schema()));
     std::vector<std::string> records{target_.record.name, file_version().name,
-                                     "revision of workers"};
+                                     "revision of versions", "revision of workers"};
     if (GetParam().empty()) {
         records.insert(records.end(), {"revision of job_ends", "revision of queues",
                                        "revision of side_rows", "revision of steps"});

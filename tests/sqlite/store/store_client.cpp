@@ -2,6 +2,7 @@
 
 #include "sqlite/sql/transport/groups.hpp"
 #include "sqlite/store/transport/groups.hpp"
+#include "sqlite/store/transport/publish.hpp"
 #include "support/write_transaction.hpp"
 
 #include <utility>
@@ -74,12 +75,12 @@ bool store_client::ack(const core::message_fence& fence)
 
 bool store_client::release(const core::message_fence& fence)
 {
-    return write([&] { return nack_message(db(), fence, 0, 0); });
+    return write([&] { return release_message(db(), fence, 0, 0); });
 }
 
 bool store_client::park(const core::message_fence& fence, double end)
 {
-    return write([&] { return nack_message(db(), fence, end, 0); });
+    return write([&] { return release_message(db(), fence, end, 0); });
 }
 
 bool store_client::extend(const core::message_fence& fence, double end)

@@ -1,6 +1,7 @@
 #include "sqlite/sql/transport/groups.hpp"
 #include "sqlite/store/store_client.hpp"
 #include "sqlite/store/transport/groups.hpp"
+#include "sqlite/store/transport/publish.hpp"
 #include "support/statement_cost.hpp"
 #include "support/temporary_directory.hpp"
 
@@ -253,9 +254,9 @@ void publish_claim_and_finish(skein::sqlite::session& db,
     publish("lapses");
     EXPECT_TRUE(has_claimable_group(db, filter, moment));
     claim(moment - 50, 10);
-    EXPECT_TRUE(nack_message(db, claim(moment), 0, 0));
+    EXPECT_TRUE(release_message(db, claim(moment), 0, 0));
     EXPECT_TRUE(extend_message(db, claim(moment), moment + 1));
-    EXPECT_TRUE(nack_message(db, claim(moment + 10), moment + 2, 0));
+    EXPECT_TRUE(release_message(db, claim(moment + 10), moment + 2, 0));
     EXPECT_TRUE(ack_message(db, claim(moment + 20)));
     static_cast<void>(skein::sqlite::sql::transport::groups::next_lapse(db, {.now = moment}));
     file.sql("ROLLBACK");

@@ -1,4 +1,5 @@
 #include "sqlite/store/store_client.hpp"
+#include "sqlite/store/transport/publish.hpp"
 #include "sqlite/store/transport/repair.hpp"
 #include "support/older_program.hpp"
 #include "support/temporary_directory.hpp"

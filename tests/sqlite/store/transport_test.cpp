@@ -1,5 +1,6 @@
 #include "sqlite/store/store_client.hpp"
 #include "sqlite/store/transport/lease_tokens.hpp"
+#include "sqlite/store/transport/publish.hpp"
 #include "support/older_program.hpp"
 #include "support/temporary_directory.hpp"
 

@@ -22,8 +22,9 @@ namespace {
 std::string wait_key_of(const std::string& source, const backend::message_claim_request& request)
 {
     const core::claim_filter& filter = request.filter;
-    std::string key = absl::StrCat(source, " ", request.max_attempts, " ", filter.min_priority,
-                                   filter.or_without_key ? "+" : "");
+    std::string key =
+        absl::StrCat(source, " ", request.max_attempts, " ", filter.min_priority,
+                     filter.or_without_key ? "+" : "", request.batch_size != 0 ? "b" : "");
     if (filter.routing_keys) {
         for (const std::string& routing_key : *filter.routing_keys) {
             key += ' ' + std::to_string(routing_key.size()) + ':' + routing_key;
@@ -79,10 +80,9 @@ public:
         return request_.max_attempts == 0;
     }
 
-    /// Other programs that share the tables send no notifications.
     std::optional<duration> poll_interval() const noexcept override
     {
-        return std::chrono::milliseconds(250);
+        return message_poll_interval;
     }
 
     void report(runtime::event_sink& sink) const override;
@@ -90,6 +90,11 @@ public:
     std::vector<message> result;
 
 private:
+    template <class Parameters>
+    [[nodiscard]] Parameters arguments_for(std::span<const std::shared_ptr<waiter>> waiters) const;
+    [[nodiscard]] std::shared_ptr<backend::message_lease>
+    make_lease(core::claimed_message claimed, const backend::suspect_gate::pass& pass) const;
+
     const std::shared_ptr<const server_transport> transport_;
     const backend::message_claim_request request_;
     const std::string wait_key_;
@@ -97,10 +102,11 @@ private:
     runtime::small_vector<bool> had_lapsed_;    ///< for each message of `result`
 };
 
-call message_claim::encode(std::span<const std::shared_ptr<waiter>> waiters) const
+template <class Parameters>
+Parameters message_claim::arguments_for(std::span<const std::shared_ptr<waiter>> waiters) const
 {
     const core::claim_filter& filter = request_.filter;
-    sql::transport::claim_parameters arguments{};
+    Parameters arguments{};
     arguments.min_priority = filter.min_priority;
     arguments.routing_keys = routing_keys_of(filter);
     arguments.or_without_key = filter.or_without_key;
@@ -110,13 +116,27 @@ call message_claim::encode(std::span<const std::shared_ptr<waiter>> waiters) con
         for (const std::string& token : claim.tokens_) {
             arguments.tokens.add(token);
             arguments.lease_lengths.add(claim.request_.visibility);
-            arguments.count_attempt.add(claim.request_.counts_attempt);
         }
     }
+    return arguments;
+}
+
+call message_claim::encode(std::span<const std::shared_ptr<waiter>> waiters) const
+{
+    const transport_statements& statements = *transport_->statements;
+    if (request_.batch_size != 0) {
+        auto arguments = arguments_for<sql::transport::claim_batches_parameters>(waiters);
+        for (const std::shared_ptr<waiter>& member : waiters) {
+            const auto& claim = static_cast<const message_claim&>(*member);
+            arguments.sizes.add(static_cast<std::int64_t>(claim.request_.batch_size));
+        }
+        return sql::transport::claim_batches.with(statements.claim_batches, arguments);
+    }
+    auto arguments = arguments_for<sql::transport::claim_parameters>(waiters);
     arguments.max_attempts = request_.max_attempts;
     arguments.may_take_suspect =
         request_.max_attempts != 0 && reserve_pass(*transport_->engine(), wait_key(), waiters);
-    return sql::transport::claim.with(transport_->statements->claim, arguments);
+    return sql::transport::claim.with(statements.claim, arguments);
 }
 
 bool message_claim::decode(rows row)
@@ -129,19 +149,36 @@ bool message_claim::decode(rows row)
             .expires_at = found.lease_end,
             .had_lapsed = found.had_lapsed,
             .metadata = {std::move(found.headers), found.attempts},
-            .routing_key = std::move(found.routing_key)};
-        had_lapsed_.push_back(claimed.had_lapsed);
-        auto lease = std::make_shared<backend::message_lease>(
-            transport_, std::move(claimed), request_.visibility, request_.counts_attempt);
-        lease->note_grant(polled_at, duration(request_.visibility));
-        backend::renew_if_wanted(request_, lease);
-        lease->held_since = transport_->engine()->observed_now();
-        if (lease->is_crash_suspect(request_.max_attempts)) {
-            lease->suspect_pass = pass;
+            .routing_key = std::move(found.routing_key),
+            .published_at = found.published_at};
+        if (request_.batch_size != 0 && !result.empty()) {
+            backend::message_lease::of(result.front())
+                ->batch.push_back(backend::to_message_info(std::move(claimed)));
+            continue;
         }
-        result.push_back(backend::message_lease::make_message(std::move(lease)));
+        had_lapsed_.push_back(claimed.had_lapsed);
+        result.push_back(
+            backend::message_lease::make_message(make_lease(std::move(claimed), pass)));
     }
     return !result.empty();
+}
+
+std::shared_ptr<backend::message_lease>
+message_claim::make_lease(core::claimed_message claimed,
+                          const backend::suspect_gate::pass& pass) const
+{
+    auto lease = std::make_shared<backend::message_lease>(transport_, std::move(claimed),
+                                                          request_.visibility);
+    if (request_.batch_size != 0) {
+        lease->begin_batch();
+    }
+    lease->note_grant(polled_at, duration(request_.visibility));
+    backend::renew_if_wanted(request_, lease);
+    lease->held_since = transport_->engine()->observed_now();
+    if (lease->is_crash_suspect(request_.max_attempts)) {
+        lease->suspect_pass = pass;
+    }
+    return lease;
 }
 
 void message_claim::report(runtime::event_sink& sink) const

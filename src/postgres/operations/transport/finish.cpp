@@ -41,8 +41,7 @@ std::string_view verb_of(const message_action& action) noexcept
 /// Whether the attempt that the claim has counted is taken back.
 bool is_unattempted(const backend::message_update& update) noexcept
 {
-    return update.lease->attempt &&
-           (update.action.what == action_kind::snooze || update.action.is_unattempted);
+    return update.action.what == action_kind::snooze || update.action.is_unattempted;
 }
 
 /// What a message that has failed for good becomes: a dead letter or another message.
@@ -51,7 +50,7 @@ core::moved_message to_moved(const backend::message_lease& failed, const message
     const core::claimed_message claimed{
         .fence = failed.fence,
         .payload = failed.payload,
-        .metadata = {backend::header_text(failed.headers), failed.attempt.value_or(0)}};
+        .metadata = {backend::header_text(failed.headers), failed.attempt}};
     return action.destination->dead_letter_queue != nullptr
                ? core::as_job(claimed)
                : core::as_message(claimed, core::storable_error_text(action.error));
@@ -72,18 +71,35 @@ void add_destination(sql::transport::finish_parameters& arguments,
     }
 }
 
+/// Lists the messages of a batch that are finished besides the one that the verb concerns.
+void add_finished(sql::transport::finish_parameters& arguments,
+                  const backend::message_update& update, std::int64_t number)
+{
+    const auto add = [&](std::int64_t seq) {
+        arguments.finished_numbers.add(number);
+        arguments.finished_seqs.add(seq);
+    };
+    if (update.action.failed_follower) {
+        add(update.lease->fence.seq);
+    }
+    std::ranges::for_each(update.action.followers, add);
+}
+
 void add_message_update(sql::transport::finish_parameters& arguments,
                         const backend::message_update& update)
 {
     const auto& [lease, action] = update;
-    arguments.seqs.add(lease->fence.seq);
+    arguments.seqs.add(action.failed_follower.value_or(lease->fence.seq));
     arguments.groups.add(lease->fence.group_id);
     arguments.tokens.add(lease->fence.locked_by);
     arguments.actions.add(verb_of(action));
     arguments.lengths.add_if(action.what != action_kind::ack, action.seconds);
     arguments.unattempted.add(is_unattempted(update));
     const bool has_failed = action.what == action_kind::fail;
-    arguments.errors.add_if(has_failed, core::storable_error_text(action.error));
+    arguments.errors.add_if(
+        has_failed || !action.error.empty(),
+        has_failed ? core::storable_error_text(action.error)
+                   : core::storable_error_text(action.error, core::max_attempt_error_bytes));
     if (has_failed) {
         add_destination(arguments, *action.destination, to_moved(*lease, action));
         return;
@@ -156,9 +172,11 @@ call message_finish::encode(std::span<const std::shared_ptr<command>> commands) 
 {
     sql::transport::finish_parameters arguments{};
     arguments.clock = transport_->clock_argument();
+    std::int64_t number = 0;
     for (const std::shared_ptr<command>& member : commands) {
         for (const auto& update : static_cast<const message_finish&>(*member).updates_) {
             add_message_update(arguments, update);
+            add_finished(arguments, update, ++number);
         }
     }
     return sql::transport::finish.with(transport_->statements->finish, arguments);

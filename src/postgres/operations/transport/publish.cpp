@@ -19,37 +19,56 @@ public:
     message_publish(std::shared_ptr<const transport_statements> statements,
                     backend::new_messages messages, std::optional<double> clock)
         : command(statements->schema), statements_(std::move(statements)),
-          messages_(std::move(messages)), clock_(clock)
+          messages_(std::move(messages)), has_key_(has_unique_key(messages_)), clock_(clock)
     {
     }
 
-    const void* kind() const noexcept override { return statements_->publish.get(); }
+    /// A publish without a key never waits for the transaction that is taking one.
+    const void* kind() const noexcept override { return prepared().get(); }
     std::size_t size() const noexcept override { return messages_.size(); }
     std::size_t bytes() const noexcept override { return payload_bytes(messages_); }
 
     call encode(std::span<const std::shared_ptr<command>> commands) const override
     {
-        sql::transport::publish_parameters arguments{};
+        return has_key_ ? encode_with(sql::transport::publish_once, commands)
+                        : encode_with(sql::transport::publish, commands);
+    }
+
+    void decode(rows row) override { result = read_published(std::move(row)); }
+
+    void report(runtime::event_sink& sink) const override
+    {
+        for (std::size_t index = 0; index != result.size(); ++index) {
+            if (result[index].is_new) {
+                backend::emit_message_published(sink, statements_->prefix, messages_[index].group,
+                                                messages_[index].headers);
+            }
+        }
+    }
+
+    std::vector<published_message> result;
+
+private:
+    const std::shared_ptr<const statement>& prepared() const noexcept
+    {
+        return has_key_ ? statements_->publish_once : statements_->publish;
+    }
+
+    template <class Parameters, class Result>
+    call encode_with(const query<Parameters, Result>& publish,
+                     std::span<const std::shared_ptr<command>> commands) const
+    {
+        Parameters arguments{};
         arguments.clock = clock_;
         for (const std::shared_ptr<command>& member : commands) {
             add_messages(arguments, static_cast<const message_publish&>(*member).messages_);
         }
-        return sql::transport::publish.with(statements_->publish, arguments);
+        return publish.with(prepared(), arguments);
     }
 
-    void decode(rows /*row*/) override {}
-
-    void report(runtime::event_sink& sink) const override
-    {
-        for (const backend::new_message& message : messages_) {
-            backend::emit_message_published(sink, statements_->prefix, message.group,
-                                            message.headers);
-        }
-    }
-
-private:
     const std::shared_ptr<const transport_statements> statements_;
     const backend::new_messages messages_;
+    const bool has_key_;
     const std::optional<double> clock_;
 };
 
@@ -67,7 +86,17 @@ void require_room_for_escapes(const backend::new_messages& messages)
     }
 }
 
-runtime::request<void> server_transport::publish(backend::new_messages messages) const
+std::vector<published_message> read_published(rows result)
+{
+    std::vector<published_message> published;
+    for (const auto& row : sql::transport::publish.read(std::move(result))) {
+        published.push_back({row.seq, row.is_new});
+    }
+    return published;
+}
+
+runtime::request<std::vector<published_message>>
+server_transport::publish(backend::new_messages messages) const
 {
     require_room_for_escapes(messages);
     return std::make_shared<message_publish>(statements, std::move(messages), clock_argument());

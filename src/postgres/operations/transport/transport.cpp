@@ -91,7 +91,10 @@ transport_group to_transport_group(sql::transport::groups_row row)
 transport_statements::transport_statements(std::string table_prefix)
     : prefix(std::move(table_prefix)), schema(transport_schema(prefix)),
       source("transport " + prefix + '_'), publish(prefixed(sql::transport::publish, prefix)),
+      publish_once(prefixed(sql::transport::publish_once, prefix)),
       claim(prefixed(sql::transport::claim, prefix)),
+      claim_batches(prefixed(sql::transport::claim_batches, prefix)),
+      keys_with_work(prefixed(sql::transport::keys_with_work, prefix)),
       finish(prefixed(sql::transport::finish, prefix)),
       attach(prefixed(sql::transport::attach, prefix)),
       unpark(prefixed(sql::transport::unpark, prefix)),
@@ -140,10 +143,10 @@ server_transport::attach(core::message_fence fence) const
                                       .payload = std::move(row->payload),
                                       .expires_at = row->lease_end,
                                       .metadata = {std::move(row->headers), row->attempts},
-                                      .routing_key = std::move(row->routing_key)};
-        const bool is_counted = claimed.metadata.attempts != 0;
+                                      .routing_key = std::move(row->routing_key),
+                                      .published_at = row->published_at};
         return std::make_shared<backend::message_lease>(owner, std::move(claimed),
-                                                        owner->visibility(), is_counted);
+                                                        owner->visibility());
     };
     return make_query(statements->schema, std::move(request), read);
 }

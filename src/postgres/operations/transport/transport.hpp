@@ -6,6 +6,7 @@
 #include "postgres/sql/transport.hpp"
 #include "postgres/wire/query.hpp"
 
+#include <chrono>
 #include <memory>
 #include <optional>
 #include <string>
@@ -43,7 +44,10 @@ struct transport_statements {
     const std::string source; ///< see `waiter::sources`
 
     const std::shared_ptr<const statement> publish;
+    const std::shared_ptr<const statement> publish_once;
     const std::shared_ptr<const statement> claim;
+    const std::shared_ptr<const statement> claim_batches;
+    const std::shared_ptr<const statement> keys_with_work;
     const std::shared_ptr<const statement> finish;
     const std::shared_ptr<const statement> attach;
     const std::shared_ptr<const statement> unpark;
@@ -54,7 +58,10 @@ struct transport_statements {
 /// Converts the result of `sql::transport::counts`.
 [[nodiscard]] transport_counts to_transport_counts(std::optional<sql::transport::counts_row> row);
 
-/// A transport on PostgreSQL. `publish`, `claim` and `finish` are in files of their own.
+/// How often a claim looks for messages of other programs, which send no notifications.
+inline constexpr std::chrono::milliseconds message_poll_interval{250};
+
+/// A transport on PostgreSQL. Its larger operations are in files of their own.
 class server_transport final : public backend::transport {
 public:
     server_transport(const std::shared_ptr<server_engine>& engine,
@@ -73,9 +80,12 @@ public:
     }
 
     bool is_same_as(const backend::transport& other) const noexcept override;
-    runtime::request<void> publish(backend::new_messages messages) const override;
+    runtime::request<std::vector<published_message>>
+    publish(backend::new_messages messages) const override;
     runtime::request<std::vector<message>> claim(backend::message_claim_request request,
                                                  runtime::timeout timeout) const override;
+    runtime::request<std::vector<std::string>>
+    next_keys_with_work(std::shared_ptr<const backend::routing_key_set> keys) const override;
     runtime::request<std::vector<bool>> finish(backend::message_updates&& updates,
                                                backend::lock_wait waiting) const override;
     runtime::request<std::shared_ptr<backend::message_lease>>

@@ -7,7 +7,7 @@
 
 -- The tables of the shared format. A lease belongs to a group, not to a message: `locked_by` is its
 -- token, or '__parked__' during a delay, and `lock_expiry` is its end. In a free group,
--- `lock_expiry` is when it was last served.
+-- `lock_expiry` is when it was last served, or sent to the back as a new one.
 CREATE TABLE IF NOT EXISTS harel_transport_messages (
     seq BIGSERIAL PRIMARY KEY,
     group_id TEXT COLLATE "C" NOT NULL,
@@ -39,6 +39,7 @@ ALTER TABLE harel_transport_groups
 
 ALTER TABLE harel_transport_messages
     ADD COLUMN IF NOT EXISTS headers TEXT,
+    -- See `core::message_metadata`.
     ADD COLUMN IF NOT EXISTS attempts BIGINT NOT NULL DEFAULT 0,
     -- In epoch seconds. Some other programs leave it NULL.
     ADD COLUMN IF NOT EXISTS published_at DOUBLE PRECISION;
@@ -63,3 +64,16 @@ WHERE locked_by IS NULL AND priority >= 0 AND routing_key IS NOT NULL;
 
 CREATE INDEX IF NOT EXISTS skein_harel_blocked ON harel_transport_groups (lock_expiry)
 WHERE locked_by IS NOT NULL;
+
+-- A key outlives its message. Times are epoch seconds.
+CREATE TABLE IF NOT EXISTS skein_harel_message_keys (
+    key TEXT COLLATE "C" PRIMARY KEY,
+    seq BIGINT NOT NULL,
+    published_at DOUBLE PRECISION NOT NULL,
+    expires_at DOUBLE PRECISION NOT NULL
+);
+
+COMMENT ON TABLE skein_harel_message_keys IS 'Internal: the unique keys of messages.';
+
+CREATE INDEX IF NOT EXISTS skein_harel_message_keys_by_expiry
+ON skein_harel_message_keys (expires_at);

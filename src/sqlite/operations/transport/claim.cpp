@@ -6,6 +6,7 @@
 #include "runtime/time.hpp"
 #include "sqlite/operations/transport/events.hpp"
 #include "sqlite/store/transport/groups.hpp"
+#include "sqlite/store/transport/messages.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -81,7 +82,7 @@ engine::serve_result claim_waiter::serve(std::span<waiter* const> waiters, engin
     std::size_t served = 0;
     while (!remaining.empty()) {
         auto& taker = static_cast<claim_waiter&>(*waiters[served++]);
-        remaining = taker.take_share(share, remaining);
+        remaining = taker.take_share(transport_->tables(batch), share, remaining);
         for (const std::shared_ptr<backend::message_lease>& lease : taker.claimed_) {
             if (lease->is_crash_suspect(request_.max_attempts)) {
                 // Until the commit, the batch owns the pass, so that a rollback opens the gate
@@ -102,18 +103,24 @@ void claim_waiter::add_requests(std::size_t share,
                                 std::vector<store::claim_request>& requests) const
 {
     requests.insert(requests.end(), std::min(request_.max_count, share),
-                    {request_.worker, request_.visibility, request_.counts_attempt});
+                    {request_.worker, request_.visibility});
 }
 
 /// Takes this claim's share of the claimed messages, and returns the rest.
-std::span<core::claimed_message> claim_waiter::take_share(std::size_t share,
+std::span<core::claimed_message> claim_waiter::take_share(session& db, std::size_t share,
                                                           std::span<core::claimed_message> claimed)
 {
     const auto taken = claimed.first(std::min({request_.max_count, share, claimed.size()}));
     claimed_.clear();
     for (core::claimed_message& message : taken) {
-        claimed_.push_back(leases_.make(transport_, std::move(message), request_.visibility,
-                                        request_.counts_attempt));
+        auto followers = store::list_followers(db, message, request_.batch_size);
+        claimed_.push_back(leases_.make(transport_, std::move(message), request_.visibility));
+        if (request_.batch_size != 0) {
+            claimed_.back()->begin_batch();
+        }
+        for (core::claimed_message& follower : followers) {
+            claimed_.back()->batch.push_back(backend::to_message_info(std::move(follower)));
+        }
         backend::renew_if_wanted(request_, claimed_.back());
     }
     result.reserve(claimed_.size());

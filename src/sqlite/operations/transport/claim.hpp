@@ -34,7 +34,7 @@ public:
 private:
     void emit_claimed(runtime::event_sink& sink) const;
     void add_requests(std::size_t share, std::vector<store::claim_request>& requests) const;
-    std::span<core::claimed_message> take_share(std::size_t share,
+    std::span<core::claimed_message> take_share(session& db, std::size_t share,
                                                 std::span<core::claimed_message> claimed);
 
     std::shared_ptr<const file_transport> transport_;

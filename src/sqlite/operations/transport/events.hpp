@@ -18,7 +18,6 @@ struct held_message {
     const file_transport& transport;
     const core::message_fence& fence;
     std::optional<runtime::steady_time> since; ///< see `backend::lease`
-    bool is_counted = false;                   ///< whether the claim counted as an attempt
 };
 
 // These functions report the batch's message events to the observer, if there is one.

@@ -25,7 +25,7 @@ const file_transport& transport_of(const backend::message_lease& lease)
 
 held_message claim_of(const backend::message_lease& lease)
 {
-    return {transport_of(lease), lease.fence, lease.held_since, lease.attempt.has_value()};
+    return {transport_of(lease), lease.fence, lease.held_since};
 }
 
 bool move(engine::batch& batch, const held_message& claim, const message_action& action)
@@ -53,21 +53,31 @@ bool move(engine::batch& batch, const held_message& claim, const message_action&
 bool run(engine::batch& batch, const held_message& claim, const message_action& action, double now)
 {
     session& db = claim.transport.tables(batch);
-    if (claim.is_counted && (action.what == action_kind::snooze || action.is_unattempted)) {
+    if (action.what == action_kind::snooze || action.is_unattempted) {
         store::forget_message_attempt(db, claim.fence);
     }
     switch (action.what) {
     case action_kind::ack:
-        return store::ack_message(db, claim.fence);
+        return store::ack_batch(db, claim.fence, action.followers);
     case action_kind::nack:
+        return action.failed_follower
+                   ? store::nack_in_batch(db, claim.fence, action.followers,
+                                          *action.failed_follower, {action.seconds, action.error},
+                                          now)
+                   : store::nack_message(db, claim.fence, {action.seconds, action.error}, now);
     case action_kind::snooze:
-        return store::nack_message(db, claim.fence, action.seconds, now);
+        return store::release_message(db, claim.fence, action.seconds, now);
     case action_kind::extend:
         return store::extend_message(db, claim.fence, now + action.seconds);
     case action_kind::fail:
         break;
     }
-    return move(batch, claim, action);
+    if (claim.fence.locked_by != core::idle_marker && claim.fence.locked_by != core::any_marker) {
+        return move(batch, claim, action);
+    }
+    return store::skip_message(db, claim.fence, now, [&](const core::message_fence& seized) {
+        move(batch, {claim.transport, seized, claim.since}, action);
+    });
 }
 
 /// Finishes the message, and notifies the waiters and the observer.
@@ -84,11 +94,11 @@ bool finish(engine::batch& batch, const held_message& claim, const message_actio
 
 using update_span = std::span<const backend::message_update* const>;
 
-/// Returns the leading run of acknowledgements that belong to one transport.
+/// Returns the leading run of acknowledgements of single messages that belong to one transport.
 update_span leading_acks(update_span updates)
 {
     const auto run_end = std::ranges::find_if(updates, [&](const backend::message_update* update) {
-        return update->action.what != action_kind::ack ||
+        return update->action.what != action_kind::ack || !update->action.followers.empty() ||
                transport_of(*update->lease).source != transport_of(*updates.front()->lease).source;
     });
     return {updates.begin(), run_end};

@@ -14,6 +14,7 @@
 #include "sqlite/store/transport/inspect.hpp"
 #include "sqlite/store/transport/lease_tokens.hpp"
 #include "sqlite/store/transport/messages.hpp"
+#include "sqlite/store/transport/publish.hpp"
 #include "sqlite/store/transport/repair.hpp"
 #include <chrono>
 #include <cstdint>
@@ -33,10 +34,13 @@ public:
     publish_op(std::shared_ptr<const file_transport> owner, backend::new_messages messages)
         : transport_(std::move(owner)), messages_(std::move(messages))
     {
+        result.reserve(messages_.size()); // on the thread that frees it
     }
 
     const void* kind() const noexcept override { return transport_->source.get(); }
     void run_together(std::span<engine::write_op* const> group, engine::batch& batch) override;
+
+    std::vector<published_message> result;
 
 private:
     std::shared_ptr<const file_transport> transport_;
@@ -64,13 +68,22 @@ void publish_op::run_together(std::span<write_op* const> group, engine::batch& b
     rows.reserve(group.size());
     for (const write_op* const op : group) {
         for (const backend::new_message& message : static_cast<const publish_op*>(op)->messages_) {
-            rows.push_back({message.group, message.payload, message.priority, message.routing_key,
-                            message.takes_last_turn, message.headers});
+            rows.push_back(to_stored(message));
         }
     }
-    store::publish_messages(transport_->tables(batch), rows, runtime::to_epoch(batch.now()));
-    for (const store::new_message& message : rows) {
-        emit_published(batch, transport_->source, message.group_id, message.headers);
+    const std::vector<core::published_message> published =
+        store::publish_messages(transport_->tables(batch), rows, runtime::to_epoch(batch.now()));
+    std::size_t next = 0;
+    for (write_op* const op : group) {
+        auto& member = static_cast<publish_op&>(*op);
+        member.result.clear();
+        for (const backend::new_message& message : member.messages_) {
+            const auto [seq, is_new] = published[next++];
+            member.result.push_back({seq, is_new});
+            if (is_new) {
+                emit_published(batch, transport_->source, message.group, message.headers);
+            }
+        }
     }
     batch.notify_waiters(*transport_->source);
 }
@@ -99,7 +112,8 @@ bool file_transport::is_same_as(const backend::transport& other) const noexcept
     return engine() == other.engine() && source == static_cast<const file_transport&>(other).source;
 }
 
-runtime::request<void> file_transport::publish(backend::new_messages messages) const
+runtime::request<std::vector<published_message>>
+file_transport::publish(backend::new_messages messages) const
 {
     return std::make_shared<publish_op>(self(), std::move(messages));
 }
@@ -123,9 +137,8 @@ file_transport::attach(core::message_fence fence) const
     const auto read = [owner = self(), fence = std::move(fence)](session& db,
                                                                  std::int64_t /*now*/) {
         std::optional<core::claimed_message> stored = store::find_message(db, fence);
-        const bool is_counted = stored && stored->metadata.attempts != 0;
         return stored ? std::make_shared<backend::message_lease>(owner, *std::move(stored),
-                                                                 owner->visibility(), is_counted)
+                                                                 owner->visibility())
                       : nullptr;
     };
     return make_read_op(engine(), read, source->schema);

@@ -3,6 +3,7 @@
 #include "backend/transport.hpp"
 #include "sqlite/engine/engine.hpp"
 #include "sqlite/store/schema/schema.hpp"
+#include "sqlite/store/transport/publish.hpp"
 
 #include <memory>
 #include <optional>
@@ -37,9 +38,12 @@ public:
 
     bool is_same_as(const backend::transport& other) const noexcept override;
 
-    runtime::request<void> publish(backend::new_messages messages) const override;
+    runtime::request<std::vector<published_message>>
+    publish(backend::new_messages messages) const override;
     runtime::request<std::vector<message>> claim(backend::message_claim_request request,
                                                  runtime::timeout timeout) const override;
+    runtime::request<std::vector<std::string>>
+    next_keys_with_work(std::shared_ptr<const backend::routing_key_set> keys) const override;
     runtime::request<std::vector<bool>> finish(backend::message_updates&& updates,
                                                backend::lock_wait waiting) const override;
     runtime::request<std::shared_ptr<backend::message_lease>>
@@ -73,5 +77,12 @@ private:
         return std::static_pointer_cast<const file_transport>(shared_from_this());
     }
 };
+
+/// The result refers to `message`.
+[[nodiscard]] inline store::new_message to_stored(const backend::new_message& message) noexcept
+{
+    return {message.group,           message.payload, message.priority,   message.routing_key,
+            message.takes_last_turn, message.headers, message.unique_key, message.unique_period};
+}
 
 } // namespace skein::sqlite::operations

@@ -1,5 +1,5 @@
--- The metadata of messages: `headers` is a JSON object of strings, and `attempts` counts the claims
--- that asked to be counted. The trigger removes it with the message, whichever program deletes it.
+-- The metadata of messages: `headers` is a JSON object of strings, and `attempts` is described in
+-- core/message.hpp. The trigger removes it with the message, whichever program deletes it.
 --
 -- Written for the default prefix `harel`; skein substitutes the prefix of the transport.
 

@@ -17,8 +17,8 @@ CREATE INDEX IF NOT EXISTS harel_transport_messages_by_group
 ON harel_transport_messages (group_id, seq);
 
 -- `blocked_until` is the end of the lease or park of the group's oldest message, or NULL if the
--- group is free. `blocked_at` is when skein last claimed the group. `last_claimed_at` cannot say
--- that, because it never falls, even if the clock does.
+-- group is free. `blocked_at` is when skein last claimed the group, or sent it to the back as a
+-- new one. `last_claimed_at` cannot say that, because it never falls, even if the clock does.
 CREATE TABLE IF NOT EXISTS harel_transport_groups (
     group_id TEXT PRIMARY KEY,
     last_claimed_at REAL NOT NULL DEFAULT 0.0,

@@ -22,6 +22,18 @@ WHERE blocked_until IS NULL AND priority >= 0 AND routing_key = :routing_key
     AND tier BETWEEN :first_tier AND :last_tier
 ORDER BY tier, last_claimed_at, rowid LIMIT :limit;
 
+-- name: keys_with_work(limit: int) -> many (routing_key: text)
+-- The routing keys of the free groups, with one lookup for each key.
+WITH RECURSIVE keys (routing_key) AS (
+    SELECT min(routing_key) FROM harel_transport_groups INDEXED BY _skein_harel_free_groups_by_key
+    WHERE routing_key IS NOT NULL AND blocked_until IS NULL AND priority >= 0
+    UNION ALL
+    SELECT (SELECT min(g.routing_key)
+        FROM harel_transport_groups g INDEXED BY _skein_harel_free_groups_by_key
+        WHERE g.routing_key > keys.routing_key AND g.blocked_until IS NULL AND g.priority >= 0)
+    FROM keys WHERE routing_key IS NOT NULL LIMIT :limit)
+SELECT routing_key FROM keys WHERE routing_key IS NOT NULL;
+
 -- name: any_lapsed(now: real) -> exists
 SELECT 1 FROM harel_transport_groups INDEXED BY _skein_harel_blocked_by_time
 WHERE blocked_until < :now LIMIT 1;

@@ -5,7 +5,8 @@
 -- Written for the default prefix `harel`; C++ substitutes the prefix of the transport.
 
 -- row: head_row(group_rowid: int, group_id: text, seq: int?, payload: text, locked_by: text?,
---     blocked_until: real?, headers: text?, attempts: int, routing_key: text?)
+--     blocked_until: real?, headers: text?, attempts: int, routing_key: text?,
+--     published_at: real?)
 -- A group and its oldest message; `seq` is NULL if it has none. `blocked_until` is the end of the
 -- message's lease or park, if that has not passed. A value that is not a number counts as infinity.
 
@@ -23,7 +24,8 @@ WHERE g.rowid = listed.value;
 g.rowid AS group_rowid, g.group_id, m.seq, m.event AS payload, m.locked_by,
     CASE WHEN m.locked_by IS NOT NULL AND m.lock_expiry >= :now
         THEN iif(m.lock_expiry < 9e999, m.lock_expiry, 9e999) END AS blocked_until,
-    n.headers, n.attempts, g.routing_key
+    n.headers, n.attempts, g.routing_key,
+    iif(m.published_at BETWEEN 0 AND 1e15, m.published_at, NULL) AS published_at
 
 -- fragment: groups_with_heads
 harel_transport_groups g NOT INDEXED LEFT JOIN harel_transport_messages m ON m.seq = (

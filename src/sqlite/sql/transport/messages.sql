@@ -1,14 +1,6 @@
--- Publishes, leases and finishes the messages of a transport. Times are epoch seconds.
+-- Leases and finishes the messages of a transport. Times are epoch seconds.
 --
 -- Written for the default prefix `harel`; C++ substitutes the prefix of the transport.
-
--- name: insert_groups(group_id: text, priority: int, routing_key: text?, last_claimed_at: real)
-INSERT INTO harel_transport_groups (group_id, priority, routing_key, last_claimed_at)
-VALUES (:group_id, :priority, :routing_key, :last_claimed_at) ON CONFLICT (group_id) DO NOTHING;
-
--- name: insert_messages(group_id: text, now: real, payload: text)
-INSERT INTO harel_transport_messages (group_id, published_at, event)
-VALUES (:group_id, :now, :payload);
 
 -- name: free_groups_by_message(min_priority: int, now: real, limit: int)
 --     -> many (last_claimed_at: real, rowid: int, routing_key: text?)
@@ -41,8 +33,10 @@ DELETE FROM harel_transport_groups WHERE rowid IN :ids;
 DELETE FROM harel_transport_messages WHERE seq IN :ids;
 
 -- name: read_leased(seq: int, group_id: text, locked_by: text)
---     -> one (payload: text, expires_at: real, headers: text?, attempts: int, routing_key: text?)
-SELECT event AS payload, lock_expiry AS expires_at, headers, attempts, (
+--     -> one (payload: text, expires_at: real, headers: text?, attempts: int,
+--     published_at: real?, routing_key: text?)
+SELECT event AS payload, lock_expiry AS expires_at, headers, attempts,
+    iif(published_at BETWEEN 0 AND 1e15, published_at, NULL) AS published_at, (
     SELECT routing_key FROM harel_transport_groups g
     WHERE g.group_id = harel_transport_messages.group_id) AS routing_key
 FROM {{messages_with_notes}} WHERE {{fence_matches}};
@@ -87,12 +81,36 @@ UPDATE harel_transport_messages SET locked_by = NULL, lock_expiry = NULL
 WHERE seq = (SELECT min(seq) FROM harel_transport_messages WHERE group_id = :group_id)
     AND locked_by = :parked AND lock_expiry >= :now;
 
--- name: set_headers(seq: int, headers: text)
-REPLACE INTO _skein_harel_message_notes (seq, headers) VALUES (:seq, :headers);
+-- name: count_attempts(seq: int, attempts: int)
+INSERT INTO _skein_harel_message_notes (seq, attempts) VALUES (:seq, :attempts)
+ON CONFLICT (seq) DO UPDATE SET attempts = max(attempts, :attempts);
 
--- name: count_attempt(seq: int)
-INSERT INTO _skein_harel_message_notes (seq, attempts) VALUES (:seq, 1)
-ON CONFLICT (seq) DO UPDATE SET attempts = attempts + 1;
+-- name: write_error(seq: int, error: text, pause_end: real, margin: real)
+REPLACE INTO _skein_message_errors (transport, seq, last_error, expires_at)
+VALUES (lower(substr('harel_', 1, length('harel_') - 1)), :seq, :error,
+    CAST(:pause_end + :margin + 1 AS INTEGER));
+
+-- name: is_held(seq: int, group_id: text, locked_by: text) -> exists
+SELECT 1 FROM harel_transport_messages WHERE {{fence_matches}};
+
+-- name: delete_followers(group_id: text, first_seq: int, ids: int[])
+-- The unary plus keeps SQLite from reading the whole group.
+DELETE FROM harel_transport_messages
+WHERE +group_id = :group_id AND +seq > :first_seq AND seq IN :ids;
+
+-- name: find_first(group_id: text, parked: text, now: real) -> one (seq: int, lease_end: real?)
+-- `lease_end` is NULL unless the message is in flight.
+SELECT seq, iif(locked_by <> :parked AND lock_expiry >= :now, min(lock_expiry, 9e999), NULL)
+    AS lease_end
+FROM harel_transport_messages WHERE group_id = :group_id ORDER BY seq LIMIT 1;
+
+-- name: park(seq: int, parked: text, until: real)
+UPDATE harel_transport_messages SET locked_by = :parked, lock_expiry = :until WHERE seq = :seq;
+
+-- name: block_empty_group(group_id: text, priority: int, routing_key: text?, until: real)
+INSERT INTO harel_transport_groups (group_id, priority, routing_key, blocked_until)
+VALUES (:group_id, :priority, :routing_key, :until)
+ON CONFLICT (group_id) DO UPDATE SET blocked_until = :until;
 
 -- name: uncount_attempt(seq: int, group_id: text, locked_by: text)
 UPDATE _skein_harel_message_notes SET attempts = attempts - 1

@@ -20,3 +20,14 @@ SELECT g.group_id, g.last_claimed_at AS claimed_at FROM (
 WHERE g.last_claimed_at BETWEEN :earliest AND :now AND :parked <> (
     SELECT locked_by FROM harel_transport_messages WHERE group_id = g.group_id ORDER BY seq LIMIT 1)
 ORDER BY 2 LIMIT 1;
+
+-- name: oldest_failing(earliest: int, latest: int, limit: int)
+--     -> one (group_id: text, published_at: real)
+-- An error outlives its message.
+SELECT m.group_id, m.published_at FROM (
+    SELECT seq FROM _skein_message_errors
+    WHERE transport = lower(substr('harel_', 1, length('harel_') - 1))
+        AND seq >= (SELECT min(seq) FROM harel_transport_messages)
+    ORDER BY seq LIMIT :limit) AS failed
+CROSS JOIN harel_transport_messages m ON m.seq = failed.seq
+WHERE m.published_at BETWEEN :earliest AND :latest ORDER BY failed.seq LIMIT 1;

@@ -13,6 +13,7 @@
 #include "sqlite/store/queue/unique_keys.hpp"
 #include "sqlite/store/slices.hpp"
 #include "sqlite/store/transport/messages.hpp"
+#include "sqlite/store/transport/publish.hpp"
 #include "sqlite/store/workflow/dependencies.hpp"
 #include "sqlite/store/workflow/steps.hpp"
 

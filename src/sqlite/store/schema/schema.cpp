@@ -19,6 +19,7 @@
 #include "sqlite/sql/tables/lease_graces.hpp"
 #include "sqlite/sql/tables/locks.hpp"
 #include "sqlite/sql/tables/logs.hpp"
+#include "sqlite/sql/tables/message_keys.hpp"
 #include "sqlite/sql/tables/message_notes.hpp"
 #include "sqlite/sql/tables/notifications.hpp"
 #include "sqlite/sql/tables/older_honker.hpp"
@@ -59,9 +60,11 @@ constexpr auto held_jobs_statements =
 
 // Several schemas include these scripts, and must agree on their revisions.
 
+/// An older release knows no revision of a new script. This one rises instead, so that its
+/// `skein move` does not leave the new tables behind.
 script versions_script()
 {
-    return {"versions", table_sql::versions::statements};
+    return {.name = "versions", .statements = table_sql::versions::statements, .revision = 1};
 }
 
 script workers_script()
@@ -130,6 +133,7 @@ schema transport_schema(std::string_view prefix)
             .scripts = {versions_script(),
                         {"harel_transport", table_sql::transport::statements},
                         script_of(optional_triggers::message_notes, table_prefix),
+                        {"harel_message_keys", table_sql::message_keys::statements},
                         lease_graces_script(),
                         workers_script()},
             .table_prefix = table_prefix};

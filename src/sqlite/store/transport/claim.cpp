@@ -1,13 +1,12 @@
 #include "sqlite/store/transport/claim.hpp"
 
-#include "core/saturating.hpp"
 #include "sqlite/sql/transport/groups.hpp"
 #include "sqlite/sql/transport/messages.hpp"
-#include "sqlite/store/schema/upgrade.hpp"
 #include "sqlite/store/slices.hpp"
 #include "sqlite/store/transport/groups.hpp"
 #include "sqlite/store/transport/lease_tokens.hpp"
 #include "sqlite/store/transport/listed_rows.hpp"
+#include "sqlite/store/transport/messages.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -63,11 +62,10 @@ void lease_messages(session& db, std::span<core::claimed_message> heads,
     // Update the groups first, because the trigger on the messages relies on that.
     mark_groups_claimed(db, groups, now, end);
     message_sql::lease(db, {.token_prefix = tokens.prefix, .expires_at = end, .ids = messages});
-    if (request.counts_attempt) {
-        install_triggers(db, optional_triggers::message_notes);
-        for (core::claimed_message& head : heads) {
-            message_sql::count_attempt(db, {.seq = head.fence.seq});
-            ++head.metadata.attempts;
+    for (const core::claimed_message& head : heads) {
+        if (head.metadata.attempts > 1) {
+            record_attempts(db, head.fence.seq, head.metadata.attempts,
+                            head.had_lapsed ? core::lapsed_message_error : "", end);
         }
     }
 }
@@ -93,12 +91,12 @@ std::vector<std::int64_t> add_free_heads(session& db, std::vector<core::claimed_
     std::vector<std::pair<std::int64_t, double>> blocked;
     for (auto rows = read_heads(db, ids, now); auto head = rows.next();) {
         const bool had_lapsed = head->locked_by && *head->locked_by != core::parked_marker;
+        const std::int64_t attempt = core::next_message_attempt(head->attempts, had_lapsed);
         if (!head->seq) {
             ghosts.push_back(head->group_rowid);
         } else if (head->blocked_until) {
             blocked.emplace_back(head->group_rowid, *head->blocked_until);
-        } else if (core::is_suspect_message(core::saturating_add(head->attempts, 1),
-                                            suspects.max_attempts, had_lapsed) &&
+        } else if (core::is_suspect_message(attempt, suspects.max_attempts, had_lapsed) &&
                    !std::exchange(suspects.may_take_one, false)) {
             blocked.emplace_back(head->group_rowid, now + suspect_pause);
         } else {
@@ -107,7 +105,8 @@ std::vector<std::int64_t> add_free_heads(session& db, std::vector<core::claimed_
             message.fence.group_id = std::move(head->group_id);
             message.fence.seq = *head->seq;
             message.payload = std::move(head->payload);
-            message.metadata = {std::move(head->headers), head->attempts};
+            message.metadata = {std::move(head->headers), attempt};
+            message.published_at = head->published_at;
             message.routing_key = std::move(head->routing_key);
             message.had_lapsed = had_lapsed;
         }

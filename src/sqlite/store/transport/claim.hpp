@@ -14,8 +14,6 @@ namespace skein::sqlite::store {
 struct claim_request {
     std::string_view worker;
     double visibility = 0; ///< seconds
-    /// Whether the claim counts as an attempt.
-    bool counts_attempt = false;
 
     bool operator==(const claim_request&) const = default;
 };

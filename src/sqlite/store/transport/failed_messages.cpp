@@ -7,6 +7,10 @@
 #include "sqlite/store/queue/enqueue.hpp"
 #include "sqlite/store/schema/upgrade.hpp"
 #include "sqlite/store/transport/messages.hpp"
+#include "sqlite/store/transport/publish.hpp"
+
+#include <algorithm>
+#include <string>
 
 namespace skein::sqlite::store {
 
@@ -42,8 +46,10 @@ std::optional<std::int64_t> dead_letter_message(session& db, const core::message
     const std::int64_t id = deferring_capacity(db, queue.name, now, [&] {
         const std::int64_t job =
             enqueue_job(db, {.queue = queue.name, .payload = moved.payload}, keys, now).id;
+        // The first attempt is not stored while it lasts. A parked message has none under way.
+        const std::int64_t least = fence.locked_by == core::parked_marker ? 0 : 1;
         sql::transport::messages::set_job_attempts(
-            db, {.job = job, .attempts = failed->metadata.attempts});
+            db, {.job = job, .attempts = std::max(failed->metadata.attempts, least)});
         dead_letter_jobs(db, std::span(&job, 1), storable_last_error(db, error), now);
         return job;
     });
@@ -76,6 +82,38 @@ std::optional<core::moved_message> move_message(session& db, const core::message
                      .headers = moved.headers},
                     now);
     return moved;
+}
+
+bool skip_message(session& db, const core::message_fence& fence, double now,
+                  const std::function<void(const core::message_fence&)>& move)
+{
+    namespace message_sql = sql::transport::messages;
+    constexpr std::string_view parked = core::parked_marker;
+    const auto find_first = [&] {
+        return message_sql::find_first(db,
+                                       {.group_id = fence.group_id, .parked = parked, .now = now});
+    };
+    const auto first = find_first();
+    if (!first || first->seq != fence.seq ||
+        (first->lease_end && fence.locked_by != core::any_marker)) {
+        return false;
+    }
+    const auto group =
+        message_sql::find_group(db, {.seq = fence.seq}).value_or(message_sql::find_group_row());
+    message_sql::park(db, {.seq = fence.seq, .parked = parked, .until = now});
+    move({fence.seq, fence.group_id, std::string(parked)});
+    if (!first->lease_end) {
+        return true;
+    }
+    if (const auto next = find_first()) {
+        message_sql::park(db, {.seq = next->seq, .parked = parked, .until = *first->lease_end});
+    } else { // a message may be published before that lease would have ended
+        message_sql::block_empty_group(db, {.group_id = fence.group_id,
+                                            .priority = group.priority,
+                                            .routing_key = group.routing_key,
+                                            .until = *first->lease_end});
+    }
+    return true;
 }
 
 } // namespace skein::sqlite::store

@@ -4,6 +4,7 @@
 #include "sqlite/c_api/session.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string_view>
 
@@ -35,5 +36,10 @@ std::optional<std::int64_t> dead_letter_message(session& db, const core::message
 std::optional<core::moved_message> move_message(session& db, const core::message_fence& fence,
                                                 const failure_group& target, std::string_view error,
                                                 double now);
+
+/// Skips a message, for a fence with `core::idle_marker` or `core::any_marker`. If that stands for
+/// the message's lock, calls `move` with a fence that holds, and returns true.
+bool skip_message(session& db, const core::message_fence& fence, double now,
+                  const std::function<void(const core::message_fence&)>& move);
 
 } // namespace skein::sqlite::store

@@ -5,9 +5,11 @@
 #include "sqlite/store/slices.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace skein::sqlite::store {
 
@@ -73,6 +75,27 @@ void probe_tiers(session& db, std::vector<group_candidate>& candidates, std::siz
 bool has_claimable_group(session& db, const core::claim_filter& filter, double now)
 {
     return group_sql::any_lapsed(db, {.now = now}) || !next_groups(db, filter, 1).empty();
+}
+
+std::vector<std::string> find_keys_with_work(session& db, const std::set<std::string>& keys,
+                                             double now)
+{
+    if (!keys.empty() && group_sql::any_lapsed(db, {.now = now})) {
+        return {*keys.begin()}; // any claim frees the lapsed groups
+    }
+    std::vector<std::string> found;
+    for (auto& row : group_sql::keys_with_work(db, {.limit = std::ssize(keys) + 1})) {
+        found.push_back(std::move(row.routing_key));
+    }
+    if (found.size() <= keys.size()) {
+        std::erase_if(found, [&](const std::string& key) { return !keys.contains(key); });
+        return found;
+    }
+    found.clear();
+    std::ranges::copy_if(keys, std::back_inserter(found), [&](const std::string& key) {
+        return read_tiers(db, key, 0, highest_priority, 1).next().has_value();
+    });
+    return found;
 }
 
 std::size_t free_lapsed_groups(session& db, double now)

@@ -6,6 +6,8 @@
 #include <compare>
 #include <cstddef>
 #include <cstdint>
+#include <set>
+#include <string>
 #include <vector>
 
 // Finds the next groups of a transport to claim, in round-robin order. Every query is a few lookups
@@ -25,6 +27,11 @@ struct group_candidate {
 
 /// Whether a claim is worth a write transaction. Only reads.
 [[nodiscard]] bool has_claimable_group(session& db, const core::claim_filter& filter, double now);
+
+/// Those of the keys for which a claim is worth a write transaction. Only reads. The cost follows
+/// `keys` or the keys of the free groups, whichever are fewer.
+[[nodiscard]] std::vector<std::string>
+find_keys_with_work(session& db, const std::set<std::string>& keys, double now);
 
 /// Frees a bounded number of groups whose lease or park has ended at `now`. Returns the number
 /// freed; unless it is 0, more may remain.

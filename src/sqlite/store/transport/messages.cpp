@@ -1,12 +1,13 @@
 #include "sqlite/store/transport/messages.hpp"
 
+#include "core/error.hpp"
 #include "core/page_size.hpp"
 #include "sqlite/sql/lapsed_leases.hpp"
 #include "sqlite/sql/transport/groups.hpp"
 #include "sqlite/sql/transport/messages.hpp"
-#include "sqlite/store/insert_rows.hpp"
+#include "sqlite/sql/workers.hpp"
+#include "sqlite/store/queue/dead_letters.hpp"
 #include "sqlite/store/schema/upgrade.hpp"
-#include "sqlite/store/transport/groups.hpp"
 #include "sqlite/store/transport/listed_rows.hpp"
 
 #include <algorithm>
@@ -35,43 +36,15 @@ bool relock_message(session& db, const core::message_fence& fence, std::string_v
     return is_held;
 }
 
-} // namespace
-
-void publish_messages(session& db, std::span<const new_message> messages, double now)
+void record_nack(session& db, std::int64_t seq, const message_failure& failure, double now)
 {
-    // Even before any claim, the last turn comes after the first, whose stamp is 0.
-    const double last_turn = std::ranges::any_of(messages, &new_message::takes_last_turn)
-                                 ? std::max(largest_stamp(db), least_stamp)
-                                 : 0;
-    // The groups come first: a message without its group's row would be invisible.
-    insert_rows(db, message_sql::insert_groups, messages, [last_turn](const new_message& message) {
-        return message_sql::insert_groups_parameters{.group_id = message.group_id,
-                                                     .priority = message.priority,
-                                                     .routing_key = message.routing_key,
-                                                     .last_claimed_at =
-                                                         message.takes_last_turn ? last_turn : 0.0};
-    });
-    const auto insert = [&db, now](std::span<const new_message> batch) {
-        insert_rows(db, message_sql::insert_messages, batch, [now](const new_message& message) {
-            return message_sql::insert_messages_parameters{
-                .group_id = message.group_id, .now = now, .payload = message.payload};
-        });
-    };
-    while (!messages.empty()) {
-        // Only the number of a message that was inserted alone is known.
-        const auto with_headers = std::ranges::find_if(
-            messages, [](const new_message& message) { return message.headers.has_value(); });
-        insert({messages.begin(), with_headers});
-        messages = {with_headers, messages.end()};
-        if (!messages.empty()) {
-            install_triggers(db, optional_triggers::message_notes);
-            insert(messages.first(1));
-            message_sql::set_headers(db, {.seq = db.connection().last_insert_rowid(),
-                                          .headers = *messages.front().headers});
-            messages = messages.subspan(1);
-        }
+    record_attempts(db, seq, 1, failure.error, now + std::max(failure.delay, 0.0));
+    if (!failure.error.empty()) { // a program need not have a worker that reports
+        sql::workers::prune_errors(db, {.now = static_cast<std::int64_t>(now)});
     }
 }
+
+} // namespace
 
 std::vector<bool> ack_messages(session& db, std::span<const core::message_fence* const> fences)
 {
@@ -113,6 +86,35 @@ bool ack_message(session& db, const core::message_fence& fence)
 {
     const core::message_fence* const pointer = &fence;
     return ack_messages(db, {&pointer, 1}).front();
+}
+
+bool ack_batch(session& db, const core::message_fence& fence,
+               std::span<const std::int64_t> followers)
+{
+    if (!followers.empty() &&
+        message_sql::is_held(
+            db, {.seq = fence.seq, .group_id = fence.group_id, .locked_by = fence.locked_by})) {
+        message_sql::delete_followers(
+            db, {.group_id = fence.group_id, .first_seq = fence.seq, .ids = followers});
+    }
+    return ack_message(db, fence);
+}
+
+std::vector<core::claimed_message> list_followers(session& db, const core::claimed_message& first,
+                                                  std::size_t batch_size)
+{
+    if (batch_size <= 1 || first.metadata.attempts > 1) {
+        return {};
+    }
+    std::vector<core::claimed_message> followers = list_messages(
+        db, first.fence.group_id, first.fence.seq, static_cast<std::int64_t>(batch_size) - 1);
+    std::size_t bytes = first.payload.size();
+    const auto excess = std::ranges::find_if(followers, [&](const core::claimed_message& next) {
+        bytes += next.payload.size();
+        return bytes > core::max_message_batch_bytes;
+    });
+    followers.erase(excess, followers.end());
+    return followers;
 }
 
 std::vector<core::claimed_message> list_messages(session& db, std::string_view group_id,
@@ -160,6 +162,7 @@ std::optional<core::claimed_message> find_message(session& db, const core::messa
     claimed.expires_at = row->expires_at;
     claimed.metadata = {std::move(row->headers), row->attempts};
     claimed.routing_key = std::move(row->routing_key);
+    claimed.published_at = row->published_at;
     claimed.fence = fence;
     return claimed;
 }
@@ -170,7 +173,52 @@ void forget_message_attempt(session& db, const core::message_fence& fence)
         db, {.seq = fence.seq, .group_id = fence.group_id, .locked_by = fence.locked_by});
 }
 
-bool nack_message(session& db, const core::message_fence& fence, double delay, double now)
+void record_attempts(session& db, std::int64_t seq, std::int64_t attempts, std::string_view error,
+                     double pause_end)
+{
+    install_triggers(db, optional_triggers::message_notes);
+    message_sql::count_attempts(db, {.seq = seq, .attempts = attempts});
+    if (!error.empty()) {
+        const std::string text = core::storable_error_text(storable_last_error(db, error),
+                                                           core::max_attempt_error_bytes);
+        message_sql::write_error(db, {.seq = seq,
+                                      .error = text,
+                                      .pause_end = pause_end,
+                                      .margin = core::message_error_margin});
+    }
+}
+
+bool nack_message(session& db, const core::message_fence& fence, const message_failure& failure,
+                  double now)
+{
+    const bool is_held = release_message(db, fence, failure.delay, now);
+    if (is_held) {
+        record_nack(db, fence.seq, failure, now);
+    }
+    return is_held;
+}
+
+bool nack_in_batch(session& db, const core::message_fence& fence,
+                   std::span<const std::int64_t> followers, std::int64_t failed_seq,
+                   const message_failure& failure, double now)
+{
+    if (!ack_batch(db, fence, followers)) {
+        return false;
+    }
+    const auto next = message_sql::find_first(
+        db, {.group_id = fence.group_id, .parked = core::parked_marker, .now = now});
+    if (next && next->seq == failed_seq) {
+        if (failure.delay > 0) {
+            message_sql::park(
+                db,
+                {.seq = failed_seq, .parked = core::parked_marker, .until = now + failure.delay});
+        }
+        record_nack(db, failed_seq, failure, now);
+    }
+    return true;
+}
+
+bool release_message(session& db, const core::message_fence& fence, double delay, double now)
 {
     if (delay > 0) {
         return relock_message(db, fence, core::parked_marker, now + delay);

@@ -293,6 +293,10 @@ ORDER BY m.seq;
 SELECT seq, headers, attempts FROM <prefix>_transport_messages
 WHERE headers IS NOT NULL OR attempts > 0 ORDER BY seq;
 
+-- text: message_keys
+SELECT key, seq, published_at, least(expires_at, 1e300) FROM skein_<prefix>_message_keys
+ORDER BY key;
+
 -- text: history
 -- A file has no shards, so they are added up.
 SELECT name, scope, width, starts_at, kind,

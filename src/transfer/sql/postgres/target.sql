@@ -123,6 +123,9 @@ COPY <prefix>_transport_messages (seq, group_id, event, headers, attempts, publi
 COPY <prefix>_transport_groups (group_id, locked_by, lock_expiry, priority, routing_key, claimed_at,
     turn) FROM STDIN;
 
+-- text: message_keys
+COPY skein_<prefix>_message_keys (key, seq, published_at, expires_at) FROM STDIN;
+
 -- text: history
 COPY skein_history (name, scope, width, starts_at, kind, counters, backlog, is_capped) FROM STDIN;
 

@@ -267,6 +267,10 @@ FROM <prefix>_transport_messages m LEFT JOIN _skein_<prefix>_message_notes notes
     ON notes.seq = m.seq
 ORDER BY m.seq;
 
+-- text: message_keys
+SELECT key, seq, published_at, min(expires_at, 1e300) FROM _skein_<prefix>_message_keys
+ORDER BY key;
+
 -- text: history
 SELECT name, scope, width, starts_at, kind, counters, backlog, is_capped FROM _skein_history
 WHERE skein_is_short_name(name) ORDER BY width, starts_at, scope, name, kind;

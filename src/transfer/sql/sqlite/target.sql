@@ -212,6 +212,10 @@ VALUES (:seq, :group_id, :event, :locked_by, :lock_expiry, :published_at);
 INSERT INTO _skein_<prefix>_message_notes (seq, headers, attempts)
 VALUES (:seq, :headers, :attempts);
 
+-- text: message_keys(key, seq, published_at, expires_at)
+INSERT INTO _skein_<prefix>_message_keys (key, seq, published_at, expires_at)
+VALUES (:key, :seq, :published_at, :expires_at);
+
 -- text: history(name, scope, width, starts_at, kind, counters, backlog, is_capped)
 INSERT INTO _skein_history (name, scope, width, starts_at, kind, counters, backlog, is_capped)
 VALUES (:name, :scope, :width, :starts_at, :kind, :counters, :backlog, :is_capped);

@@ -1,12 +1,29 @@
+-- Removes the errors of messages whose time has passed. The limit keeps the transaction short.
+CREATE OR REPLACE FUNCTION _skein_prune_message_errors(now BIGINT)
+RETURNS VOID LANGUAGE plpgsql AS $$
+BEGIN
+    DELETE FROM skein_message_errors WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_message_errors
+        WHERE expires_at < now ORDER BY expires_at LIMIT 2000 FOR UPDATE SKIP LOCKED));
+END $$;
+
+-- Stores why a message has failed, until an hour after `pause_end`. Its group must be locked.
+CREATE OR REPLACE FUNCTION _skein_store_message_error(prefix TEXT, its_seq BIGINT, reason TEXT,
+    pause_end DOUBLE PRECISION)
+RETURNS VOID LANGUAGE plpgsql AS $$
+BEGIN
+    INSERT INTO skein_message_errors (transport, seq, error, expires_at)
+    VALUES (prefix, its_seq, reason, ceil(least(pause_end, 1e18) + 3600))
+    ON CONFLICT (transport, seq) DO UPDATE
+    SET error = excluded.error, expires_at = excluded.expires_at;
+END $$;
+
 -- Stores the report of a worker, and removes the rows whose retention has passed. Without a
 -- description, the worker has stopped.
 --
--- Reports cannot deadlock: `names` and `seqs` are sorted, and the removals come last and skip what
--- is locked.
+-- Reports cannot deadlock: `names` are sorted, and the removals come last and skip what is locked.
 CREATE OR REPLACE FUNCTION _skein_report_worker(clock DOUBLE PRECISION, worker_id TEXT,
     new_description TEXT, uptime BIGINT, are_transports BOOLEAN[], names TEXT[], increments TEXT[],
-    prefix TEXT, seqs BIGINT[], errors TEXT[], error_retentions BIGINT[], worker_retention BIGINT,
-    totals_retention BIGINT)
+    worker_retention BIGINT, totals_retention BIGINT)
 RETURNS VOID LANGUAGE plpgsql SET jit = off AS $$
 DECLARE
     now CONSTANT BIGINT := _skein_now(clock);
@@ -30,12 +47,6 @@ BEGIN
                 value::numeric + coalesce((stored.counters -> key)::numeric, 0))
             FROM jsonb_each(excluded.counters));
 
-    INSERT INTO skein_message_errors (transport, seq, error, expires_at)
-    SELECT prefix, e.seq, e.error, _skein_add(now, e.retention)
-    FROM unnest(seqs, errors, error_retentions) AS e (seq, error, retention)
-    ON CONFLICT (transport, seq) DO UPDATE
-    SET error = excluded.error, expires_at = excluded.expires_at;
-
     -- A worker that died before the clock was set back would seem alive until its time comes.
     DELETE FROM skein_workers WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_workers
         WHERE reported_at NOT BETWEEN now - worker_retention AND now + _skein_max_clock_skew()
@@ -43,7 +54,5 @@ BEGIN
     DELETE FROM skein_work_totals WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_work_totals
         WHERE reported_at >= _skein_first_true_time(now) AND reported_at < now - totals_retention
         FOR UPDATE SKIP LOCKED));
-    -- The limit keeps a report short. It is more than one report can add.
-    DELETE FROM skein_message_errors WHERE ctid = ANY (ARRAY(SELECT ctid FROM skein_message_errors
-        WHERE expires_at < now ORDER BY expires_at LIMIT 2000 FOR UPDATE SKIP LOCKED));
+    PERFORM _skein_prune_message_errors(now);
 END $$;

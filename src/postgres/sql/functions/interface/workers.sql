@@ -100,7 +100,7 @@ BEGIN
     PERFORM _skein_report_worker(NULL, worker_id,
         CASE WHEN NOT _skein_flag_option(given, 'has_stopped') THEN description END,
         coalesce(_skein_now(NULL) - previous.started_at, 0), array_fill(prefix IS NOT NULL, size),
-        array_fill(source, size), array_fill(counters, size), NULL, '{}', '{}', '{}',
+        array_fill(source, size), array_fill(counters, size),
         worker_retention => 3600, totals_retention => 30 * 86400); -- as in core/worker_report.hpp
     PERFORM _skein_record_history(NULL,
         array_fill(CASE WHEN prefix IS NULL THEN 'queue' ELSE 'transport' END, entries),

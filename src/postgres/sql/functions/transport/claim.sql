@@ -17,7 +17,7 @@ BEGIN
     IF max_attempts = 0 OR holder = '__parked__' THEN
         RETURN false;
     END IF;
-    RETURN ((SELECT m.attempts FROM harel_transport_messages m
+    RETURN ((SELECT greatest(m.attempts, 1) FROM harel_transport_messages m
         WHERE m.group_id BETWEEN name AND name
         ORDER BY m.group_id, m.seq LIMIT 1) = max_attempts - 1) IS TRUE;
 END $$;
@@ -136,6 +136,20 @@ BEGIN
     LIMIT most;
 END $$;
 
+-- Stores the error of the first messages of the locked groups whose leases have lapsed.
+CREATE OR REPLACE FUNCTION _skein_harel_note_lapses(names TEXT[], lapses BOOLEAN[],
+    lease_end DOUBLE PRECISION)
+RETURNS VOID LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM _skein_store_message_error(left('harel_', -1), head.seq,
+        'its worker died, or lost its lease', lease_end)
+    FROM unnest(names, lapses) AS c (group_id, had_lapsed) CROSS JOIN LATERAL (
+        SELECT m.seq FROM harel_transport_messages m
+        WHERE m.group_id BETWEEN c.group_id AND c.group_id
+        ORDER BY m.group_id, m.seq LIMIT 1) AS head
+    WHERE c.had_lapsed;
+END $$;
+
 -- Claims one message for each token, as far as there are any. The messages are read after their
 -- groups are locked, because until then an ack may remove them.
 --
@@ -145,10 +159,10 @@ END $$;
 -- groups, and reports `_skein_unfinished_pause()` if there may be more.
 CREATE OR REPLACE FUNCTION _skein_harel_claim(min_priority BIGINT, routing_keys TEXT[],
     or_without_key BOOLEAN, moment DOUBLE PRECISION, tokens TEXT[], lengths DOUBLE PRECISION[],
-    are_counted BOOLEAN[], max_attempts BIGINT = 0, may_take_suspect BOOLEAN = false)
+    max_attempts BIGINT = 0, may_take_suspect BOOLEAN = false)
 RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, seq BIGINT, group_id TEXT, event TEXT,
     lease_end DOUBLE PRECISION, had_lapsed BOOLEAN, headers TEXT, attempts BIGINT,
-    routing_key TEXT)
+    routing_key TEXT, published_at DOUBLE PRECISION)
 LANGUAGE plpgsql AS $$
 DECLARE
     requested CONSTANT BIGINT := cardinality(tokens);
@@ -184,6 +198,9 @@ BEGIN
         END IF;
         EXIT WHEN names IS NULL;
         PERFORM _skein_harel_follow_clock(moment);
+        IF true = ANY (lapses) THEN
+            PERFORM _skein_harel_note_lapses(names, lapses, moment + lengths[1]);
+        END IF;
 
         RETURN QUERY
         WITH heads AS MATERIALIZED (
@@ -192,7 +209,8 @@ BEGIN
             FROM (SELECT c.tid, c.group_id, c.had_lapsed, m.*
                 FROM unnest(tids, names, lapses) WITH ORDINALITY
                     AS c (tid, group_id, had_lapsed, number)
-                CROSS JOIN LATERAL (SELECT m.ctid AS head, m.seq, m.event, m.headers, m.attempts
+                CROSS JOIN LATERAL (SELECT m.ctid AS head, m.seq, m.event, m.headers,
+                        m.published_at, greatest(m.attempts, c.had_lapsed::INT) + 1 AS attempt
                     FROM harel_transport_messages m
                     -- With an equality, the planner could take the order from the primary key.
                     WHERE m.group_id BETWEEN c.group_id AND c.group_id
@@ -204,12 +222,12 @@ BEGIN
                 claimed_at = moment, turn = h.turn
             FROM heads h WHERE g.ctid = h.tid RETURNING h.*, g.routing_key
         ), counted AS (
-            UPDATE harel_transport_messages m SET attempts = m.attempts + 1
-            FROM heads h WHERE m.ctid = h.head AND (m.seq = h.seq) IS TRUE AND are_counted[h.number]
+            UPDATE harel_transport_messages m SET attempts = h.attempt
+            FROM heads h WHERE m.ctid = h.head AND (m.seq = h.seq) IS TRUE AND h.attempt > 1
         )
         SELECT h.number, NULL::DOUBLE PRECISION, h.seq, h.group_id, h.event,
             moment + lengths[h.number], h.had_lapsed, h.headers,
-            h.attempts + are_counted[h.number]::INT, h.routing_key
+            h.attempt, h.routing_key, h.published_at
         FROM leased h ORDER BY h.number;
         GET DIAGNOSTICS claimed_now = ROW_COUNT;
 
@@ -236,10 +254,48 @@ BEGIN
             CASE WHEN is_unfinished THEN _skein_unfinished_pause()
                 ELSE min(g.lock_expiry) - moment + 0.000001 END,
             NULL::BIGINT, NULL, NULL, NULL::DOUBLE PRECISION, NULL::BOOLEAN, NULL, NULL::BIGINT,
-            NULL
+            NULL, NULL::DOUBLE PRECISION
         FROM harel_transport_groups g
         WHERE g.locked_by IS NOT NULL AND g.lock_expiry BETWEEN moment AND moment + 5;
     END IF;
+END $$;
+
+-- Like `_skein_harel_claim`, but each claimed message is followed by the others of its batch, with
+-- the same number; see `transport::claim_batch`. Their payloads end at 1 MiB.
+CREATE OR REPLACE FUNCTION _skein_harel_claim_batches(min_priority BIGINT, routing_keys TEXT[],
+    or_without_key BOOLEAN, moment DOUBLE PRECISION, tokens TEXT[], lengths DOUBLE PRECISION[],
+    sizes BIGINT[])
+RETURNS TABLE (number BIGINT, pause DOUBLE PRECISION, seq BIGINT, group_id TEXT, event TEXT,
+    lease_end DOUBLE PRECISION, had_lapsed BOOLEAN, headers TEXT, attempts BIGINT,
+    routing_key TEXT, published_at DOUBLE PRECISION)
+LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
+DECLARE
+    name TEXT;
+    first_seq BIGINT;
+    room BIGINT;
+BEGIN
+    FOR number, pause, seq, group_id, event, lease_end, had_lapsed, headers, attempts, routing_key,
+        published_at IN SELECT * FROM _skein_harel_claim(min_priority, routing_keys, or_without_key,
+            moment, tokens, lengths)
+    LOOP
+        RETURN NEXT;
+        CONTINUE WHEN number = 0 OR attempts > 1;
+        name := group_id;
+        first_seq := seq;
+        room := 1048576 - octet_length(event);
+        FOR seq, event, headers, published_at IN
+            SELECT f.seq, f.event, f.headers, f.published_at FROM (
+                SELECT m.*, sum(octet_length(m.event)) OVER (ROWS UNBOUNDED PRECEDING) AS bytes
+                FROM (SELECT own.seq, own.event, own.headers, own.published_at
+                    FROM harel_transport_messages own
+                    WHERE (own.group_id, own.seq) > (name, first_seq)
+                        AND own.group_id BETWEEN name AND name
+                    ORDER BY own.group_id, own.seq LIMIT sizes[number] - 1) AS m) AS f
+            WHERE f.bytes <= room
+        LOOP
+            RETURN NEXT;
+        END LOOP;
+    END LOOP;
 END $$;
 
 -- Gives a new turn to a group that another program claims, since that program knows no turns.

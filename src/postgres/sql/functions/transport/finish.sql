@@ -47,6 +47,57 @@ BEGIN
     RETURN true;
 END $$;
 
+-- Prepares a skip: parks the group if `its_seq` is its first message, unless that is in flight and
+-- may not be taken. Returns whether it was in flight, or NULL if nothing has changed. The park of
+-- such a message ends when its lease would have ended.
+CREATE OR REPLACE FUNCTION _skein_harel_seize(name TEXT, its_seq BIGINT, takes_in_flight BOOLEAN,
+    moment DOUBLE PRECISION)
+RETURNS BOOLEAN LANGUAGE plpgsql AS $$
+DECLARE
+    owner RECORD;
+    is_in_flight BOOLEAN;
+BEGIN
+    SELECT g.ctid AS tid, g.locked_by, g.lock_expiry INTO owner FROM harel_transport_groups g
+    WHERE g.group_id = name FOR NO KEY UPDATE;
+    is_in_flight := (owner.locked_by <> '__parked__'
+        AND (owner.lock_expiry >= moment OR _skein_is_extended(owner.locked_by, moment))) IS TRUE;
+    IF owner.tid IS NULL OR is_in_flight AND NOT takes_in_flight OR its_seq IS DISTINCT FROM (
+        SELECT m.seq FROM harel_transport_messages m WHERE m.group_id BETWEEN name AND name
+        ORDER BY m.group_id, m.seq LIMIT 1)
+    THEN
+        RETURN NULL;
+    END IF;
+    -- An extension that is recorded elsewhere lasts as long as a default lease, for all we know.
+    UPDATE harel_transport_groups g SET locked_by = '__parked__',
+        lock_expiry = CASE WHEN g.lock_expiry >= moment THEN g.lock_expiry ELSE moment + 30 END
+    WHERE g.group_id = name;
+    RETURN is_in_flight;
+END $$;
+
+-- Counts the attempt of a message that is given back, and stores its error, if it has one. Returns
+-- false if the message is gone.
+CREATE OR REPLACE FUNCTION _skein_harel_record_nack(name TEXT, its_seq BIGINT, error TEXT,
+    moment DOUBLE PRECISION, delay DOUBLE PRECISION)
+RETURNS BOOLEAN LANGUAGE plpgsql AS $$
+DECLARE
+    stored_attempts BIGINT;
+BEGIN
+    SELECT m.attempts INTO stored_attempts FROM harel_transport_messages m
+    WHERE m.group_id = name AND m.seq = its_seq;
+    IF NOT FOUND THEN
+        RETURN false;
+    ELSIF stored_attempts < 1 THEN
+        UPDATE harel_transport_messages m SET attempts = 1
+        WHERE m.group_id = name AND m.seq = its_seq;
+    END IF;
+    IF error <> '' THEN
+        PERFORM _skein_store_message_error(left('harel_', -1), its_seq, error,
+            moment + greatest(delay, 0));
+        PERFORM _skein_prune_message_errors(floor(moment)::bigint);
+    END IF;
+    RETURN true;
+END $$;
+
 -- Applies one of `verbs` to each claimed message:
 --
 --     verb      message                              group
@@ -57,12 +108,17 @@ END $$;
 --     park      stays                                is parked for `lengths` seconds
 --     extend    stays                                stays leased for `lengths` seconds
 --
+-- A release or a park uses the attempt, unless it is untried. For a batch, `finished_seqs` has the
+-- messages that are removed as well, and `finished_numbers` the array indexes of their verbs. A
+-- skip has the token '__idle__' or '__any__'; see core/message.hpp.
+--
 -- Returns the array index of each message whose token still held its group. If a message is
 -- finished twice, the first verb counts. Extensions come before all others.
 CREATE OR REPLACE FUNCTION _skein_harel_finish(moment DOUBLE PRECISION, seqs BIGINT[],
     group_ids TEXT[], tokens TEXT[], verbs TEXT[], lengths DOUBLE PRECISION[],
     are_untried BOOLEAN[], new_groups TEXT[], new_keys TEXT[], new_events TEXT[],
-    new_headers TEXT[], letters_of TEXT[], all_errors TEXT[])
+    new_headers TEXT[], letters_of TEXT[], all_errors TEXT[], finished_numbers BIGINT[] = '{}',
+    finished_seqs BIGINT[] = '{}')
 RETURNS TABLE (number BIGINT, lease_end DOUBLE PRECISION) LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
@@ -73,20 +129,26 @@ DECLARE
     shrunk_groups TID[];
     freed_groups TID[];
     target_seqs BIGINT[];
+    kept BIGINT[] := '{}'; -- the indexes of skips whose groups stay parked
+    entry RECORD;
+    was_in_flight BOOLEAN;
 BEGIN
     moment := coalesce(moment, extract(epoch FROM clock_timestamp()));
-    IF verbs && '{extend,park}' THEN
+    IF verbs && '{extend,park}' OR tokens && '{__idle__,__any__}' THEN
         PERFORM pg_current_xact_id(); -- for the low watermarks
         PERFORM _skein_harel_follow_clock(moment);
     END IF;
-    -- All parks share one token, so only the message can show that it is still the same park.
-    IF '__parked__' = ANY (tokens) THEN
-        PERFORM FROM harel_transport_groups g WHERE g.group_id = ANY (group_ids)
-        ORDER BY g.group_id COLLATE "C" FOR NO KEY UPDATE;
-        tokens := ARRAY(
-            SELECT CASE WHEN r.token <> '__parked__' OR _skein_harel_places(ARRAY[r.seq]) <> '{}'
-                THEN r.token END
-            FROM unnest(tokens, seqs) WITH ORDINALITY AS r (token, seq, number) ORDER BY r.number);
+    IF tokens && '{__idle__,__any__}' THEN
+        FOR entry IN SELECT * FROM unnest(group_ids, tokens, verbs, seqs)
+                WITH ORDINALITY AS r (group_id, token, verb, seq, n)
+            WHERE r.token IN ('__idle__', '__any__') AND r.verb IN ('move', 'shelve')
+            ORDER BY r.group_id COLLATE "C"
+        LOOP
+            was_in_flight :=
+                _skein_harel_seize(entry.group_id, entry.seq, entry.token = '__any__', moment);
+            tokens[entry.n] := CASE WHEN was_in_flight IS NOT NULL THEN '__parked__' END;
+            kept := CASE WHEN was_in_flight THEN kept || entry.n ELSE kept END;
+        END LOOP;
     END IF;
     IF 'extend' = ANY (verbs) THEN
         extended := ARRAY(
@@ -98,8 +160,9 @@ BEGIN
 
     SELECT array_agg(request.number), array_agg(l.tid),
         array_agg(request.number) FILTER (WHERE request.verb IN ('ack', 'move', 'shelve')),
-        array_agg(l.tid) FILTER (WHERE request.verb IN ('ack', 'move', 'shelve')),
-        array_agg(l.tid) FILTER (WHERE request.verb <> 'park')
+        array_agg(l.tid) FILTER (
+            WHERE request.verb IN ('ack', 'move', 'shelve') AND request.number <> ALL (kept)),
+        array_agg(l.tid) FILTER (WHERE request.verb <> 'park' AND request.number <> ALL (kept))
     INTO held, held_groups, removed, shrunk_groups, freed_groups
     FROM (SELECT DISTINCT ON (group_id COLLATE "C", token) *
         FROM (SELECT unnest(group_ids) AS group_id, unnest(tokens) AS token, unnest(verbs) AS verb,
@@ -109,6 +172,26 @@ BEGIN
         WHERE g.group_id = request.group_id AND (g.locked_by = request.token) IS TRUE
         FOR NO KEY UPDATE) AS l;
 
+    IF finished_seqs <> '{}' THEN
+        DELETE FROM harel_transport_messages m
+        WHERE m.ctid = ANY ((SELECT _skein_harel_places(finished_seqs))::TID[])
+            AND ((m.seq, m.group_id) IN (SELECT f.seq, group_ids[f.n] COLLATE "C"
+                FROM unnest(finished_numbers, finished_seqs) AS f (n, seq)
+                WHERE f.n = ANY (held))) IS TRUE;
+    END IF;
+    IF verbs && '{release,park}' THEN
+        FOR entry IN SELECT * FROM unnest(held, held_groups) AS h (n, tid)
+            WHERE verbs[h.n] IN ('release', 'park') AND are_untried[h.n] IS NOT TRUE
+        LOOP
+            CONTINUE WHEN _skein_harel_record_nack(group_ids[entry.n], seqs[entry.n],
+                all_errors[entry.n], moment, lengths[entry.n]);
+            -- The failed message of a batch was purged, so its group goes on.
+            verbs[entry.n] := 'ack';
+            removed := removed || entry.n;
+            shrunk_groups := shrunk_groups || entry.tid;
+            freed_groups := freed_groups || entry.tid;
+        END LOOP;
+    END IF;
     IF true = ANY (are_untried) THEN
         target_seqs := ARRAY(SELECT seqs[n] FROM unnest(held) AS n WHERE are_untried[n]);
         UPDATE harel_transport_messages m SET attempts = m.attempts - 1
@@ -117,8 +200,8 @@ BEGIN
     END IF;
     IF 'shelve' = ANY (verbs) THEN
         PERFORM _skein_shelve_message(floor(moment)::bigint, letters_of[n], new_events[n],
-            new_headers[n], m.attempts, all_errors[n], left('harel_', -1), m.group_id, g.priority,
-            g.routing_key, m.event, m.headers)
+            new_headers[n], greatest(m.attempts, (tokens[n] <> '__parked__')::INT), all_errors[n],
+            left('harel_', -1), m.group_id, g.priority, g.routing_key, m.event, m.headers)
         FROM unnest(removed) AS n
         CROSS JOIN LATERAL (SELECT *
             FROM harel_transport_messages m

@@ -1,0 +1,18 @@
+-- Converts the modules of 1.0.0-rc.3, which have the version 102.
+
+-- Every claim counts the attempts of a message, and returns its time of publishing. A nack stores
+-- its error, which reports no longer carry. A publish returns the numbers of its messages.
+DO $$
+DECLARE
+    prefix TEXT;
+BEGIN
+    IF NOT EXISTS (SELECT FROM skein_parts WHERE version > 102) THEN
+        DROP FUNCTION IF EXISTS _skein_report_worker, _skein_finish_message;
+    END IF;
+    FOR prefix IN
+        SELECT substr(name, 11) FROM skein_parts WHERE name ~ '^transport ' AND version <= 102
+    LOOP
+        EXECUTE format('DROP FUNCTION IF EXISTS %I, %I, %I', '_skein_' || prefix || 'claim',
+            '_skein_' || prefix || 'finish', '_skein_' || prefix || 'publish');
+    END LOOP;
+END $$;
