@@ -93,6 +93,17 @@ TEST_F(CommandInput, JsonOfSeveralLinesIsNotSplitIntoMessages)
     EXPECT_EQ(printed_by("skein group work"), R"([info] a|{"a":1}|)");
 }
 
+TEST_F(CommandInput, SeveralMessagesCannotShareAUniqueKey)
+{
+    for (const char* const command : {"publish q --unique-key k", "publish q a b --unique-key k"}) {
+        EXPECT_THAT(refusal_of(R"(x\ny\n)", command), HasSubstr("exactly one payload"));
+    }
+    EXPECT_THAT(output_of("echo x | skein publish g --unique-key k; "
+                          "echo y | skein publish g --unique-key k"),
+                HasSubstr("not published: message 1"));
+    EXPECT_EQ(printed_by("skein group work"), "x|");
+}
+
 TEST_F(CommandInput, OtherEncodingsAreRefusedWithTheirLine)
 {
     for (const char* const command : {"enqueue q", "enqueue q --text", "publish q", "notify q"}) {

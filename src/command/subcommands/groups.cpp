@@ -56,8 +56,31 @@ publish_batch(skein::transport transport, std::shared_ptr<const publish_argument
     co_return sent;
 }
 
+/// Reads the payload for a unique key. A second one would be dropped as a duplicate of the first.
+asio::awaitable<void> require_single_payload(payload_options* payloads)
+{
+    std::vector<std::string>& values = payloads->values;
+    if (values.empty()) {
+        payload_reader source(payloads->format);
+        for (bool has_more = true; has_more && values.size() < 2;) {
+            std::vector<input_text> texts = co_await source.next();
+            has_more = !texts.empty();
+            for (input_text& line : texts) {
+                values.push_back(std::move(line.text));
+            }
+        }
+    }
+    if (values.size() != 1) {
+        throw failure(values.empty() ? exit_code::nothing : exit_code::misuse,
+                      "nothing was sent: --unique-key needs exactly one payload");
+    }
+}
+
 asio::awaitable<exit_code> publish(session ctx, publish_arguments args)
 {
+    if (args.unique_key) {
+        co_await require_single_payload(&args.payloads);
+    }
     const auto shared_args = std::make_shared<const publish_arguments>(args);
     const payload_sender send = [shared_args](const skein::database& db,
                                               const std::vector<std::string>& payloads) {
