@@ -49,7 +49,9 @@ claim_by_key(std::shared_ptr<const backend::transport> source,
             has_time = co_await attempts.pause_after(std::move(failure));
         } else if (!attempt.result->empty() || attempt.op->is_cancel_requested()) {
             co_return hand_out(std::move(*attempt.result), attempt.op->is_cancel_requested());
-        } else if ((has_time = attempts.update_time_left())) {
+        } else if (!attempts.update_time_left()) {
+            has_time = false;
+        } else {
             co_await runtime::await_operation(
                 engine,
                 backend::make_key_wait(source, *request.filter.routing_keys, attempts.time_left()));
