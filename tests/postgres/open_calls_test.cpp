@@ -269,6 +269,11 @@ protected:
                    [&](auto& tx) { message_->fail(tx, "no", to_dead_letters{"q"}); });
         EXPECT_TRUE(sync_wait(message_->nack(1h)));
         leave_open("transport::unpark", [&](auto& tx) { EXPECT_TRUE(messages_.unpark(tx, "a")); });
+        sync_wait(messages_.publish_many({{"batch", "1", {.routing_key = "k"}}, {"batch", "2"}}));
+        message_batch batch = sync_wait(messages_.claim_batch(2, {.routing = {.keys = {"k"}}}));
+        leave_open("message_batch::ack", [&](auto& tx) { batch.ack(tx); });
+        leave_open("message_batch::nack_at", [&](auto& tx) { batch.nack_at(tx, 1, 1h, "no"); });
+        EXPECT_TRUE(sync_wait(batch.ack()));
     }
 
     void leave_other_operations_open()
