@@ -81,6 +81,19 @@ TEST_F(UniquePublish, TakesAPeriod)
     EXPECT_EQ(refused.error(), errc::invalid_argument);
 }
 
+/// A key that is still stored would hold again once the clock is back in its period.
+TEST_F(UniquePublish, RemovesExpiredKeysWithoutMaintenance)
+{
+    const clock::wall_time start = db_.now();
+    publish("g", {.key = "short", .period = 10s});
+    publish("g", {.key = "long", .period = 1h});
+    db_.advance(20s);
+    publish("g", {.key = "later"});
+    db_.clock().set_wall(start + 5s);
+    EXPECT_TRUE(publish("g", {.key = "short"}).is_new);
+    EXPECT_FALSE(publish("g", {.key = "long"}).is_new);
+}
+
 TEST_F(UniquePublish, OfManyMessagesSkipsTheDuplicatesOneByOne)
 {
     const published_message earlier = publish("g", {.key = "a"});

@@ -2,6 +2,7 @@
 #include "support/plain_connection.hpp"
 #include "support/running_queue.hpp"
 #include "support/statement_counter.hpp"
+#include "support/temporary_directory.hpp"
 
 #include <skein/error.hpp>
 #include <skein/skein.hpp>
@@ -160,6 +161,22 @@ protected:
     skein::transport transport_ = database_.database().transport();
     plain_connection file_{database_.path()};
 };
+
+TEST(MessageKeys, AreSharedWithAnOutbox)
+{
+    const skein::support::temporary_directory directory;
+    const skein::database db(directory / "app.db");
+    const skein::publish_options first{.unique = {.key = "first"}};
+    const skein::publish_options second{.unique = {.key = "second"}};
+    EXPECT_TRUE(skein::sync_wait(db.transport().publish("g", "1", first)).is_new);
+    SQLite::Database own((directory / "app.db").string(), SQLite::OPEN_READWRITE, 5000);
+    const auto sent = skein::outbox(own).publish_many({{"g", "2", first}, {"g", "3", second}});
+    EXPECT_FALSE(sent.at(0).is_new);
+    EXPECT_EQ(sent.at(0).seq, 1);
+    EXPECT_TRUE(sent.at(1).is_new);
+    EXPECT_FALSE(skein::sync_wait(db.transport().publish("g", "4", second)).is_new);
+    EXPECT_EQ(skein::sync_wait(db.transport().counts()).messages, 2U);
+}
 
 TEST_F(TransportOperationsTogether, FailedPublishDoesNotFailTheRestOfTheBatch)
 {
