@@ -150,7 +150,9 @@ function(skein_suite suite)
             target_compile_definitions(${target} PRIVATE SKEIN_TESTS_HAVE_POSTGRES)
         endif()
     endif()
-    target_precompile_headers(${target} REUSE_FROM skein_test_support)
+    if(NOT CMAKE_DISABLE_PRECOMPILE_HEADERS) # CMake would warn for each source
+        target_precompile_headers(${target} REUSE_FROM skein_test_support)
+    endif()
 endfunction()
 
 # ctest runs this script when it starts, so the programs list their tests only after their build.
