@@ -59,14 +59,17 @@ public:
 
     /// Reserves a pass for a claim that is sent to a server, before its result is known. Returns
     /// null if the gate is closed. Claimants that others have kept out enter in their order, so
-    /// that busy workers cannot starve the one that has a suspect in its queue.
+    /// that busy workers cannot starve the one that has a suspect in its queue. After
+    /// a `poll_interval`, a claimant passes those before it, which may seldom ask.
     [[nodiscard]] pass try_reserve(const std::string& claimant, runtime::steady_time now)
     {
         // One that has skipped a suspect asks again soon. The others must not hold up the line.
         std::erase_if(line_,
                       [&](const auto& entry) { return now - entry.asked_at >= 2 * poll_interval; });
         const auto place = std::ranges::find(line_, claimant, &refused_claimant::name);
-        if (place == line_.begin() && is_open(claimant, now)) {
+        const bool has_turn = place == line_.begin() ||
+                              (place != line_.end() && now - place->joined_at >= poll_interval);
+        if (has_turn && is_open(claimant, now)) {
             pass issued = enter(claimant, now);
             if (!line_.empty()) {
                 line_.erase(place);
@@ -77,7 +80,7 @@ public:
             return nullptr;
         }
         if (place == line_.end()) {
-            line_.push_back({claimant, now});
+            line_.push_back({claimant, now, now});
         } else {
             place->asked_at = now;
         }
@@ -98,6 +101,7 @@ private:
 
     struct refused_claimant {
         std::string name;
+        runtime::steady_time joined_at;
         runtime::steady_time asked_at; ///< last
     };
 

@@ -51,4 +51,15 @@ TEST_F(SuspectGate, IsNotHeldUpByAClaimantThatDoesNotComeBack)
     EXPECT_TRUE(gate_.try_reserve("later", now_ + 2s));
 }
 
+TEST_F(SuspectGate, IsNotHeldUpByEachClaimantThatSeldomAsks)
+{
+    under_way_ = gate_.try_reserve("first", now_);
+    for (const char* const claimant : {"gone", "seldom", "later"}) {
+        EXPECT_FALSE(gate_.try_reserve(claimant, now_));
+    }
+    under_way_ = nullptr;
+    EXPECT_FALSE(gate_.try_reserve("seldom", now_ + 900ms));
+    EXPECT_TRUE(gate_.try_reserve("later", now_ + 1s));
+}
+
 } // namespace
