@@ -414,9 +414,10 @@ set_directory_properties(
 # A server for all tests that need one.
 if(skein_has_postgres)
     foreach(step start stop)
+        string(REPLACE start shared verb ${step})
         add_test(
             NAME postgres_server.${step}
-            COMMAND postgres_server ${step} ${CMAKE_CURRENT_BINARY_DIR}/postgres_server
+            COMMAND postgres_server ${verb} ${CMAKE_CURRENT_BINARY_DIR}/postgres_server
             WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
         )
     endforeach()

@@ -49,7 +49,7 @@ public:
     ///     }
     ///
     /// `sql`: reaches the database unchanged; no dialect is translated. PostgreSQL searches tables
-    /// in `postgres_options::schema`, and then in the role's search path.
+    /// in the role's search path, and then in `postgres_options::schema`.
     /// `values`: for `$1`, `$2` and so on, which may appear in any order and more than once. See
     /// `sql_value` for the types, and pass a vector if their number varies. PostgreSQL infers the
     /// type of a placeholder from the statement; where nothing implies one, as in `SELECT $1`,

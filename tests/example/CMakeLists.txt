@@ -56,7 +56,7 @@ skein_example_test(
 skein_example_test(
     example_postgres EXTENDED NEEDS postgres python
     COMMAND
-        sh -c "SKEIN_SERVER=\"$(cat '${server_file}')\" exec \"$0\" postgres \"$1\""
+        sh -c "SKEIN_SERVER=\"$(cat '${server_file}') options=-csearch_path=public\" exec \"$0\" postgres \"$1\""
         ${here}/output_test.py $<TARGET_FILE:example_postgres>
 )
 skein_example_test(

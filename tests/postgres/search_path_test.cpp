@@ -21,14 +21,16 @@ class PostgresSearchPath : public support::postgres_fixture {
 protected:
     PostgresSearchPath() { other_.sql("CREATE SCHEMA " + first_ + "; CREATE SCHEMA " + second_); }
 
-    [[nodiscard]] database open_on_path()
+    [[nodiscard]] database open_on_path() { return open_named(on_path_, ""); }
+
+    [[nodiscard]] database open_named(const std::string& connection, const std::string& schema)
     {
         const auto keep = [this](log_level level, std::string_view text) {
             if (level == log_level::warning) {
                 warnings_.emplace_back(text);
             }
         };
-        return postgres::open(on_path_, {.log = keep});
+        return postgres::open(connection, {.log = keep, .postgres = {.schema = schema}});
     }
 
     void install(const std::string& schema) const
@@ -162,6 +164,65 @@ TEST_F(PostgresSearchPath, TransferRefusesAPathWhoseInstallationIsNotFirst)
     EXPECT_THAT([&] { sync_wait(postgres::transfer(folder / "app.db", on_path_).to_server()); },
                 ::testing::ThrowsMessage<error>(HasSubstr(second_)));
     EXPECT_EQ(objects_in(first_), "");
+}
+
+/// The user's tables are in the first schema, and skein is in the second.
+class PostgresOwnTables : public PostgresSearchPath {
+protected:
+    PostgresOwnTables()
+    {
+        install(second_);
+        other_.sql("CREATE TABLE " + first_ + ".history AS SELECT 'real' AS entry");
+    }
+
+    /// Does what a program does at its start. Returns what its table then has.
+    static std::string start(const database& db)
+    {
+        return sync_wait(db.transaction([&](transaction& tx) {
+            tx.execute("CREATE TABLE IF NOT EXISTS history (entry TEXT)");
+            tx.execute("SELECT skein_enqueue('new', '1')");
+            db.queue("new").enqueue(tx, "2");
+            return tx.execute("SELECT coalesce(min(entry), '') FROM history")
+                .one()
+                .get<std::string>(0);
+        }));
+    }
+
+    const std::string own_path_ = server_ + " options=-csearch_path=" + first_;
+};
+
+TEST_F(PostgresOwnTables, AreNotHiddenByTheSchemaOfSkein)
+{
+    for (const std::string& connection : {own_path_, on_path_}) {
+        const database db = open_named(connection, second_);
+        EXPECT_EQ(start(db), "real");
+        EXPECT_THAT(sync_wait(db.check()), ::testing::Not(::testing::Contains(::testing::Field(
+                                               &finding::kind, finding_kind::ambiguous_schema))));
+    }
+    EXPECT_EQ(jobs_in(second_), "4");
+    EXPECT_EQ(other_.sql("SELECT to_regclass('" + second_ + ".history') IS NULL"), "t");
+    EXPECT_THAT(warnings_, ::testing::IsEmpty());
+}
+
+TEST_F(PostgresOwnTables, InTheSchemaOfSkeinStayFirstAndAreNamed)
+{
+    other_.sql("CREATE TABLE " + second_ + ".history (id SERIAL, entry TEXT DEFAULT 'later');" +
+               "INSERT INTO " + second_ + ".history DEFAULT VALUES");
+    const database db = open_named(own_path_, second_);
+    EXPECT_EQ(start(db), "later");
+    EXPECT_THAT(sync_wait(db.check()), ::testing::Contains(::testing::Field(
+                                           &finding::what, ::testing::EndsWith(": history"))));
+    sync_wait(db.close());
+    EXPECT_THAT(warnings_, ::testing::ElementsAre(HasSubstr(": history;")));
+}
+
+TEST_F(PostgresOwnTables, BesideSkeinAreNoDoubtIfThePathBeginsThere)
+{
+    install(first_);
+    const database db = open_named(own_path_, first_);
+    EXPECT_EQ(start(db), "real");
+    sync_wait(db.close());
+    EXPECT_THAT(warnings_, ::testing::IsEmpty());
 }
 
 } // namespace

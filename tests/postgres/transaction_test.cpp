@@ -148,13 +148,16 @@ TEST_F(PostgresTransaction, RefusesACommitStatementInItsCallback)
 
 TEST_F(PostgresTransaction, KeepsThePlannerSettingsAndSearchPathOfTheRole)
 {
-    run([](transaction& tx) {
+    const database db =
+        postgres::open(support::postgres_connection() + " options=-csearch_path=public",
+                       {.postgres = {.schema = schema_}});
+    sync_wait(db.transaction([](transaction& tx) {
         const sql_row found = tx.execute("SELECT current_setting('enable_seqscan'),"
                                          " 'public' = ANY (current_schemas(false))")
                                   .one();
         EXPECT_TRUE(found.get<std::string>(0) == "on");
         EXPECT_TRUE(found.get<bool>(1));
-    });
+    }));
 }
 
 TEST_F(PostgresTransaction, RunsConcurrentlyWithAnotherTransaction)

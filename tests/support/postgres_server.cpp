@@ -25,7 +25,7 @@ std::string postgres_connection()
     if (!std::getline(file, connection)) {
         throw std::runtime_error(
             std::string("no PostgreSQL server runs for the tests; ctest starts "
-                        "one, or you: tests/postgres_server start ") +
+                        "one, or you: tests/postgres_server shared ") +
             paths::postgres_server);
     }
     return connection;

@@ -8,16 +8,16 @@
 
 namespace package_log {
 
-/// On a server, the program keeps everything in a schema of its own.
+/// On a server, the program keeps skein's tables in a schema of its own.
 inline const skein::database_options database_options{.postgres = {.schema = "package_log"}};
 
-/// On a server, the schema `package_log`: created here, and dropped at the end. SQLite needs no
-/// schema.
+/// On a server, the schema `package_log`: created here, and dropped at the end with the tables of
+/// the ledger. SQLite needs no schema.
 class scratch_schema {
 public:
     explicit scratch_schema(skein::database db) : db_(std::move(db))
     {
-        execute("DROP SCHEMA IF EXISTS package_log CASCADE"); // a killed demo has left it
+        drop(); // a killed demo has left them
         execute("CREATE SCHEMA package_log");
     }
 
@@ -27,7 +27,7 @@ public:
     ~scratch_schema()
     {
         try {
-            execute("DROP SCHEMA IF EXISTS package_log CASCADE");
+            drop();
         } catch (const std::exception& failure) {
             std::cerr << "package_log: its schema remains on the server: " << failure.what()
                       << '\n';
@@ -35,6 +35,13 @@ public:
     }
 
 private:
+    void drop() const
+    {
+        execute("DROP TABLE IF EXISTS package_log_signed_in, package_log_deliveries,"
+                " package_log_processed, package_log_packages");
+        execute("DROP SCHEMA IF EXISTS package_log CASCADE");
+    }
+
     void execute(const char* statement) const
     {
         if (db_.engine() == skein::engine_kind::postgres) {

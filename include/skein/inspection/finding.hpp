@@ -69,7 +69,7 @@ enum class finding_kind {
     older_program,    ///< a program that is too old shares the file
     unknown_state,    ///< another program has given a job a state that no claim takes
     open_transaction, ///< a transaction on the server stays open
-    ambiguous_schema, ///< the search path may lead to the wrong installation
+    ambiguous_schema, ///< the search path may lead to the wrong installation or table
     no_tables,        ///< the database is the wrong one, or nothing was ever written to it
     missing_jobs,     ///< a queue still counts or waits for jobs that were deleted by hand
     unsafe_wrapper,   ///< a role can take over a SECURITY DEFINER function that calls skein

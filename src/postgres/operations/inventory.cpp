@@ -246,6 +246,18 @@ asio::awaitable<void> find_unsafe_wrappers(shared_engine engine, backend::storag
     }
 }
 
+void report_schema_doubts(const schema_choice& schema, std::vector<finding>& findings)
+{
+    if (!schema.ambiguity.empty()) {
+        findings.push_back({finding_kind::ambiguous_schema, log_level::warning, schema.ambiguity,
+                            ambiguity_remedy});
+    }
+    if (!schema.leading_tables.empty()) {
+        findings.push_back({finding_kind::ambiguous_schema, log_level::warning,
+                            schema.leading_tables, leading_tables_remedy});
+    }
+}
+
 } // namespace
 
 asio::awaitable<bool> has_any_tables(std::shared_ptr<server_engine> engine)
@@ -321,10 +333,7 @@ asio::awaitable<backend::storage_check> check_server(std::shared_ptr<server_engi
     auto hours_call = sql::inventory::hours_of_oldest_transaction.unprepared();
     const std::optional<std::int64_t> hours =
         co_await fetch_if_allowed(engine, std::move(hours_call));
-    if (const schema_choice schema = engine->connections().schema(); !schema.ambiguity.empty()) {
-        findings.push_back({finding_kind::ambiguous_schema, log_level::warning, schema.ambiguity,
-                            ambiguity_remedy});
-    }
+    report_schema_doubts(engine->connections().schema(), findings);
     if (hours && *hours != 0) {
         findings.push_back(
             {finding_kind::open_transaction, log_level::warning,

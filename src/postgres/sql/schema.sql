@@ -8,6 +8,20 @@ SELECT nspname AS schema,
 FROM pg_catalog.unnest(current_schemas(false)) WITH ORDINALITY AS path (nspname, number)
 ORDER BY number;
 
+-- name: leading_tables(schema: text) -> many text
+-- The user's tables in skein's schema, unless the session's search path begins there anyway. An
+-- earlier release has created them, when it put that schema first.
+SELECT relname::text FROM pg_catalog.pg_class AS relation
+WHERE relkind IN ('r', 'p', 'm', 'f', 'S') AND NOT relispartition
+    AND relnamespace = (SELECT oid FROM pg_catalog.pg_namespace WHERE nspname::text = :schema::text)
+    AND current_schema()::text <> :schema
+    AND relname::text !~ '^skein_|_transport_(messages|groups)$'
+    AND NOT EXISTS (
+        SELECT FROM pg_catalog.pg_depend
+        WHERE classid = 'pg_catalog.pg_class'::regclass AND objid = relation.oid
+            AND deptype IN ('a', 'i', 'e'))
+ORDER BY relname;
+
 -- name: versions() -> many (name: text, version: int, min_version: int)
 -- A schema of 0.2 lacks `min_version`, hence the `to_jsonb`.
 SELECT name, version, coalesce((to_jsonb(p) ->> 'min_version')::bigint, version) AS min_version

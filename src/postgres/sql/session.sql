@@ -9,14 +9,14 @@
 -- This form lasts for one transaction, and must be its first statement.
 SET transaction_isolation = 'read committed';
 
--- name: configure(is_local: bool, is_engine: bool, schema: text, is_durable: bool,
---     is_read_only: bool, lock_timeout: int, is_observed: bool)
+-- name: configure(is_local: bool, is_engine: bool, schema: text, is_schema_first: bool,
+--     is_durable: bool, is_read_only: bool, lock_timeout: int, is_observed: bool)
 -- Applies the settings of a session or, with `:is_local`, of one transaction.
 --
 -- * PostgreSQL keeps a plan while its table grows, so the engine's plans must use an index however
 --   small the table was. They are generic, because planning takes longer than running them.
 -- * For the engine, `current_schema()` must be NULL for as long as the schema does not exist. A
---   user's statements must still find the user's own tables.
+--   user's statements search it last, or else a new table in it would hide the user's own.
 -- * A stronger `synchronous_commit` is kept, and set explicitly, so that a reload of the server's
 --   configuration cannot weaken it.
 -- * Only a warning says that a commit has stopped waiting for its standby.
@@ -35,8 +35,10 @@ SELECT pg_catalog.count(set_config(name, value, :is_local::bool)) FROM (VALUES
     ('extra_float_digits', '3', true),
     ('array_nulls', 'on', true),
     ('client_min_messages', 'warning', current_setting('client_min_messages') = 'error'),
-    ('search_path', pg_catalog.concat_ws(', ', quote_ident(:schema::text),
-        CASE WHEN NOT :is_engine THEN nullif(current_setting('search_path'), '') END),
+    ('search_path', pg_catalog.concat_ws(', ',
+        CASE WHEN :is_engine OR :is_schema_first::bool THEN quote_ident(:schema::text) END,
+        CASE WHEN NOT :is_engine THEN nullif(current_setting('search_path'), '') END,
+        CASE WHEN NOT :is_engine AND NOT :is_schema_first THEN quote_ident(:schema) END),
         :schema <> ''),
     ('synchronous_commit', CASE WHEN NOT :is_durable::bool THEN 'off'
         ELSE replace(current_setting('synchronous_commit'), 'off', 'on') END, true),

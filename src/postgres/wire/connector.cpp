@@ -137,19 +137,37 @@ schema_choice connector::schema() const
 /// Later connections keep the choice, even if the search path leads elsewhere by then.
 asio::awaitable<void> connector::choose_schema_once(shared_connection link) const
 {
-    if (!schema().name.empty()) {
+    if (const std::lock_guard lock(mutex_); has_chosen_) {
         co_return;
     }
-    std::vector<call> calls{sql::schema::search_path.unprepared()};
+    const std::string& named = options_.postgres.schema;
+    std::vector<call> calls;
+    if (named.empty()) {
+        calls.push_back(sql::schema::search_path.unprepared());
+    } else {
+        calls.push_back(sql::schema::leading_tables.unprepared({.schema = named}));
+    }
     const std::vector<outcome> outcomes = co_await link->run(std::move(calls));
     require_success(outcomes);
-    schema_choice choice = choose_schema(rows(outcomes.front().result));
+    const shared_result& found = outcomes.front().result;
+    schema_choice choice =
+        named.empty() ? choose_schema(rows(found)) : named_schema(named, rows(found));
     const std::lock_guard lock(mutex_);
-    if (schema_.name.empty()) { // another connection may have been faster
-        if (!choice.ambiguity.empty()) {
-            warn_(choice.ambiguity + "; " + ambiguity_remedy);
-        }
-        schema_ = std::move(choice);
+    if (has_chosen_) {
+        co_return; // another connection has been faster
+    }
+    if (!choice.ambiguity.empty()) {
+        warn_(choice.ambiguity + "; " + ambiguity_remedy);
+    }
+    has_chosen_ = !choice.name.empty();
+    schema_ = std::move(choice);
+}
+
+void connector::warn_of_leading_tables() const
+{
+    const std::lock_guard lock(mutex_);
+    if (!schema_.leading_tables.empty() && !std::exchange(has_warned_of_tables_, true)) {
+        warn_(schema_.leading_tables + "; " + leading_tables_remedy);
     }
 }
 
@@ -158,11 +176,13 @@ call connector::configure_call(session kind, bool is_local) const
     const bool is_engine = kind == session::internal;
     const std::int64_t lock_timeout = (is_engine ? usual_lock_timeout : silence_limit()).count();
     // Only the option changes where a user's statements find their tables.
-    const std::string first_schema = is_engine ? schema().name : options_.postgres.schema;
+    const schema_choice chosen = schema();
+    const std::string& added_schema = is_engine ? chosen.name : options_.postgres.schema;
     return sql::session::configure.unprepared(
         {.is_local = is_local,
          .is_engine = is_engine,
-         .schema = first_schema,
+         .schema = added_schema,
+         .is_schema_first = !chosen.leading_tables.empty(),
          .is_durable = options_.durability == durability::full,
          .is_read_only = options_.read_only,
          .lock_timeout = lock_timeout,
@@ -178,6 +198,9 @@ asio::awaitable<void> connector::set_up(shared_connection link, session kind) co
         calls.push_back(sql::session::end_if_unread.unprepared({.milliseconds = limit}));
     } else {
         co_await choose_schema_once(link);
+        if (kind == session::user) {
+            warn_of_leading_tables();
+        }
         if (kind == session::internal && link->is_pooled()) {
             calls.push_back(sql::session::use_read_committed.unprepared());
         }

@@ -57,6 +57,7 @@ public:
 
 private:
     [[nodiscard]] asio::awaitable<void> choose_schema_once(shared_connection link) const;
+    void warn_of_leading_tables() const;
     void set_last_failure(std::optional<error> failure) const;
     [[nodiscard]] std::chrono::milliseconds silence_limit() const noexcept;
     [[nodiscard]] call configure_call(session kind, bool is_local) const;
@@ -68,6 +69,8 @@ private:
     const std::function<void(std::string)> warn_;
     mutable std::mutex mutex_; ///< guards what follows
     mutable schema_choice schema_;
+    mutable bool has_chosen_ = false;
+    mutable bool has_warned_of_tables_ = false;
     mutable std::optional<error> last_failure_;
 };
 

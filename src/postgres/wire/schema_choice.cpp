@@ -5,6 +5,8 @@
 
 #include <skein/error.hpp>
 
+#include <absl/strings/str_join.h>
+
 #include <cstddef>
 #include <utility>
 #include <vector>
@@ -42,6 +44,20 @@ schema_choice choose_schema(rows search_path)
             "skein uses the installation in the schema " + quote_identifier(choice.name) + doubts;
     }
     return choice;
+}
+
+schema_choice named_schema(const std::string& name, rows leading_tables)
+{
+    const std::vector<std::string> tables =
+        sql::schema::leading_tables.read(std::move(leading_tables));
+    if (tables.empty()) {
+        return {.name = name};
+    }
+    return {
+        .name = name,
+        .leading_tables =
+            "your own statements search and create tables in the schema " + quote_identifier(name) +
+            " first, because these tables in it are not skein's: " + absl::StrJoin(tables, ", ")};
 }
 
 } // namespace skein::postgres
