@@ -118,7 +118,9 @@ struct sqlite_options {
 struct postgres_options {
     /// The schema that holds skein's tables. Empty: the first schema in the role's search path,
     /// when the first connection is made. If skein is installed only in a later one, operations
-    /// throw `errc::invalid_argument`. If it is installed in both, a warning is logged.
+    /// throw `errc::invalid_argument`. If it is installed in both, a warning is logged. A write
+    /// also throws instead of installing skein in `public` beside an installation in any other
+    /// schema, unless the search path is just `public`.
     std::string schema = {};
 
     /// How many connections work at the same time; at least 1. One additional connection is

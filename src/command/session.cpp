@@ -186,6 +186,19 @@ asio::awaitable<skein::database> session::open_or_create(first_write rehearse) c
     co_return db;
 }
 
+asio::awaitable<void> session::name_default_schema()
+{
+    if (!is_server(database()) || !schema().empty()) {
+        co_return;
+    }
+    const skein::database db = connect(intent::read);
+    if (!co_await db.has_tables()) {
+        options_.schema = co_await db.read([](read_transaction& tx) {
+            return tx.execute("SELECT coalesce(current_schema(), '')").one().get<std::string>(0);
+        });
+    }
+}
+
 void session::report_drops() const
 {
     if (const std::size_t count = drops_->count; count != 0) {

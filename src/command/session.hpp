@@ -87,6 +87,10 @@ public:
     /// Returns the value of `--schema` or SKEIN_SCHEMA, which may be empty.
     [[nodiscard]] const std::string& schema() const noexcept { return options_.schema; }
 
+    /// Names the schema that the search path leads to, unless one is named. The library then
+    /// installs skein there, even if another schema has it.
+    [[nodiscard]] asio::awaitable<void> name_default_schema();
+
     [[nodiscard]] duration timeout() const noexcept { return options_.timeout; }
 
 private:

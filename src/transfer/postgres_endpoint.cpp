@@ -68,9 +68,9 @@ postgres::rows run_query(PGconn* server, std::string_view statement)
 }
 
 /// The schema that a `database` would choose.
-std::string schema_of_search_path(PGconn* server)
+postgres::schema_choice schema_of_search_path(PGconn* server)
 {
-    return postgres::choose_schema(run_query(server, postgres::sql::schema::search_path.text)).name;
+    return postgres::choose_schema(run_query(server, postgres::sql::schema::search_path.text));
 }
 
 void discard_results(PGconn* server) noexcept
@@ -294,10 +294,15 @@ postgres_endpoint::postgres_endpoint(const std::string& connection_string, std::
     PQsetNoticeReceiver(server_.get(), [](void*, const PGresult*) {}, nullptr);
     postgres::require_unicode(server_.get());
     execute(server_sql::configure);
-    const std::string chosen = schema_.empty() ? schema_of_search_path(server_.get()) : schema_;
-    execute(server_sql::lock, {chosen});
-    if (!chosen.empty()) {
-        execute(server_sql::use_schema, {chosen});
+    const postgres::schema_choice chosen = schema_.empty()
+                                               ? schema_of_search_path(server_.get())
+                                               : postgres::schema_choice{.name = schema_};
+    if (!chosen.objection.empty()) {
+        throw error(errc::invalid_argument, chosen.objection);
+    }
+    execute(server_sql::lock, {chosen.name});
+    if (!chosen.name.empty()) {
+        execute(server_sql::use_schema, {chosen.name});
     }
 }
 

@@ -220,4 +220,19 @@ TEST_F(CommandOnPostgres, InspectionCommandsWork)
     EXPECT_EQ(run("skein backup copy.db").code, 2);
 }
 
+class CommandWithoutSchema : public skein::support::empty_shell {
+protected:
+    CommandWithoutSchema() { database_ = server_.connection(); }
+
+    const skein::support::own_server server_;
+};
+
+TEST_F(CommandWithoutSchema, InstallsASecondSkeinOnlyByInit)
+{
+    output_of("skein --schema work init");
+    EXPECT_THAT(output_of("skein enqueue mail 1 2>&1 || echo \"exit $?\""),
+                AllOf(HasSubstr("installed in work already"), HasSubstr("exit 2")));
+    EXPECT_EQ(output_of("skein init 2> /dev/null; skein enqueue mail 1"), "1\n");
+}
+
 } // namespace

@@ -1,5 +1,6 @@
 // Which schema skein uses when the search path has several.
 
+#include "postgres/own_server.hpp"
 #include "postgres/postgres_fixture.hpp"
 #include "postgres/stored_schema.hpp"
 #include "support/temporary_directory.hpp"
@@ -223,6 +224,30 @@ TEST_F(PostgresOwnTables, BesideSkeinAreNoDoubtIfThePathBeginsThere)
     EXPECT_EQ(start(db), "real");
     sync_wait(db.close());
     EXPECT_THAT(warnings_, ::testing::IsEmpty());
+}
+
+TEST_F(PostgresSearchPath, ForgottenSchemaInstallsNoSecondSkeinInPublic)
+{
+    const support::own_server own;
+    const std::string server = own.connection();
+    sync_wait(open_named(server, "work").queue("new").enqueue("1"));
+    const database forgetful = open_named(server, "");
+    const queue jobs = forgetful.queue("new");
+    const support::temporary_directory folder;
+    sync_wait(database(folder / "app.db").queue("new").enqueue("1"));
+    const auto in_transaction = [&](transaction& tx) { return jobs.enqueue(tx, "1").id; };
+    for (const error& refusal :
+         {support::error_of(jobs.enqueue("1")), support::error_of(jobs.claim()),
+          support::error_of(forgetful.transport().claim()),
+          support::error_of(forgetful.transaction(in_transaction)),
+          support::error_of(postgres::transfer(folder / "app.db", server).to_server())}) {
+        EXPECT_EQ(refusal.code(), errc::invalid_argument);
+        EXPECT_THAT(refusal.what(), HasSubstr("installed in work already"));
+    }
+    EXPECT_EQ(support::catalog_versions(support::plain_server_connection(server), "public"), "");
+
+    sync_wait(open_named(server, "public").queue("new").enqueue("1"));
+    sync_wait(forgetful.stream("new").publish("1"));
 }
 
 } // namespace

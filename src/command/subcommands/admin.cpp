@@ -77,6 +77,7 @@ asio::awaitable<void> create_tables(skein::database db, init_arguments args)
 
 asio::awaitable<exit_code> init(session ctx, init_arguments args)
 {
+    co_await ctx.name_default_schema();
     const first_write create = [&](const skein::database& db) { return create_tables(db, args); };
     const skein::database db = co_await ctx.open_or_create(create);
     co_await create(db);

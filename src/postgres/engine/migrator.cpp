@@ -48,9 +48,10 @@ asio::awaitable<bool> has_transport_tables(shared_connection link, std::string p
 
 } // namespace
 
-migrator::migrator(std::string database, const database_options& options, module_finder find_module,
+migrator::migrator(std::string database, const database_options& options,
+                   const connector& connections, module_finder find_module,
                    std::function<void(std::string)> warn)
-    : database_(std::move(database)), schema_(options.postgres.schema),
+    : database_(std::move(database)), schema_(options.postgres.schema), connections_(connections),
       may_create_(options.create_schema), is_read_only_(options.read_only),
       find_module_(find_module), warn_(std::move(warn))
 {
@@ -100,6 +101,11 @@ asio::awaitable<void> migrator::ensure(shared_connection link, shared_module nee
     if (!installed_in(answers.front()).is_usable(*needed)) {
         if (!may_create_) {
             throw missing_error(*needed);
+        }
+        const std::exception_ptr& failure = answers.front().failure;
+        if (const std::string objection = connections_.schema().objection;
+            !objection.empty() && failure && has_state(failure, undefined_table)) {
+            throw error(errc::invalid_argument, objection);
         }
         const bool has_schema =
             sql::schema::has_schema.read(rows(answers.back().result)).value_or(false);

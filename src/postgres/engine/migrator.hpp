@@ -2,6 +2,7 @@
 
 #include "postgres/engine/schema_module.hpp"
 #include "postgres/wire/connection.hpp"
+#include "postgres/wire/connector.hpp"
 
 #include <skein/asio.hpp>
 #include <skein/database_options.hpp>
@@ -22,8 +23,8 @@ namespace skein::postgres {
 class migrator {
 public:
     /// `database`: its name, for errors. `warn` gets the warnings of migrations, on any thread.
-    migrator(std::string database, const database_options& options, module_finder find_module,
-             std::function<void(std::string)> warn);
+    migrator(std::string database, const database_options& options, const connector& connections,
+             module_finder find_module, std::function<void(std::string)> warn);
 
     /// Those of a module and its bases that are not yet known to be current. `needed` may be null.
     [[nodiscard]] std::vector<shared_module> unchecked(shared_module needed) const;
@@ -40,7 +41,8 @@ public:
     ///
     /// Throws: `errc::schema_too_new` if a newer skein has upgraded it; `errc::storage_failure` if
     /// it is not current and may not be changed; `errc::busy` if another transaction is in the way,
-    /// so that it should be tried again; `server_error` for what the server refuses.
+    /// so that it should be tried again; `errc::invalid_argument` for `schema_choice::objection`;
+    /// `server_error` for what the server refuses.
     [[nodiscard]] asio::awaitable<void> ensure(shared_connection link, shared_module needed);
 
     /// Whether a read finds the tables of a module. Changes nothing.
@@ -71,6 +73,7 @@ private:
 
     const std::string database_;
     const std::string schema_; ///< of the options: the only one that it may create
+    const connector& connections_;
     const bool may_create_;
     const bool is_read_only_;
     const module_finder find_module_;

@@ -1,10 +1,14 @@
 -- Reads and records the state of the schema.
 
--- name: search_path() -> many (schema: text, has_installation: bool)
+-- name: search_path() -> many (schema: text, has_installation: bool, rivals: text?)
 -- The schemas of the session's search path that exist and that its role may use, in their order.
+-- For a `public` that is not the whole path, `rivals` lists the other schemas that have skein.
 -- session.sql says why functions are qualified.
 SELECT nspname AS schema,
-    to_regclass(pg_catalog.format('%I.skein_parts', nspname)) IS NOT NULL AS has_installation
+    to_regclass(pg_catalog.format('%I.skein_parts', nspname)) IS NOT NULL AS has_installation,
+    (SELECT string_agg(relnamespace::regnamespace::text, ', ') FROM pg_catalog.pg_class
+    WHERE relname = 'skein_parts' AND relnamespace::regnamespace::text <> 'public'
+        AND nspname = 'public' AND current_setting('search_path') <> 'public') AS rivals
 FROM pg_catalog.unnest(current_schemas(false)) WITH ORDINALITY AS path (nspname, number)
 ORDER BY number;
 

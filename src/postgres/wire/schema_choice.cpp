@@ -8,25 +8,39 @@
 #include <absl/strings/str_join.h>
 
 #include <cstddef>
+#include <optional>
 #include <utility>
 #include <vector>
 
 namespace skein::postgres {
 
+namespace {
+
+std::string objection_to_public(const std::string& rivals)
+{
+    return "schema: none is named, so skein would be installed in public, but it is installed in " +
+           rivals + " already; " + ambiguity_remedy +
+           ". For a second installation, run `skein init`";
+}
+
+} // namespace
+
 schema_choice choose_schema(rows search_path)
 {
     std::string first;
+    std::optional<std::string> rivals;
     std::vector<std::string> installed;
     for (const auto& row : sql::schema::search_path.read(std::move(search_path))) {
         if (first.empty()) {
             first = row.schema;
+            rivals = row.rivals;
         }
         if (row.has_installation) {
             installed.push_back(row.schema);
         }
     }
     if (installed.empty()) {
-        return {.name = first};
+        return {.name = first, .objection = rivals ? objection_to_public(*rivals) : ""};
     }
     if (installed.front() != first) {
         throw error(errc::invalid_argument,

@@ -11,6 +11,8 @@ struct schema_choice {
     std::string name; ///< empty while no schema of the search path exists
     /// Describes why the search path is ambiguous; empty if it is not.
     std::string ambiguity = {};
+    /// Why skein must not be installed in it for the first time; empty if it may be.
+    std::string objection = {};
     /// Names the user's tables that keep the schema first on the search path of the user's
     /// statements; empty if it comes last.
     std::string leading_tables = {};
