@@ -140,7 +140,7 @@ skein release "$claim"
 skein move "$server" --dry-run | tail -n 1
 skein move "$server" --json | grep -o '"jobs":2'
 skein enqueue q 3 2>&1 | grep -o 'everything was moved'
-skein --db "$server" move back.db | tail -n 1
+skein --db "$server" move back.db --yes 2> /dev/null | tail -n 1
 skein --db back.db claim q | tail -n 1
 skein move --undo
 skein enqueue q 3)sh"),
@@ -159,7 +159,7 @@ skein --db app.db move "$SKEIN_DB" --yes 2> /dev/null
 psql -q "$SKEIN_DB" -c 'CREATE TABLE orders ()'
 skein move back.db || echo "code $?")sh");
     EXPECT_THAT(text, ::testing::ContainsRegex("behind: balances\\..*--yes\ncode 2\nMOVED.*"
-                                               "behind: orders\\..*--yes\ncode 2"));
+                                               "behind: orders[.,].*--yes\ncode 2"));
 }
 
 TEST_F(CommandOnPostgres, ReportsAnUnreachableServerAsRetryable)
@@ -233,6 +233,13 @@ TEST_F(CommandWithoutSchema, InstallsASecondSkeinOnlyByInit)
     EXPECT_THAT(output_of("skein enqueue mail 1 2>&1 || echo \"exit $?\""),
                 AllOf(HasSubstr("installed in work already"), HasSubstr("exit 2")));
     EXPECT_EQ(output_of("skein init 2> /dev/null; skein enqueue mail 1"), "1\n");
+}
+
+TEST_F(CommandWithoutSchema, MoveAsksAboutTheTablesOfOtherSchemas)
+{
+    output_of("skein --schema work init; psql -q \"$SKEIN_DB\" -c 'CREATE TABLE orders (id INT)'");
+    EXPECT_THAT(output_of("skein --schema work move new.db 2>&1 || echo \"exit $?\""),
+                AllOf(HasSubstr("stay behind: public.orders."), HasSubstr("exit 2")));
 }
 
 } // namespace

@@ -102,9 +102,10 @@ public:
     /// names that `skein::database::backup` refuses.
     [[nodiscard]] asio::awaitable<transfer_counts> to_file() const;
 
-    /// Return the names of the tables that are not skein's, in the file or in skein's schema on the
-    /// server. A transfer leaves them behind, although it moves the offsets of the consumers that
-    /// may have filled them.
+    /// Return the names of the tables that are not skein's, in the file or on the server. A
+    /// transfer leaves them behind, although it moves the offsets of the consumers that may have
+    /// filled them. A table outside skein's schema is listed as `schema.table`, if the role may
+    /// read it.
     [[nodiscard]] asio::awaitable<std::vector<std::string>> other_tables_in_file() const;
     [[nodiscard]] asio::awaitable<std::vector<std::string>> other_tables_on_server() const;
 

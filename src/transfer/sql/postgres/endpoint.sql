@@ -98,10 +98,16 @@ WHERE relkind = 'r' AND relname LIKE 'skein\_%'
 ORDER BY relname;
 
 -- text: list_other_tables
-SELECT relname FROM pg_class
+-- The tables of all schemas that the role may read. Those outside skein's schema are qualified.
+SELECT concat(nullif(nspname, current_schema()) || '.', relname)
+FROM pg_class AS relation JOIN pg_namespace ON pg_namespace.oid = relnamespace
 WHERE relkind IN ('r', 'p') AND NOT relispartition AND relname NOT LIKE 'skein\_%'
-    AND relnamespace = (SELECT oid FROM pg_namespace WHERE nspname = current_schema())
-ORDER BY relname;
+    AND nspname NOT LIKE 'pg\_%' AND nspname <> 'information_schema'
+    AND (nspname = current_schema() OR (relname !~ '_transport_(messages|groups)$'
+        AND has_any_column_privilege(relation.oid, 'SELECT')))
+    AND NOT EXISTS (SELECT FROM pg_depend
+        WHERE classid = 'pg_class'::regclass AND objid = relation.oid AND deptype = 'e')
+ORDER BY nspname <> current_schema(), nspname, relname;
 
 -- text: refuse_changes
 CREATE OR REPLACE TRIGGER skein_moved_changes BEFORE INSERT OR UPDATE OR DELETE ON <table>
