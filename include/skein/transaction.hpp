@@ -4,6 +4,7 @@
 #include <skein/sql.hpp>
 
 #include <concepts>
+#include <exception>
 #include <string_view>
 #include <vector>
 
@@ -24,12 +25,9 @@ namespace skein::inline v1_0 {
 /// that take a transaction are committed together. All of them work on both engines, except
 /// `sqlite()`.
 ///
-/// A function that throws has done nothing, so the callback may catch the error and continue. But
-/// these errors fail the whole transaction, so that its commit throws them again:
-/// - The database has refused a statement of `execute`.
-/// - `errc::lease_lost`: a job, a message, a lock's guard or a consumer has lost its right.
-/// - On PostgreSQL, any other error that the server has reported; see `error::sqlstate`.
-/// - On SQLite, any other error while a statement with RETURNING is unfinished.
+/// A transaction is committed whole or not at all. If any function that takes it throws, the
+/// transaction has failed, even if the callback catches the error: later calls and the commit throw
+/// that error again. That includes a refused argument, a full queue and a lost lease.
 ///
 /// On PostgreSQL, other transactions run at the same time, and see nothing of this one before its
 /// commit. Each row that it has changed, each unique key that it has used, and each topic and
@@ -60,15 +58,20 @@ public:
     /// end a transaction or a savepoint; and for NaN and strings that are not UTF-8 or contain NUL.
     /// A statement that the database refuses throws the errors of a `database`, usually
     /// `errc::storage_failure` with an `error::sqlite_code` or an `error::sqlstate`. The
-    /// transaction then cannot commit, so use `ON CONFLICT` for a duplicate that you expect. A
-    /// statement that exceeds `postgres_options::timeout` ends the transaction with
-    /// `errc::unavailable`. After `std::bad_alloc`, the statement may have run, so let that
-    /// exception leave the callback.
+    /// transaction cannot commit after any error, so use `ON CONFLICT` for a duplicate that you
+    /// expect. A statement that exceeds `postgres_options::timeout` ends the transaction with
+    /// `errc::unavailable`.
     /// Cost: each call prepares its statement. On PostgreSQL, it takes one round trip.
     template <std::convertible_to<sql_value>... Values>
     sql_result execute(std::string_view sql, const Values&... values) const
     {
-        return execute(sql, std::vector<sql_value>{sql_value(values)...});
+        std::vector<sql_value> converted;
+        try {
+            converted = std::vector<sql_value>{sql_value(values)...};
+        } catch (...) {
+            fail(std::current_exception()); // throws it again
+        }
+        return execute(sql, converted);
     }
     sql_result execute(std::string_view sql, const std::vector<sql_value>& values) const;
 
@@ -82,23 +85,11 @@ public:
     [[nodiscard]] SQLite::Database& sqlite() const;
 
 private:
-    friend class channel;
-    friend class consumer;
-    friend class database;
-    friend class dead_letters;
-    friend class job;
-    friend class lock_guard;
-    friend class message;
-    friend class named_lock;
-    friend class queue;
-    friend class rate_limit;
-    friend class results;
-    friend class scheduler;
-    friend class stream;
-    friend class transport;
     friend class runtime::open_transaction;
 
     explicit transaction(runtime::open_transaction& open) noexcept : open_(open) {}
+
+    void fail(std::exception_ptr failure) const;
 
     runtime::open_transaction& open_;
 };

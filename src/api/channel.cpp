@@ -145,9 +145,11 @@ asio::awaitable<std::int64_t> channel::notify(const new_payload& payload,
 std::int64_t channel::notify(transaction& tx, const new_payload& payload,
                              const notification_options& options) const
 {
-    std::string encoded;
-    return runtime::run_in(tx.open_, *state_->engine(),
-                           notify_request(*state_, payload.text(encoded), options));
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        std::string encoded;
+        return runtime::run_in(open, *state_->engine(),
+                               notify_request(*state_, payload.text(encoded), options));
+    });
 }
 
 asio::awaitable<listener> channel::listen() const

@@ -96,20 +96,13 @@ void consumer_state::save_in(runtime::open_transaction& tx,
     }
     const std::optional<std::int64_t> stored =
         runtime::run_in(tx, *topic_->engine(), topic_->exchange_offset(name_, *offset));
-    // The offset has moved already, so from here on even a lack of memory fails the transaction.
-    try {
-        if (const auto objection = ledger_->find_objection(stored, *offset)) {
-            tx.lose_right([&] {
-                return "the consumer '" + name_ + "' of '" + topic_->name() +
-                       "' cannot save the offset " + std::to_string(*offset) + ", because " +
-                       *objection;
-            });
-        }
-        tx.after_commit(
-            [counted = ledger_->begin_save(*offset, save_kind::booked)] { counted->confirm(); });
-    } catch (...) {
-        tx.fail(std::current_exception());
+    if (const auto objection = ledger_->find_objection(stored, *offset)) {
+        throw runtime::lost_right("the consumer '" + name_ + "' of '" + topic_->name() +
+                                  "' cannot save the offset " + std::to_string(*offset) +
+                                  ", because " + *objection);
     }
+    tx.after_commit(
+        [counted = ledger_->begin_save(*offset, save_kind::booked)] { counted->confirm(); });
 }
 
 /// With automatic saving, saves the events that were handed out before a call of `next`, if that
@@ -290,7 +283,7 @@ decision<bool> consumer::save(std::optional<std::int64_t> offset)
 
 void consumer::save(transaction& tx, std::optional<std::int64_t> offset)
 {
-    state_->save_in(tx.open_, offset);
+    runtime::verb_in(tx, [&](runtime::open_transaction& open) { state_->save_in(open, offset); });
 }
 
 } // namespace skein::inline v1_0

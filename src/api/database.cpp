@@ -209,8 +209,14 @@ sql_result read_transaction::execute(std::string_view sql,
 
 sql_result transaction::execute(std::string_view sql, const std::vector<sql_value>& values) const
 {
-    open_.require_not_failed();
-    return sql_result(open_.execute(sql, values));
+    return runtime::verb_in(*this, [&](runtime::open_transaction& open) {
+        return sql_result(open.execute(sql, values));
+    });
+}
+
+void transaction::fail(std::exception_ptr failure) const
+{
+    runtime::verb_in(*this, [&](runtime::open_transaction&) { std::rethrow_exception(failure); });
 }
 
 const SQLite::Database& read_transaction::sqlite() const
@@ -220,7 +226,8 @@ const SQLite::Database& read_transaction::sqlite() const
 
 SQLite::Database& transaction::sqlite() const
 {
-    return open_.database();
+    return *runtime::verb_in(*this,
+                             [](runtime::open_transaction& open) { return &open.database(); });
 }
 
 } // namespace skein::inline v1_0

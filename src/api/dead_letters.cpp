@@ -50,7 +50,9 @@ asio::awaitable<bool> dead_letters::redrive(std::int64_t id, const new_payload& 
 
 bool dead_letters::redrive(transaction& tx, std::int64_t id) const
 {
-    return runtime::run_in(tx.open_, *state_->engine(), state_->redrive(id, std::nullopt));
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        return runtime::run_in(open, *state_->engine(), state_->redrive(id, std::nullopt));
+    });
 }
 
 asio::awaitable<std::size_t> dead_letters::redrive_many(const dead_letter_filter& filter,

@@ -48,7 +48,7 @@ retry_outcome finish_in(runtime::open_transaction& tx, const job_lease_handle& l
     const retry_outcome outcome =
         runtime::run_in(tx, *lease->queue->engine(), finish_request(lease, std::move(action)))
             .front();
-    api::require_lease(tx, *lease, outcome != retry_outcome::stale);
+    api::require_lease(*lease, outcome != retry_outcome::stale);
     return outcome;
 }
 
@@ -238,40 +238,53 @@ asio::awaitable<bool> job::save_checkpoint(const new_payload& state)
 
 void job::ack(transaction& tx)
 {
-    finish_in(tx.open_, lease_, job_actions::ack());
+    runtime::verb_in(
+        tx, [&](runtime::open_transaction& open) { finish_in(open, lease_, job_actions::ack()); });
 }
 
 retry_outcome job::retry(transaction& tx, std::optional<duration> delay, std::string_view error)
 {
-    return finish_in(tx.open_, lease_, job_actions::retry(delay, error));
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        return finish_in(open, lease_, job_actions::retry(delay, error));
+    });
 }
 
 void job::fail(transaction& tx, std::string_view error)
 {
-    finish_in(tx.open_, lease_, job_actions::fail(error));
+    runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        finish_in(open, lease_, job_actions::fail(error));
+    });
 }
 
 void job::extend(transaction& tx, duration visibility)
 {
-    finish_in(tx.open_, lease_, job_actions::extend(visibility));
+    runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        finish_in(open, lease_, job_actions::extend(visibility));
+    });
 }
 
 void job::release(transaction& tx)
 {
-    finish_in(tx.open_, lease_, job_actions::release());
+    runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        finish_in(open, lease_, job_actions::release());
+    });
 }
 
 void job::snooze(transaction& tx, duration delay)
 {
-    finish_in(tx.open_, lease_, job_actions::snooze(delay));
+    runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        finish_in(open, lease_, job_actions::snooze(delay));
+    });
 }
 
 void job::save_checkpoint(transaction& tx, const new_payload& state)
 {
-    std::string encoded;
-    const bool is_saved = runtime::run_in(tx.open_, *lease_->queue->engine(),
-                                          save_request(lease_, state.text(encoded)));
-    api::require_lease(tx.open_, *lease_, is_saved);
+    runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        std::string encoded;
+        const bool is_saved = runtime::run_in(open, *lease_->queue->engine(),
+                                              save_request(lease_, state.text(encoded)));
+        api::require_lease(*lease_, is_saved);
+    });
 }
 
 job_fence job::fence() const

@@ -156,13 +156,13 @@ void warn_soon_of_refusal(const Lease& lease) noexcept
 }
 
 template <class Lease>
-void require_held(runtime::open_transaction& tx, const Lease& lease, bool is_held)
+void require_held(const Lease& lease, bool is_held)
 {
     if (is_held) {
         return;
     }
     warn_soon_of_refusal(lease);
-    tx.lose_right([&] { return lease.name() + " no longer belongs to this claim"; });
+    throw runtime::lost_right(lease.name() + " no longer belongs to this claim");
 }
 
 template <class Lease>
@@ -176,14 +176,14 @@ void take_over_lease(const std::shared_ptr<Lease>& lease) noexcept
 
 } // namespace
 
-void require_lease(runtime::open_transaction& tx, const backend::job_lease& lease, bool is_held)
+void require_lease(const backend::job_lease& lease, bool is_held)
 {
-    require_held(tx, lease, is_held);
+    require_held(lease, is_held);
 }
 
-void require_lease(runtime::open_transaction& tx, const backend::message_lease& lease, bool is_held)
+void require_lease(const backend::message_lease& lease, bool is_held)
 {
-    require_held(tx, lease, is_held);
+    require_held(lease, is_held);
 }
 
 void warn_of_refusal(const backend::job_lease& lease) noexcept

@@ -54,10 +54,9 @@ using message_decision = lease_decision<backend::transport, backend::message_upd
 extern template class lease_decision<backend::queue, backend::job_update, retry_outcome::stale>;
 extern template class lease_decision<backend::transport, backend::message_update, false>;
 
-/// Fails the transaction with `errc::lease_lost`, unless the call in it has found its lease.
-void require_lease(runtime::open_transaction& tx, const backend::job_lease& lease, bool is_held);
-void require_lease(runtime::open_transaction& tx, const backend::message_lease& lease,
-                   bool is_held);
+/// Throws `errc::lease_lost`, unless a call in a transaction has found its lease.
+void require_lease(const backend::job_lease& lease, bool is_held);
+void require_lease(const backend::message_lease& lease, bool is_held);
 
 /// Logs a warning soon if the lease had run out before its decision was refused.
 void warn_of_refusal(const backend::job_lease& lease) noexcept;

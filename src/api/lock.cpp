@@ -42,7 +42,7 @@ void run_as_holder(runtime::open_transaction& tx, const backend::held_lock& held
                    const runtime::request<bool>& call)
 {
     if (!runtime::run_in(tx, *held.engine(), call)) {
-        tx.lose_right([&] { return "the lock '" + held.name() + "' was lost or released"; });
+        throw runtime::lost_right("the lock '" + held.name() + "' was lost or released");
     }
 }
 
@@ -260,7 +260,9 @@ asio::awaitable<bool> lock_guard::renew()
 
 void lock_guard::renew(transaction& tx)
 {
-    api::run_as_holder(tx.open_, *held_, held_->renew());
+    runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        api::run_as_holder(open, *held_, held_->renew());
+    });
 }
 
 decision<bool> lock_guard::release()
@@ -271,7 +273,9 @@ decision<bool> lock_guard::release()
 
 void lock_guard::release(transaction& tx)
 {
-    api::run_as_holder(tx.open_, *held_, held_->release());
+    runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        api::run_as_holder(open, *held_, held_->release());
+    });
 }
 
 asio::awaitable<void> lock_guard::run_work(asio::awaitable<void> work)
@@ -322,7 +326,9 @@ asio::awaitable<std::optional<lock_guard>> named_lock::try_acquire() const
 
 std::optional<lock_guard> named_lock::try_acquire(transaction& tx) const
 {
-    return runtime::run_in(tx.open_, *state_->engine(), state_->acquire({}));
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        return runtime::run_in(open, *state_->engine(), state_->acquire({}));
+    });
 }
 
 asio::awaitable<std::optional<lock_holder>> named_lock::holder() const

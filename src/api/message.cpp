@@ -142,27 +142,37 @@ asio::awaitable<bool> message::extend(duration visibility)
 
 void message::ack(transaction& tx)
 {
-    api::finish_in(tx.open_, lease_, message_actions::ack());
+    runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        api::finish_in(open, lease_, message_actions::ack());
+    });
 }
 
 void message::nack(transaction& tx, duration delay, std::string_view error)
 {
-    api::finish_in(tx.open_, lease_, message_actions::nack(delay, error));
+    runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        api::finish_in(open, lease_, message_actions::nack(delay, error));
+    });
 }
 
 void message::snooze(transaction& tx, duration delay)
 {
-    api::finish_in(tx.open_, lease_, message_actions::snooze(delay));
+    runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        api::finish_in(open, lease_, message_actions::snooze(delay));
+    });
 }
 
 void message::fail(transaction& tx, std::string_view error, const message_destination& destination)
 {
-    api::finish_in(tx.open_, lease_, fail_action(*lease_, error, destination));
+    runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        api::finish_in(open, lease_, fail_action(*lease_, error, destination));
+    });
 }
 
 void message::extend(transaction& tx, duration visibility)
 {
-    api::finish_in(tx.open_, lease_, message_actions::extend(visibility));
+    runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        api::finish_in(open, lease_, message_actions::extend(visibility));
+    });
 }
 
 message_fence message::detach()

@@ -66,16 +66,19 @@ decision<bool> message_batch::nack_at(std::size_t index, duration delay, std::st
 
 void message_batch::ack(transaction& tx)
 {
-    const auto& lease = backend::message_lease::of(first_);
-    api::finish_in(runtime::open_transaction::of(tx), lease, ack_of_batch(*lease));
+    runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        const auto& lease = backend::message_lease::of(first_);
+        api::finish_in(open, lease, ack_of_batch(*lease));
+    });
 }
 
 void message_batch::nack_at(transaction& tx, std::size_t index, duration delay,
                             std::string_view error)
 {
-    const auto& lease = backend::message_lease::of(first_);
-    api::finish_in(runtime::open_transaction::of(tx), lease,
-                   nack_in_batch(*lease, index, delay, error));
+    runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        const auto& lease = backend::message_lease::of(first_);
+        api::finish_in(open, lease, nack_in_batch(*lease, index, delay, error));
+    });
 }
 
 } // namespace skein::inline v1_0

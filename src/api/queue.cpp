@@ -123,12 +123,14 @@ asio::awaitable<enqueued_job> queue::enqueue(const new_payload& payload,
 enqueued_job queue::enqueue(transaction& tx, const new_payload& payload,
                             enqueue_options options) const
 {
-    detail::apply_defaults(payload.kind(), options);
-    std::string encoded;
-    const std::string_view text = payload.text(encoded);
-    return runtime::run_in(tx.open_, *state_->engine(),
-                           state_->enqueue(arguments::checked_jobs(*state_, text, options)))
-        .front();
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        detail::apply_defaults(payload.kind(), options);
+        std::string encoded;
+        const std::string_view text = payload.text(encoded);
+        return runtime::run_in(open, *state_->engine(),
+                               state_->enqueue(arguments::checked_jobs(*state_, text, options)))
+            .front();
+    });
 }
 
 asio::awaitable<std::vector<enqueued_job>> queue::enqueue_many(range_of<new_job> jobs) const
@@ -141,8 +143,10 @@ asio::awaitable<std::vector<enqueued_job>> queue::enqueue_many(range_of<new_job>
 
 std::vector<enqueued_job> queue::enqueue_many(transaction& tx, range_of<new_job> jobs) const
 {
-    return runtime::run_in(tx.open_, *state_->engine(),
-                           state_->enqueue(arguments::checked_jobs(*state_, jobs)));
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        return runtime::run_in(open, *state_->engine(),
+                               state_->enqueue(arguments::checked_jobs(*state_, jobs)));
+    });
 }
 
 decision<std::vector<bool>> queue::ack_many(std::span<const job> jobs) const
@@ -155,10 +159,12 @@ decision<std::vector<bool>> queue::ack_many(std::span<const job> jobs) const
 
 std::vector<bool> queue::ack_many(transaction& tx, std::span<const job> jobs) const
 {
-    std::vector<bool> applied = were_applied(
-        runtime::run_in(tx.open_, *state_->engine(), state_->finish(acks_of(*state_, jobs))));
-    api::warn_of_refusals<backend::job_lease>(jobs, applied);
-    return applied;
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        std::vector<bool> applied = were_applied(
+            runtime::run_in(open, *state_->engine(), state_->finish(acks_of(*state_, jobs))));
+        api::warn_of_refusals<backend::job_lease>(jobs, applied);
+        return applied;
+    });
 }
 
 asio::awaitable<std::optional<job>> queue::attach(const job_fence& fence) const
@@ -216,7 +222,9 @@ asio::awaitable<bool> queue::cancel(std::int64_t id) const
 
 bool queue::cancel(transaction& tx, std::int64_t id) const
 {
-    return runtime::run_in(tx.open_, *state_->engine(), state_->cancel(id));
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        return runtime::run_in(open, *state_->engine(), state_->cancel(id));
+    });
 }
 
 asio::awaitable<std::size_t> queue::cancel_many(const job_filter& filter,
@@ -238,8 +246,10 @@ asio::awaitable<bool> queue::change(std::int64_t id, const job_change& changes) 
 
 bool queue::change(transaction& tx, std::int64_t id, const job_change& changes) const
 {
-    return runtime::run_in(tx.open_, *state_->engine(),
-                           state_->change(id, arguments::checked_change(*state_, changes)));
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        return runtime::run_in(open, *state_->engine(),
+                               state_->change(id, arguments::checked_change(*state_, changes)));
+    });
 }
 
 asio::awaitable<std::size_t> queue::change_many(const job_filter& filter, const job_change& changes,
@@ -260,7 +270,9 @@ asio::awaitable<bool> queue::request_stop(std::int64_t id) const
 
 bool queue::request_stop(transaction& tx, std::int64_t id) const
 {
-    return runtime::run_in(tx.open_, *state_->engine(), state_->request_stop(id));
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        return runtime::run_in(open, *state_->engine(), state_->request_stop(id));
+    });
 }
 
 asio::awaitable<bool> queue::pause() const

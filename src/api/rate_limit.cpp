@@ -82,7 +82,9 @@ asio::awaitable<permit_outcome> rate_limit::try_take() const
 
 permit_outcome rate_limit::try_take(transaction& tx) const
 {
-    return runtime::run_in(tx.open_, *state_->engine(), state_->try_take());
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        return runtime::run_in(open, *state_->engine(), state_->try_take());
+    });
 }
 
 asio::awaitable<void> rate_limit::take() const

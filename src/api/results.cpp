@@ -203,9 +203,11 @@ asio::awaitable<void> results::save(std::int64_t job_id, const new_payload& text
 void results::save(transaction& tx, std::int64_t job_id, const new_payload& text,
                    time_to_live ttl) const
 {
-    std::string encoded;
-    runtime::run_in(tx.open_, *state_->engine(),
-                    save_request(*state_, job_id, text.text(encoded), ttl));
+    runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        std::string encoded;
+        runtime::run_in(open, *state_->engine(),
+                        save_request(*state_, job_id, text.text(encoded), ttl));
+    });
 }
 
 asio::awaitable<std::optional<std::string>> results::get(std::int64_t job_id) const
@@ -215,7 +217,9 @@ asio::awaitable<std::optional<std::string>> results::get(std::int64_t job_id) co
 
 std::optional<std::string> results::get(transaction& tx, std::int64_t job_id) const
 {
-    return runtime::run_in(tx.open_, *state_->engine(), state_->get(job_id));
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        return runtime::run_in(open, *state_->engine(), state_->get(job_id));
+    });
 }
 
 asio::awaitable<job_end> results::wait(std::int64_t job_id) const

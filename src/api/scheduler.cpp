@@ -144,11 +144,13 @@ void scheduler::add(transaction& tx, std::string_view name, std::string_view que
                     std::string_view expression, const new_payload& payload,
                     schedule_options options) const
 {
-    detail::apply_defaults(payload.kind(), options);
-    std::string encoded;
-    run_in(tx.open_, *state_,
-           state_->add(arguments::checked_schedule(*state_->engine(), name, queue, expression,
-                                                   payload.text(encoded), options)));
+    runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        detail::apply_defaults(payload.kind(), options);
+        std::string encoded;
+        run_in(open, *state_,
+               state_->add(arguments::checked_schedule(*state_->engine(), name, queue, expression,
+                                                       payload.text(encoded), options)));
+    });
 }
 
 asio::awaitable<bool> scheduler::change(std::string_view name, const schedule_change& changes) const
@@ -159,7 +161,9 @@ asio::awaitable<bool> scheduler::change(std::string_view name, const schedule_ch
 
 bool scheduler::change(transaction& tx, std::string_view name, const schedule_change& changes) const
 {
-    return run_in(tx.open_, *state_, update_request(*state_, name, changes));
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        return run_in(open, *state_, update_request(*state_, name, changes));
+    });
 }
 
 asio::awaitable<bool> scheduler::remove(std::string_view name) const
@@ -170,7 +174,9 @@ asio::awaitable<bool> scheduler::remove(std::string_view name) const
 
 bool scheduler::remove(transaction& tx, std::string_view name) const
 {
-    return run_in(tx.open_, *state_, state_->remove(owned_name(*state_, name)));
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        return run_in(open, *state_, state_->remove(owned_name(*state_, name)));
+    });
 }
 
 asio::awaitable<bool> scheduler::pause(std::string_view name) const
@@ -181,7 +187,9 @@ asio::awaitable<bool> scheduler::pause(std::string_view name) const
 
 bool scheduler::pause(transaction& tx, std::string_view name) const
 {
-    return run_in(tx.open_, *state_, state_->pause(owned_name(*state_, name)));
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        return run_in(open, *state_, state_->pause(owned_name(*state_, name)));
+    });
 }
 
 asio::awaitable<bool> scheduler::resume(std::string_view name) const
@@ -192,7 +200,9 @@ asio::awaitable<bool> scheduler::resume(std::string_view name) const
 
 bool scheduler::resume(transaction& tx, std::string_view name) const
 {
-    return run_in(tx.open_, *state_, state_->resume(owned_name(*state_, name)));
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        return run_in(open, *state_, state_->resume(owned_name(*state_, name)));
+    });
 }
 
 asio::awaitable<std::optional<enqueued_job>> scheduler::run_now(std::string_view name) const
@@ -203,7 +213,9 @@ asio::awaitable<std::optional<enqueued_job>> scheduler::run_now(std::string_view
 
 std::optional<enqueued_job> scheduler::run_now(transaction& tx, std::string_view name) const
 {
-    return run_in(tx.open_, *state_, state_->run_now(owned_name(*state_, name)));
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        return run_in(open, *state_, state_->run_now(owned_name(*state_, name)));
+    });
 }
 
 asio::awaitable<std::vector<schedule>> scheduler::list() const

@@ -32,7 +32,7 @@ inline void finish_in(runtime::open_transaction& tx, const message_lease_handle&
     const bool is_held =
         runtime::run_in(tx, *lease->transport->engine(), finish_request(lease, std::move(action)))
             .front();
-    require_lease(tx, *lease, is_held);
+    require_lease(*lease, is_held);
 }
 
 template <class MakeAction>

@@ -66,8 +66,10 @@ asio::awaitable<std::int64_t> stream::publish(const new_payload& payload,
 std::int64_t stream::publish(transaction& tx, const new_payload& payload,
                              const event_options& options) const
 {
-    return runtime::run_in(tx.open_, *state_->engine(), publish_request(*state_, payload, options))
-        .front();
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        return runtime::run_in(open, *state_->engine(), publish_request(*state_, payload, options))
+            .front();
+    });
 }
 
 asio::awaitable<std::vector<std::int64_t>> stream::publish_many(range_of<new_event> events) const
@@ -77,7 +79,9 @@ asio::awaitable<std::vector<std::int64_t>> stream::publish_many(range_of<new_eve
 
 std::vector<std::int64_t> stream::publish_many(transaction& tx, range_of<new_event> events) const
 {
-    return runtime::run_in(tx.open_, *state_->engine(), publish_request(*state_, events));
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        return runtime::run_in(open, *state_->engine(), publish_request(*state_, events));
+    });
 }
 
 asio::awaitable<list_page<stream_event, std::int64_t>>
@@ -91,8 +95,10 @@ list_page<stream_event, std::int64_t> stream::read_since(transaction& tx, std::i
                                                          std::size_t max_count,
                                                          const event_filter& filter) const
 {
-    return runtime::run_in(tx.open_, *state_->engine(),
-                           read_request(*state_, offset, filter, max_count));
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        return runtime::run_in(open, *state_->engine(),
+                               read_request(*state_, offset, filter, max_count));
+    });
 }
 
 asio::awaitable<std::int64_t> stream::first_offset() const

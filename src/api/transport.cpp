@@ -163,9 +163,11 @@ published_message transport::publish(transaction& tx, std::string_view group,
                                      const new_payload& payload,
                                      const publish_options& options) const
 {
-    return runtime::run_in(tx.open_, *state_->engine(),
-                           publish_request(*state_, group, payload, options))
-        .front();
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        return runtime::run_in(open, *state_->engine(),
+                               publish_request(*state_, group, payload, options))
+            .front();
+    });
 }
 
 asio::awaitable<std::vector<published_message>>
@@ -178,7 +180,9 @@ transport::publish_many(range_of<new_message> messages) const
 std::vector<published_message> transport::publish_many(transaction& tx,
                                                        range_of<new_message> messages) const
 {
-    return runtime::run_in(tx.open_, *state_->engine(), publish_request(*state_, messages));
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        return runtime::run_in(open, *state_->engine(), publish_request(*state_, messages));
+    });
 }
 
 asio::awaitable<message> transport::claim(const message_claim_options& options) const
@@ -241,10 +245,12 @@ decision<std::vector<bool>> transport::ack_many(std::span<const message> message
 
 std::vector<bool> transport::ack_many(transaction& tx, std::span<const message> messages) const
 {
-    std::vector<bool> applied =
-        runtime::run_in(tx.open_, *state_->engine(), state_->finish(acks_of(*state_, messages)));
-    api::warn_of_refusals<backend::message_lease>(messages, applied);
-    return applied;
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        std::vector<bool> applied =
+            runtime::run_in(open, *state_->engine(), state_->finish(acks_of(*state_, messages)));
+        api::warn_of_refusals<backend::message_lease>(messages, applied);
+        return applied;
+    });
 }
 
 asio::awaitable<std::optional<message>> transport::attach(const message_fence& fence) const
@@ -264,9 +270,11 @@ asio::awaitable<bool> transport::unpark(std::string_view group) const
 
 bool transport::unpark(transaction& tx, std::string_view group) const
 {
-    return runtime::run_in(
-        tx.open_, *state_->engine(),
-        state_->unpark(arguments::owned_text(*state_->engine(), "group", group)));
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        return runtime::run_in(
+            open, *state_->engine(),
+            state_->unpark(arguments::owned_text(*state_->engine(), "group", group)));
+    });
 }
 
 asio::awaitable<transport_counts> transport::counts() const

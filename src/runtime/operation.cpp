@@ -48,6 +48,11 @@ void open_transaction::require_not_failed() const
     }
 }
 
+error lost_right(const std::string& reason)
+{
+    return {errc::lease_lost, "the transaction cannot commit: " + reason};
+}
+
 void require_own(const open_transaction& tx, const engine& database)
 {
     if (&tx.owner() != &database) {

@@ -186,16 +186,6 @@ public:
     /// Throws `failure`. So do all later calls and the end of the callback, even if it catches
     /// them.
     [[noreturn]] void fail(std::exception_ptr failure);
-    /// Fails with `errc::lease_lost` and the text that `explain` returns, or for lack of memory.
-    template <class Explain>
-    [[noreturn]] void lose_right(const Explain& explain)
-    {
-        try {
-            throw error(errc::lease_lost, "the transaction cannot commit: " + explain());
-        } catch (...) {
-            fail(std::current_exception());
-        }
-    }
     void require_not_failed() const;
 
     /// Calls `action` after the commit, which must not throw. It is destroyed before another
@@ -204,8 +194,8 @@ public:
 
     [[nodiscard]] virtual const engine& owner() const noexcept = 0;
 
-    /// Runs an operation of the same engine immediately. It is atomic even if the callback catches
-    /// its error and continues.
+    /// Runs an operation of the same engine immediately. If it throws, it may be half done, and the
+    /// caller must `fail` the transaction.
     virtual void run(const std::shared_ptr<operation>& op) = 0;
 
     /// Runs a user's statement, if it passes `check_statement`. Throws public errors.
@@ -223,6 +213,23 @@ private:
     std::exception_ptr failure_; ///< of the callback that is running
 };
 
+/// Runs `body`, which is all of a verb that takes a transaction. Whatever it throws fails that
+/// transaction, so that a callback which catches the error cannot commit half of its work.
+template <class Body>
+auto verb_in(const transaction& handle, const Body& body)
+{
+    open_transaction& tx = open_transaction::of(handle);
+    tx.require_not_failed();
+    try {
+        return body(tx);
+    } catch (...) {
+        tx.fail(std::current_exception());
+    }
+}
+
+/// The error of a verb in a transaction whose lease, lock or offset is no longer its own.
+[[nodiscard]] error lost_right(const std::string& reason);
+
 /// Throws `errc::invalid_argument` for the transaction of another database.
 void require_own(const open_transaction& tx, const engine& database);
 
@@ -232,13 +239,10 @@ template <class Result>
 Result run_in(open_transaction& tx, const engine& database, const request<Result>& call)
 {
     require_own(tx, database);
-    tx.require_not_failed();
     tx.run(call.op);
     if constexpr (!std::is_void_v<Result>) {
         if constexpr (std::is_copy_constructible_v<Result>) {
-            // Copy, because the operation may read its result after the commit. It has already
-            // taken effect, so the copy must not throw.
-            return or_terminate([&] { return *call.result; });
+            return *call.result; // the operation may read its result after the commit
         } else {
             return std::move(*call.result);
         }

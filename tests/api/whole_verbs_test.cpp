@@ -358,7 +358,8 @@ TEST_P(WholeVerbs, LeaveNothingBehindWhicheverChangeIsRefused)
                 is_refused = true;
             }
         };
-        env.db.run(env.db.database().transaction(callback));
+        const auto commit = env.db.launch(env.db.database().transaction(callback));
+        ASSERT_EQ(commit.error() != std::error_code(), is_refused) << "change " << changes;
         if (is_refused) {
             ASSERT_EQ(env.rows(), before) << "change " << changes;
         } else {

@@ -5,7 +5,10 @@
 
 #include <gmock/gmock.h>
 
+#include <functional>
 #include <stdexcept>
+#include <string>
+#include <vector>
 
 namespace {
 
@@ -420,6 +423,48 @@ TEST_F(Transactions, AcceptAMutableCallback)
     auto counting = [calls = 0](transaction&) mutable { return ++calls; };
     EXPECT_EQ(db_.run(db_.database().transaction(counting)), 1);
     EXPECT_EQ(db_.run(db_.database().transaction(counting)), 1) << "the callback is copied";
+}
+
+TEST_F(Transactions, CannotCommitAfterAnyCallHasThrown)
+{
+    const queue full = db_.database().queue("full");
+    db_.run(full.replace_settings({.max_jobs = 1}));
+    db_.run(full.enqueue("1"));
+    job work_item = claim_job();
+    message letter = claim_message();
+    const std::string too_long(2000, 'x');
+    const std::vector<std::function<void(transaction&)>> refused_calls{
+        [&](transaction& tx) { queue_.enqueue(tx, "no JSON"); },
+        [&](transaction& tx) { queue_.enqueue(tx, "1", {.max_attempts = 0}); },
+        [&](transaction& tx) { transport_.publish(tx, too_long, "1"); },
+        [&](transaction& tx) { stream_.publish(tx, "no JSON"); },
+        [&](transaction& tx) { scheduler_.add(tx, "s", "q", "no cron", "1"); },
+        [&](transaction& tx) { db_.database().signal(tx, too_long); },
+        [&](transaction& tx) { work_item.extend(tx, -1s); },
+        [&](transaction& tx) { letter.extend(tx, -1s); },
+        [](transaction& tx) { tx.execute("SELECT $1", "caf\xE9"); },
+        [](transaction& tx) { tx.execute("SELECT $1", ~std::uint64_t{0}); },
+        [](transaction& tx) { tx.execute("SELECT 1; SELECT 2"); },
+    };
+    for (const auto& call : refused_calls) {
+        std::error_code caught;
+        const auto work = [&](transaction& tx) {
+            queue_.enqueue(tx, "1");
+            caught = code_of([&] { call(tx); });
+            EXPECT_EQ(code_of([&] { queue_.enqueue(tx, "2"); }), caught);
+        };
+        const std::error_code thrown = code_of([&] { commit(work); });
+        EXPECT_TRUE(caught) << "call " << &call - refused_calls.data();
+        EXPECT_EQ(thrown, caught);
+        EXPECT_EQ(pending(), 0U);
+    }
+    // A file checks a capacity only at the end of the transaction.
+    const auto overfill = [&](transaction& tx) {
+        queue_.enqueue(tx, "1");
+        static_cast<void>(code_of([&] { full.enqueue(tx, "2"); }));
+    };
+    EXPECT_EQ(code_of([&] { commit(overfill); }), errc::queue_full);
+    EXPECT_EQ(pending(), 0U);
 }
 
 } // namespace

@@ -203,8 +203,10 @@ asio::awaitable<bool> database::signal(std::string_view name, const new_payload&
 bool database::signal(skein::transaction& tx, std::string_view name, const new_payload& value,
                       time_to_live ttl) const
 {
-    const driver& impl = driver::of(*this);
-    return runtime::run_in(tx.open_, *impl.engine(), signal_request(impl, name, value, ttl));
+    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        const driver& impl = driver::of(*this);
+        return runtime::run_in(open, *impl.engine(), signal_request(impl, name, value, ttl));
+    });
 }
 
 asio::awaitable<void> database::replace_signal(std::string_view name, const new_payload& value,

@@ -13,7 +13,6 @@
 #include <SQLiteCpp/Database.h>
 
 #include <algorithm>
-#include <new>
 #include <utility>
 
 namespace skein::sqlite::engine {
@@ -65,9 +64,8 @@ void event_log::flush()
 }
 
 batch::batch(file_engine& owner, SQLite::Database& database, const clock& time, wait_list& waiters,
-             event_log& events, sqlite::savepoint& op_savepoint)
-    : owner_(owner), database_(database), time_(time), waiters_(waiters), events_(events),
-      op_savepoint_(op_savepoint)
+             event_log& events)
+    : owner_(owner), database_(database), time_(time), waiters_(waiters), events_(events)
 {
 }
 
@@ -78,30 +76,18 @@ const runtime::engine& batch::owner() const noexcept
 
 void batch::run(const std::shared_ptr<runtime::operation>& op)
 {
+    owner_.require_not_forked();
     const sqlite::last_rowid_guard users_rowid(connection());
     static_cast<file_operation&>(*op).run_inside(*this);
-    runtime::or_terminate([&] {
-        at_end([this, op] { static_cast<file_operation&>(*op).transaction_ends(*this); });
-        after_commit([op] { static_cast<file_operation&>(*op).committed(); });
-    });
+    at_end([this, op] { static_cast<file_operation&>(*op).transaction_ends(*this); });
+    after_commit([op] { static_cast<file_operation&>(*op).committed(); });
 }
 
-/// SQLite would undo only the statement that has failed, and commit the rest.
 runtime::statement_result batch::execute(std::string_view text,
                                          const std::vector<sql_value>& values)
 {
     owner_.require_not_forked();
-    try {
-        return run_user_sql(database_, owner_.name(), runtime::callback_mode::writing, text,
-                            values);
-    } catch (const error& refusal) {
-        if (refusal.code() == errc::invalid_argument) {
-            throw; // skein has refused the statement before it ran
-        }
-        fail(std::current_exception());
-    } catch (const std::bad_alloc&) {
-        fail(std::current_exception());
-    }
+    return run_user_sql(database_, owner_.name(), runtime::callback_mode::writing, text, values);
 }
 
 sqlite::connection batch::connection() const noexcept
@@ -186,28 +172,6 @@ bool batch::has_waiters(wait_source& source) const noexcept
 void batch::notify_all_waiters()
 {
     waiters_.set_all_dirty();
-}
-
-/// Returns false if SQLite refuses the savepoint. It does while a statement of the user is still
-/// writing, such as an INSERT with RETURNING that was not stepped to its end.
-bool batch::begin_atomic()
-{
-    owner_.require_not_forked();
-    return op_savepoint_.try_begin();
-}
-
-/// Called in an exception handler. Work that cannot be undone alone fails the user's whole
-/// transaction with the current exception, even if the callback succeeds.
-void batch::undo_atomic(bool has_savepoint)
-{
-    try {
-        if (has_savepoint) {
-            op_savepoint_.undo();
-            return;
-        }
-    } catch (const sqlite::api_error&) { // NOLINT(bugprone-empty-catch): SQLite has rolled back
-    }
-    at_end([failure = std::current_exception()] { std::rethrow_exception(failure); });
 }
 
 void batch::run_checks()

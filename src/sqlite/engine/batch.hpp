@@ -94,7 +94,7 @@ class wait_list;
 class batch final : public runtime::open_transaction {
 public:
     batch(file_engine& owner, SQLite::Database& database, const clock& time, wait_list& waiters,
-          event_log& events, sqlite::savepoint& op_savepoint);
+          event_log& events);
 
     [[nodiscard]] const runtime::engine& owner() const noexcept override;
     [[nodiscard]] SQLite::Database& database() const noexcept override { return database_; }
@@ -140,24 +140,6 @@ public:
         actions_.push_back(std::move(action));
     }
 
-    /// Runs `work(*this)` atomically inside a user's transaction, even if the callback catches the
-    /// error and continues. Returns the result of `work`.
-    template <class Work>
-    auto run_atomically(Work work)
-    {
-        const bool has_savepoint = begin_atomic();
-        try {
-            auto result = work(*this);
-            if (has_savepoint) {
-                op_savepoint_.release();
-            }
-            return result;
-        } catch (...) {
-            undo_atomic(has_savepoint);
-            throw;
-        }
-    }
-
     /// Where the current operation notes whether it adds new work. If it does, it fails at its end
     /// unless it has left the reserve of the disk.
     [[nodiscard]] store::disk_space& space() const noexcept;
@@ -179,15 +161,12 @@ public:
 
 private:
     void upgrade(const store::schema& target);
-    [[nodiscard]] bool begin_atomic();
-    void undo_atomic(bool has_savepoint);
 
     file_engine& owner_;
     SQLite::Database& database_;
     const clock& time_;
     wait_list& waiters_;
     event_log& events_;
-    sqlite::savepoint& op_savepoint_;           ///< for `run_atomically`
     std::vector<std::function<void()>> checks_; ///< of the current operation
     write_limits limits_;                       ///< of the current operation
     std::vector<std::function<void()>> actions_;

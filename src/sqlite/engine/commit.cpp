@@ -52,8 +52,7 @@ committer::committer(file_engine& owner, SQLite::Database& database, store::disk
       file_(owner.name()), sink_(owner.events()), space_(space), throttle_(space),
       guard_(owner_, connection_, savepoint_name), events_(sink_, connection_),
       begin_(connection_, begin_statement(connection_)), commit_(connection_, "COMMIT"),
-      rollback_(connection_), savepoint_(connection_, savepoint_name),
-      op_savepoint_(connection_, "skein_verb")
+      rollback_(connection_), savepoint_(connection_, savepoint_name)
 {
 }
 
@@ -89,7 +88,7 @@ batch committer::make_batch(wait_list& waiters)
     started_ = time_.steady_now();
     owner_.tables().notice_changes();
     space_.begin_transaction();
-    return {owner_, database_, time_, waiters, events_, op_savepoint_};
+    return {owner_, database_, time_, waiters, events_};
 }
 
 /// Saves the leases that are in danger, and then serves the waiters for whom the last batch had no

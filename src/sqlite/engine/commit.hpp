@@ -119,9 +119,8 @@ private:
     sqlite::statement begin_;
     sqlite::statement commit_;
     sqlite::rollback rollback_;
-    sqlite::savepoint savepoint_;    ///< around a step
-    sqlite::savepoint op_savepoint_; ///< around an operation inside a user's callback
-    bool waiters_go_first_ = false;  ///< the last batch was full before it served them
+    sqlite::savepoint savepoint_;   ///< around a step
+    bool waiters_go_first_ = false; ///< the last batch was full before it served them
     outcome last_;
 
     // The state of the running batch.

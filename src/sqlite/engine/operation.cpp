@@ -18,12 +18,7 @@ void write_op::run_together(std::span<write_op* const> group, batch& batch)
 
 void write_op::run_inside(batch& tx)
 {
-    // Even a single statement needs the savepoint: SQLite does not undo one that a trigger ends
-    // with RAISE(FAIL).
-    tx.run_atomically([this](batch& own) {
-        run(own);
-        return true; // `run_atomically` needs a result
-    });
+    run(tx);
 }
 
 } // namespace skein::sqlite::engine

@@ -43,7 +43,7 @@ public:
     /// not fail, so anything that it needs must be allocated beforehand.
     virtual void committed() noexcept {}
 
-    /// Runs atomically inside a user's transaction. Throws `std::logic_error` unless overridden.
+    /// Runs inside a user's transaction. Throws `std::logic_error` unless overridden.
     virtual void run_inside(batch& tx);
 
     /// Called at the end of that transaction, after any rollback by the user to a savepoint.

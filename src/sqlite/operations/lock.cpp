@@ -221,8 +221,7 @@ void lock_waiter::committed() noexcept
 void lock_waiter::run_inside(engine::batch& tx)
 {
     auto held = std::make_shared<held_file_lock>(lock_);
-    const bool is_taken =
-        tx.run_atomically([&](engine::batch& inner) { return !held->take(inner); });
+    const bool is_taken = !held->take(tx);
     if (is_taken) {
         result = backend::held_lock::make_guard(std::move(held));
     }

@@ -32,8 +32,7 @@ public:
     void committed() noexcept override { result = {.is_taken = true}; }
     void run_inside(engine::batch& tx) override
     {
-        const permit_result permit =
-            tx.run_atomically([this](engine::batch& inner) { return limit_->take_in(inner); });
+        const permit_result permit = limit_->take_in(tx);
         result.is_taken = permit.is_taken;
         if (!permit.is_taken) {
             on_refused(runtime::time_between(tx.now(), permit.next_free));

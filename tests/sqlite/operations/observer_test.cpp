@@ -186,17 +186,15 @@ TEST_F(ObservedFailure, FailedEnqueueManyReportsNoneOfItsJobs)
     EXPECT_THAT(take(), ElementsAre("batch of 1, 1 failed, 0 ms, commit 0 ms"));
 }
 
-TEST_F(ObservedFailure, ErrorCaughtInACallbackAffectsOnlyThatCall)
+TEST_F(ObservedFailure, ErrorCaughtInACallbackLeavesNothingToReport)
 {
-    transact([&](transaction& tx) {
+    const auto work = [&](transaction& tx) {
         queue_.enqueue(tx, "1");
         EXPECT_ANY_THROW(queue_.enqueue(tx, "\"bad\""));
-        const std::array<new_job, 2> jobs{new_job{"2"}, new_job{"\"bad\""}};
-        EXPECT_ANY_THROW(queue_.enqueue_many(tx, jobs));
-        queue_.enqueue(tx, "3");
-    });
-    EXPECT_THAT(take_deeds(), ElementsAre("enqueued q#1 by program", "enqueued q#2 by program"));
-    EXPECT_EQ(value("SELECT group_concat(payload) FROM _honker_live"), "1,3");
+    };
+    EXPECT_THROW(transact(work), error);
+    EXPECT_THAT(take_deeds(), ::testing::IsEmpty());
+    EXPECT_EQ(value("SELECT count(*) FROM _honker_live"), "0");
 }
 
 TEST_F(ObservedFailure, WorkUndoneByAUsersSavepointIsNotReported)
