@@ -267,12 +267,11 @@ public:
     /// Throws: `errc::invalid_argument` for an empty handle, or one of another database.
     decision<std::vector<bool>> ack_many(std::span<const job> jobs) const;
 
-    /// Acknowledges several jobs if and when the transaction commits. A call that throws has
-    /// changed none of the jobs.
+    /// Acknowledges several jobs if and when the transaction commits.
     ///
-    /// Returns: for each job, what `job::ack` would have returned.
-    /// Throws: `errc::invalid_argument` for a transaction of another database.
-    [[nodiscard]] std::vector<bool> ack_many(transaction& tx, std::span<const job> jobs) const;
+    /// Throws: `errc::lease_lost` if any of them is no longer yours, as `job::ack` does in a
+    /// transaction. `errc::invalid_argument` for a transaction of another database.
+    void ack_many(transaction& tx, std::span<const job> jobs) const;
 
     /// Resumes a claim that was detached, here or in another process (see `job::detach`). It only
     /// reads: the lease is not extended.

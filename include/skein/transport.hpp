@@ -305,8 +305,12 @@ public:
     /// Returns: for each message what `message::ack` would have returned.
     /// Throws: `errc::invalid_argument` for an empty handle, or one of another database.
     decision<std::vector<bool>> ack_many(std::span<const message> messages) const;
-    [[nodiscard]] std::vector<bool> ack_many(transaction& tx,
-                                             std::span<const message> messages) const;
+
+    /// Acknowledges several messages if and when the transaction commits.
+    ///
+    /// Throws: `errc::lease_lost` if any of them is no longer yours, as `message::ack` does in a
+    /// transaction. `errc::invalid_argument` for a transaction of another database.
+    void ack_many(transaction& tx, std::span<const message> messages) const;
 
     /// Resumes a claim that was detached, here or in another process (see `message::detach`). It
     /// only reads: the lease is not extended.

@@ -186,16 +186,6 @@ void require_lease(const backend::message_lease& lease, bool is_held)
     require_held(lease, is_held);
 }
 
-void warn_of_refusal(const backend::job_lease& lease) noexcept
-{
-    warn_soon_of_refusal(lease);
-}
-
-void warn_of_refusal(const backend::message_lease& lease) noexcept
-{
-    warn_soon_of_refusal(lease);
-}
-
 void take_over(const std::shared_ptr<backend::job_lease>& lease) noexcept
 {
     take_over_lease(lease);

@@ -58,17 +58,11 @@ extern template class lease_decision<backend::transport, backend::message_update
 void require_lease(const backend::job_lease& lease, bool is_held);
 void require_lease(const backend::message_lease& lease, bool is_held);
 
-/// Logs a warning soon if the lease had run out before its decision was refused.
-void warn_of_refusal(const backend::job_lease& lease) noexcept;
-void warn_of_refusal(const backend::message_lease& lease) noexcept;
-
 template <class Lease, class Handle>
-void warn_of_refusals(std::span<const Handle> handles, const std::vector<bool>& applied) noexcept
+void require_leases(std::span<const Handle> handles, const std::vector<bool>& are_held)
 {
     for (std::size_t index = 0; index != handles.size(); ++index) {
-        if (!applied[index]) {
-            warn_of_refusal(*Lease::of(handles[index]));
-        }
+        require_lease(*Lease::of(handles[index]), are_held[index]);
     }
 }
 

@@ -157,13 +157,12 @@ decision<std::vector<bool>> queue::ack_many(std::span<const job> jobs) const
     });
 }
 
-std::vector<bool> queue::ack_many(transaction& tx, std::span<const job> jobs) const
+void queue::ack_many(transaction& tx, std::span<const job> jobs) const
 {
-    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
-        std::vector<bool> applied = were_applied(
-            runtime::run_in(open, *state_->engine(), state_->finish(acks_of(*state_, jobs))));
-        api::warn_of_refusals<backend::job_lease>(jobs, applied);
-        return applied;
+    runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        api::require_leases<backend::job_lease>(
+            jobs, were_applied(runtime::run_in(open, *state_->engine(),
+                                               state_->finish(acks_of(*state_, jobs)))));
     });
 }
 

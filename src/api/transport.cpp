@@ -243,13 +243,12 @@ decision<std::vector<bool>> transport::ack_many(std::span<const message> message
     });
 }
 
-std::vector<bool> transport::ack_many(transaction& tx, std::span<const message> messages) const
+void transport::ack_many(transaction& tx, std::span<const message> messages) const
 {
-    return runtime::verb_in(tx, [&](runtime::open_transaction& open) {
-        std::vector<bool> applied =
-            runtime::run_in(open, *state_->engine(), state_->finish(acks_of(*state_, messages)));
-        api::warn_of_refusals<backend::message_lease>(messages, applied);
-        return applied;
+    runtime::verb_in(tx, [&](runtime::open_transaction& open) {
+        api::require_leases<backend::message_lease>(
+            messages,
+            runtime::run_in(open, *state_->engine(), state_->finish(acks_of(*state_, messages))));
     });
 }
 

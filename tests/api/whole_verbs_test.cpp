@@ -198,9 +198,7 @@ verb ack_many_jobs()
                 held->push_back(std::move(*env.claimed_job({.unique = {.key = "u"}})));
                 held->push_back(std::move(*env.claimed_job({.max_attempts = 1})));
                 held->push_back(std::move(*env.claimed_job()));
-                return [=, &env](transaction& tx) {
-                    EXPECT_EQ(env.jobs.ack_many(tx, *held), std::vector<bool>(3, true));
-                };
+                return [=, &env](transaction& tx) { env.jobs.ack_many(tx, *held); };
             }};
 }
 
@@ -246,9 +244,7 @@ std::vector<verb> transport_verbs()
              const auto held = std::make_shared<std::vector<message>>();
              held->push_back(std::move(*env.claimed_message("g")));
              held->push_back(std::move(*env.claimed_message("h")));
-             return [&env, held](transaction& tx) {
-                 EXPECT_EQ(env.messages.ack_many(tx, *held), (std::vector{true, true}));
-             };
+             return [&env, held](transaction& tx) { env.messages.ack_many(tx, *held); };
          }},
         {"Unpark",
          [](world& env) -> work {

@@ -117,14 +117,24 @@ TEST_F(LostRight, DoesNotFailAnotherTransactionOfTheSameCommit)
     EXPECT_EQ(db_.run(payments_.counts()).live(), 2U);
 }
 
-TEST_F(LostRight, IsOnlyReportedByTheBulkAck)
+TEST_F(LostRight, OneJobOfABulkAck)
 {
     enqueue();
     enqueue();
     std::vector<job> jobs = db_.run(queue_.claim_many(2));
-    EXPECT_TRUE(db_.run(queue_.cancel(jobs.at(0).id())));
-    const auto ack_both = [&](transaction& tx) { return queue_.ack_many(tx, jobs); };
-    EXPECT_THAT(db_.run(db_.database().transaction(ack_both)), ::testing::ElementsAre(false, true));
+    EXPECT_TRUE(db_.run(queue_.cancel(jobs.at(1).id())));
+    expect_no_commit("job 2 of 'q'", [&](transaction& tx) { queue_.ack_many(tx, jobs); });
+    EXPECT_TRUE(db_.run(jobs.at(0).ack()));
+}
+
+TEST_F(LostRight, OneMessageOfABulkAck)
+{
+    const transport bus = db_.database().transport();
+    db_.run(bus.publish_many({{"a", "1"}, {"b", "2"}}));
+    std::vector<message> messages = db_.run(bus.claim_many(2));
+    EXPECT_TRUE(db_.run(messages.at(1).nack()));
+    expect_no_commit("message", [&](transaction& tx) { bus.ack_many(tx, messages); });
+    EXPECT_TRUE(db_.run(messages.at(0).ack()));
 }
 
 } // namespace

@@ -237,8 +237,7 @@ protected:
                    [&](auto& tx) { EXPECT_TRUE(jobs_.change(tx, 8, {.priority = 3})); });
         leave_open("queue::request_stop",
                    [&](auto& tx) { EXPECT_TRUE(jobs_.request_stop(tx, 3)); });
-        leave_open("queue::ack_many",
-                   [&](auto& tx) { EXPECT_TRUE(jobs_.ack_many(tx, {&*job_, 1}).at(0)); });
+        leave_open("queue::ack_many", [&](auto& tx) { jobs_.ack_many(tx, {&*job_, 1}); });
         leave_open("job::ack", [&](auto& tx) { job_->ack(tx); });
         leave_open("job::retry",
                    [&](auto& tx) { EXPECT_EQ(job_->retry(tx), retry_outcome::waiting); });
@@ -260,7 +259,7 @@ protected:
         leave_open("transport::publish_many",
                    [&](auto& tx) { messages_.publish_many(tx, new_messages_); });
         leave_open("transport::ack_many",
-                   [&](auto& tx) { EXPECT_TRUE(messages_.ack_many(tx, {&*message_, 1}).at(0)); });
+                   [&](auto& tx) { messages_.ack_many(tx, {&*message_, 1}); });
         leave_open("message::ack", [&](auto& tx) { message_->ack(tx); });
         leave_open("message::nack", [&](auto& tx) { message_->nack(tx); });
         leave_open("message::snooze", [&](auto& tx) { message_->snooze(tx); });

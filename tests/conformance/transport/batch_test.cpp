@@ -199,9 +199,9 @@ TEST_P(TransportBatches, TakePartInATransaction)
     const std::vector<new_message> more{{"d", "d1"}, {"e", "e1"}};
     auto work = [&](transaction& tx) {
         harness_.transport().publish_many(tx, more);
-        return harness_.transport().ack_many(tx, claimed);
+        harness_.transport().ack_many(tx, claimed);
     };
-    EXPECT_THAT(db_.run(db_.database().transaction(work)), ElementsAre(true, true));
+    db_.run(db_.database().transaction(work));
     EXPECT_THAT(harness_.serve(6), ElementsAre("c1", "d1", "e1", "a2", "b2", "none"));
 }
 
@@ -211,7 +211,7 @@ TEST_P(TransportBatches, AreUndoneWithTheirTransaction)
     {
         const std::vector<message> claimed = claim_many(2);
         auto work = [&](transaction& tx) {
-            EXPECT_THAT(harness_.transport().ack_many(tx, claimed), ElementsAre(true, true));
+            harness_.transport().ack_many(tx, claimed);
             throw std::runtime_error("undo");
         };
         EXPECT_THROW(db_.run(db_.database().transaction(work)), std::runtime_error);

@@ -1,5 +1,6 @@
 #include "process/verbs.hpp"
 
+#include "process/sqlite/commit_if_ours.hpp"
 #include "support/asio.hpp"
 
 #include <skein/skein.hpp>
@@ -58,16 +59,13 @@ asio::awaitable<void> look_for_result(arguments args)
 }
 
 /// Acknowledges the job and records that in the table `account`, or does neither.
-bool finish(transaction& tx, const queue& from, job& done)
+void finish(transaction& tx, const queue& from, job& done)
 {
-    const bool is_ours = from.ack_many(tx, {&done, 1}).front();
-    if (is_ours) {
-        SQLite::Statement note(tx.sqlite(), "INSERT INTO account (job, attempt) VALUES (?, ?)");
-        note.bind(1, done.id());
-        note.bind(2, done.attempt());
-        note.exec();
-    }
-    return is_ours;
+    from.ack_many(tx, {&done, 1});
+    SQLite::Statement note(tx.sqlite(), "INSERT INTO account (job, attempt) VALUES (?, ?)");
+    note.bind(1, done.id());
+    note.bind(2, done.attempt());
+    note.exec();
 }
 
 /// Works until no job has come for longer than the leases of killed workers last.
@@ -78,8 +76,8 @@ asio::awaitable<void> work(database db)
     do {
         jobs = co_await all.claim_many_within(3s, 4);
         for (job& job : jobs) {
-            const auto finishing = [&](transaction& tx) { return finish(tx, all, job); };
-            const bool is_ours = co_await db.transaction(finishing);
+            const auto finishing = [&](transaction& tx) { finish(tx, all, job); };
+            const bool is_ours = co_await commit_if_ours(db, finishing);
             say(is_ours ? "done" : "stale");
         }
     } while (!jobs.empty());

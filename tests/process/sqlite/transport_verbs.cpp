@@ -1,5 +1,7 @@
 #include "process/verbs.hpp"
 
+#include "process/sqlite/commit_if_ours.hpp"
+
 #include <skein/skein.hpp>
 
 #include <SQLiteCpp/Column.h>
@@ -28,9 +30,9 @@ void leave(const std::filesystem::path& group)
 }
 
 /// Acknowledges, and stops every worker if this was the last message.
-bool finish_message(transaction& tx, const transport& from, message& done, int workers)
+void finish_message(transaction& tx, const transport& from, message& done, int workers)
 {
-    const bool is_ours = from.ack_many(tx, {&done, 1}).front();
+    from.ack_many(tx, {&done, 1});
     SQLite::Statement left(tx.sqlite(), "SELECT count(*) FROM harel_transport_messages");
     left.executeStep();
     if (left.getColumn(0).getInt() == 0) {
@@ -38,7 +40,6 @@ bool finish_message(transaction& tx, const transport& from, message& done, int w
             from.publish(tx, "stop" + std::to_string(index), "stop");
         }
     }
-    return is_ours;
 }
 
 /// One of several workers, which record in a directory what they get.
@@ -62,8 +63,8 @@ asio::awaitable<void> work_on_messages(arguments args)
         std::ofstream(group.string() + ".log", std::ios::app) << taken.payload() << '\n';
         co_await pause(2ms);
         leave(group);
-        const auto done = [&](transaction& tx) { return finish_message(tx, from, taken, workers); };
-        const bool is_ours = co_await db.transaction(done);
+        const auto done = [&](transaction& tx) { finish_message(tx, from, taken, workers); };
+        const bool is_ours = co_await commit_if_ours(db, done);
         say(is_ours ? "done" : "stale");
     }
 }
