@@ -564,7 +564,8 @@ public:
     /// Such a call throws `errc::invalid_argument` at once on that thread. Use the overload that
     /// takes the transaction instead, or await the operation after `function` has returned. Only
     /// `close` may be started there, but not waited for.
-    /// Returns: what `function` returns.
+    /// Returns: what `function` returns. A `std::expected` does not compile, since its error would
+    /// commit.
     /// Throws: what `function` throws, or an error that has failed the transaction although
     /// `function` has caught it; see `transaction`. On PostgreSQL, `errc::outcome_unknown` if the
     /// connection is lost in the commit, and `errc::unavailable` if it is lost before; `errc::busy`
@@ -576,7 +577,7 @@ public:
     template <class Function>
     [[nodiscard]] auto transaction(Function&& function) const
     {
-        detail::require_plain_callback<std::decay_t<Function>, skein::transaction&>();
+        detail::require_transaction_callback<std::decay_t<Function>, skein::transaction>();
         return detail::defer_errors([&] {
             return run<skein::transaction&>(&database::run_transaction,
                                             std::forward<Function>(function));

@@ -177,6 +177,8 @@ asio::awaitable<void> use(skein::database database, std::string owned)
 #elif defined(DECISION_AS_RESULT)
     skein::job held;
     co_await database.transaction([&](auto&) { return held.ack(); });
+#elif defined(EXPECTED_AS_RESULT)
+    co_await database.transaction([](auto&) { return skein::expected<int>(); });
 #elif defined(AWAITABLE_READING)
     const auto look = [](const SQLite::Database&) -> asio::awaitable<int> { co_return 7; };
     co_await database.read(look);

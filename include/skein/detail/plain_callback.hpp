@@ -28,4 +28,23 @@ consteval void require_plain_callback()
     }
 }
 
+/// `std::expected`, and its likenesses in other libraries.
+template <class Type>
+concept carries_error = requires(Type& result) {
+    result.has_value();
+    result.error();
+};
+
+/// Also refuses a callback of a transaction that could return an error, and so commit.
+template <class Function, class Transaction>
+consteval void require_transaction_callback()
+{
+    require_plain_callback<Function, Transaction&>();
+    if constexpr (std::is_invocable_v<Function&, Transaction&>) {
+        static_assert(!carries_error<std::invoke_result_t<Function&, Transaction&>>,
+                      "a transaction commits whenever its callback returns, also with an error in "
+                      "an expected: throw the error instead, which rolls the transaction back");
+    }
+}
+
 } // namespace skein::detail

@@ -67,7 +67,7 @@ consteval void require_step()
     static_assert(std::invocable<function&> || std::invocable<function&, transaction&>,
                   "the function of a step takes nothing, or a skein::transaction&");
     if constexpr (!std::invocable<function&>) {
-        require_plain_callback<function, transaction&>();
+        require_transaction_callback<function, transaction>();
     }
     static_assert(std::is_void_v<step_value_of<function>> || replayable<step_value_of<function>>,
                   "the value of a step is stored: it returns nothing, a std::string, or a type "

@@ -2,12 +2,14 @@
 
 #include "support/typed_payloads.hpp"
 
+#include <skein/detail/plain_callback.hpp>
 #include <skein/job_kind.hpp>
 #include <skein/json.hpp>
 
 #include <chrono>
 #include <concepts>
 #include <cstdint>
+#include <expected>
 #include <optional>
 #include <string>
 
@@ -26,6 +28,10 @@ static_assert(std::convertible_to<const int&, skein::new_payload> &&
               std::convertible_to<const int&, skein::encoded_payload>);
 static_assert(!std::convertible_to<const without_codec&, skein::new_payload> &&
               !std::convertible_to<const without_codec&, skein::encoded_payload>);
+
+// A transaction may return a value that is absent, but none that may be an error.
+static_assert(skein::detail::carries_error<std::expected<void, std::string>> &&
+              !skein::detail::carries_error<std::optional<int>>);
 
 // In a change, an empty optional means no change, and is never encoded as null.
 static_assert(!std::convertible_to<std::optional<int>, skein::encoded_payload>);
