@@ -1,15 +1,18 @@
 #pragma once
 
+#include <skein/detail/json_numbers.hpp>
 #include <skein/error.hpp>
 #include <skein/payload.hpp>
 
 #include <nlohmann/json.hpp>
 
 #include <cmath>
+#include <exception>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <vector>
 
 namespace skein::detail {
 
@@ -56,6 +59,40 @@ void require_finite(const nlohmann::json& document, std::string_view text)
     }
 }
 
+/// Adds the numbers of a document. `at` says where that document stands.
+inline void find_numbers(const nlohmann::json& document, const json_place& at,
+                         std::vector<json_number>& found)
+{
+    if (document.is_number()) {
+        found.push_back({at, document.get<long double>(), document.is_number_float()});
+    } else if (document.is_structured()) {
+        for (auto part = document.begin(); part != document.end(); ++part) {
+            find_numbers(*part, document.is_object() ? at.member(part.key()) : at.element(), found);
+        }
+    }
+}
+
+/// Throws `errc::invalid_payload` if reading `document` as `value` has cast a number that does not
+/// fit. nlohmann's library does not check that, so this converts the value back, and compares.
+template <class Value>
+void require_same_numbers(const nlohmann::json& document, const Value& value)
+{
+    std::vector<json_number> sent;
+    find_numbers(document, {}, sent);
+    if (fit_every_type(sent)) {
+        return;
+    }
+    nlohmann::json restored;
+    try {
+        restored = nlohmann::json(value);
+    } catch (const std::exception&) {
+        return; // a type that is only read need not be able to write itself
+    }
+    std::vector<json_number> kept;
+    find_numbers(restored, {}, kept);
+    require_no_cast(sent, kept);
+}
+
 /// The parser's own messages quote the text, and errors end up in logs.
 inline nlohmann::json parse_payload(std::string_view text)
 {
@@ -82,6 +119,11 @@ namespace skein::inline v1_0 {
 /// a value that cannot be written as JSON, such as a string that is not UTF-8; nothing is published
 /// then. JSON has no NaN and no infinity, so these are refused too, unless the type's `from_json`
 /// reads `null` as such a number.
+///
+/// A number that its integer type cannot hold does not fit either, such as 19.99 for an `int`, or
+/// -1 for an `unsigned`. skein finds that out by writing the value again, so the check covers the
+/// members that `to_json` writes where `from_json` has read them. A conversion of your own may
+/// change a number, unless it has the result of a cast.
 template <class Value>
     requires(!detail::raw_text<Value>) && requires(const Value& value, const nlohmann::json& json) {
         nlohmann::json(value);
@@ -110,7 +152,14 @@ struct payload_codec<Value> {
     static Value decode(std::string_view text)
     {
         try {
-            return detail::parse_payload(text).get<Value>();
+            if constexpr (std::is_same_v<Value, nlohmann::json>) {
+                return detail::parse_payload(text);
+            } else {
+                const nlohmann::json document = detail::parse_payload(text);
+                auto value = document.get<Value>();
+                detail::require_same_numbers(document, value);
+                return value;
+            }
         } catch (const nlohmann::json::exception& failure) {
             throw error(errc::invalid_payload, failure.what());
         }

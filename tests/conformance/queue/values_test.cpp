@@ -3,9 +3,11 @@
 
 #include <skein/json.hpp>
 
+#include <algorithm>
 #include <cmath>
 #include <limits>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -31,6 +33,26 @@ struct open_rate {
     }
 };
 
+struct payment {
+    int account = 0;
+    int cents = 0;
+    unsigned count = 0;
+    float rate = 0;
+};
+
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(payment, account, cents, count, rate)
+
+/// Limits what it reads.
+struct percentage {
+    int value = 0;
+
+    friend void to_json(nlohmann::json& json, const percentage& share) { json = share.value; }
+    friend void from_json(const nlohmann::json& json, percentage& share)
+    {
+        share.value = std::min(json.get<int>(), 100);
+    }
+};
+
 } // namespace mailing
 
 namespace {
@@ -41,6 +63,35 @@ using mailing::email;
 using support::code_of;
 
 class QueueJson : public conformance::queue_fixture {};
+
+TEST_F(QueueJson, RefusesANumberThatItsIntegerTypeCannotHold)
+{
+    for (const char* const text :
+         {R"({"account":4294967303})", R"({"cents":19.99})", R"({"count":-1})", R"({"count":-1.0})",
+          R"({"cents":0.5})", R"({"account":1e30})", R"({"account":18446744073709551623})"}) {
+        db_.run(queue_.enqueue(text));
+        const job claimed = claim();
+        support::expect_refused(errc::invalid_payload, "its integer type cannot hold",
+                                [&] { return claimed.payload<mailing::payment>(); });
+    }
+    EXPECT_THROW(static_cast<void>(decode_payload<std::uint8_t>("300")), error);
+    EXPECT_THROW(static_cast<void>(decode_payload<std::int64_t>("9223372036854775808")), error);
+    EXPECT_THROW(static_cast<void>(decode_payload<std::set<int>>("[4294967303, 1, 9]")), error);
+}
+
+TEST_F(QueueJson, AcceptsNumbersThatAreWholeRoundedReorderedOrChangedOnPurpose)
+{
+    const auto paid = decode_payload<mailing::payment>(
+        R"({"account":-2147483648,"cents":2e3,"count":4294967295,"rate":0.1,"other":2000.5})");
+    EXPECT_EQ(paid.account, std::numeric_limits<int>::min());
+    EXPECT_EQ(paid.cents, 2000);
+    EXPECT_EQ(paid.rate, 0.1F);
+    using by_number = std::map<int, int>;
+    EXPECT_EQ(decode_payload<by_number>("[[5,300],[1,44]]"), (by_number{{1, 44}, {5, 300}}));
+    using mixed = std::pair<float, int>;
+    EXPECT_EQ(decode_payload<mixed>("[19.99, 19]"), mixed(19.99F, 19));
+    EXPECT_EQ(decode_payload<mailing::percentage>("300").value, 100);
+}
 
 TEST_F(QueueJson, CarriesAUserDefinedType)
 {
