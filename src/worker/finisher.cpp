@@ -8,27 +8,6 @@
 
 namespace skein::worker {
 
-namespace {
-
-/// Drops the result if it may have caused the failure, for example by filling the disk. Restores it
-/// if the write has also failed without it. Returns whether to retry immediately.
-bool withhold_result(ended_task& ended, const std::exception_ptr& failure)
-{
-    if (ended.withheld_result) {
-        ended.decision.result = std::exchange(ended.withheld_result, std::nullopt);
-        ended.decision.reason.clear();
-        return false;
-    }
-    if (!ended.decision.result || runtime::is_final(failure) || runtime::is_obstacle(failure)) {
-        return false;
-    }
-    ended.decision.reason = runtime::text_of(failure);
-    ended.withheld_result = std::exchange(ended.decision.result, std::nullopt);
-    return true;
-}
-
-} // namespace
-
 std::size_t finisher::uncommitted() const noexcept
 {
     std::size_t count = unwritten_.size() + stuck_.size();
@@ -79,11 +58,11 @@ void finisher::on_written(write_batch& batch, bool is_retry, const std::exceptio
         has_written_ = true;
     }
     // A write is cancelled if a row is locked, and by `stop_waiting`. On a full disk, each outcome
-    // may fit alone, or without its result.
+    // may fit alone.
     if (failure && (is_cancellation(failure) || (!is_retry && runtime::is_disk_full(failure)))) {
         retry_all(std::move(batch.tasks));
     } else if (failure) {
-        on_write_failed(std::move(batch.tasks), is_retry, failure);
+        on_write_failed(std::move(batch.tasks), failure);
     } else {
         failures_ = 0;
         std::vector<task_end> ends = batch.request.ends();
@@ -97,8 +76,7 @@ void finisher::on_written(write_batch& batch, bool is_retry, const std::exceptio
     run_.request_update();
 }
 
-void finisher::on_write_failed(std::vector<ended_task> tasks, bool is_retry,
-                               const std::exception_ptr& failure)
+void finisher::on_write_failed(std::vector<ended_task> tasks, const std::exception_ptr& failure)
 {
     const bool is_final = runtime::is_final(failure) || run_.settings.mode == run_mode::until_empty;
     // A fence holds until another worker takes the task, so an outcome outlasts any outage.
@@ -109,10 +87,6 @@ void finisher::on_write_failed(std::vector<ended_task> tasks, bool is_retry,
     for (ended_task& task : tasks) {
         const bool is_last_try =
             is_final || is_last_try_ || (ends_with_lease && task.claimed->lease().has_run_out(now));
-        if ((is_retry || is_last_try) && withhold_result(task, failure)) {
-            retry_alone(std::move(task));
-            continue;
-        }
         ++unlogged_.tasks;
         unlogged_.reason = runtime::one_line_of(failure);
         if (is_last_try && runtime::is_busy(failure)) {

@@ -63,8 +63,7 @@ private:
 
     void submit(std::vector<ended_task> tasks, bool is_retry);
     void on_written(write_batch& batch, bool is_retry, const std::exception_ptr& failure);
-    void on_write_failed(std::vector<ended_task> tasks, bool is_retry,
-                         const std::exception_ptr& failure);
+    void on_write_failed(std::vector<ended_task> tasks, const std::exception_ptr& failure);
     void retry_all(std::vector<ended_task> tasks);
     void retry_alone(ended_task ended);
     void submit_detached(ended_task ended);

@@ -259,11 +259,7 @@ void job_source::check_result(const std::string& result) const
 void job_source::on_recorded(const task& ended, const verdict& decision, task_end end)
 {
     const auto& job = static_cast<const job_task&>(ended);
-    if (end == task_end::finished && !decision.reason.empty()) {
-        backend::warn_with_reason(*engine(),
-                                  "the result of job " + std::to_string(job.id()) + " is not kept",
-                                  decision.reason);
-    } else if (end == task_end::retried || end == task_end::dead) {
+    if (end == task_end::retried || end == task_end::dead) {
         backend::warn_of_failed_job(*job.held(), end == task_end::dead, decision.reason);
     }
 }

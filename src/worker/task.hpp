@@ -56,7 +56,7 @@ struct verdict {
 
     kind type = kind::give_back;
     duration delay{0};  ///< until it is due again; a retry uses `retry_policy` instead
-    std::string reason; ///< the error, or why the result of a finished task is not stored
+    std::string reason; ///< the error
     std::optional<std::string> result;
     backoff retry_policy;
     double random = 0;                                    ///< the jitter; see `backoff::delay`
@@ -216,8 +216,6 @@ struct task_claim {
 struct ended_task {
     std::shared_ptr<task> claimed;
     verdict decision;
-    /// Holds the verdict's result while a write is retried without it.
-    std::optional<std::string> withheld_result = {};
 };
 
 /// An operation that writes verdicts, and a function that returns their effects once it has

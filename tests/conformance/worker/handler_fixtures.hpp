@@ -43,16 +43,6 @@ protected:
 
     std::string kept() { return db_.run(db_.database().results().get(id_)).value_or("nothing"); }
 
-    void expect_not_kept(const std::string& why)
-    {
-        EXPECT_EQ(kept(), "nothing");
-        ASSERT_FALSE(db_.warnings().empty());
-        EXPECT_THAT(
-            db_.warnings().back(),
-            ::testing::HasSubstr("the result of job " + std::to_string(id_) + " is not kept: "));
-        EXPECT_THAT(db_.warnings().back(), ::testing::HasSubstr(why));
-    }
-
     std::int64_t id_ = 0;
 };
 

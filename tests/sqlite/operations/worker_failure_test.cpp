@@ -155,7 +155,7 @@ TEST_F(WorkerFailure, AckIsRetriedEvenIfTheFileIsLockedForLongerThanTheLease)
     stop(run);
 }
 
-TEST_F(WorkerFailure, FullDiskFinishesTheJobWithoutItsResult)
+TEST_F(WorkerFailure, FullDiskKeepsTheJobUntilItsResultFits)
 {
     const std::int64_t id = enqueue();
     const auto handler = [this](job&) -> asio::awaitable<std::string> {
@@ -166,12 +166,14 @@ TEST_F(WorkerFailure, FullDiskFinishesTheJobWithoutItsResult)
     auto run = start(handler);
     limit_pages("1"); // as many as there are
     gate_.open();
-    pass(1);
+    pass(8);
+    EXPECT_EQ(state_of(id), "processing");
+    EXPECT_THAT(db_.warnings(), ::testing::Contains(HasSubstr("full")));
+    limit_pages("100000");
+    pass(10);
     EXPECT_EQ(state_of(id), "gone");
     EXPECT_EQ(calls_, 1);
-    ASSERT_FALSE(db_.warnings().empty());
-    EXPECT_THAT(db_.warnings().back(), HasSubstr("the result of job 1 is not kept: "));
-    EXPECT_THAT(db_.warnings().back(), HasSubstr("full"));
+    EXPECT_EQ(db_.run(db_.database().results().get(id)).value_or("").size(), 100'002U);
     stop(run);
 }
 
@@ -361,22 +363,17 @@ TEST_F(Outcome, IsLeftToAHandlerThatSettlesTheJobItself)
     EXPECT_EQ(value("SELECT count(*) FROM account"), "1");
 }
 
-class HandlerResult : public on_file::with_queue_tables<conformance::handler_result_fixture> {};
-
-TEST_F(HandlerResult, IsNotKeptWhenItIsTooLong)
+TEST_F(WorkerFailure, JobIsNotFinishedWithoutTheResultThatTheFileRefuses)
 {
-    sqlite3_limit(db_.handle(), SQLITE_LIMIT_LENGTH, 100'000);
-    work('"' + std::string(200'000, 'x') + '"');
-    expect_not_kept("too big");
-}
-
-TEST_F(HandlerResult, IsNotKeptWhenTheFileRefusesIt)
-{
-    db_.run(db_.database().results().save(1000, "1")); // the table exists
+    const std::int64_t id = enqueue();
     other_.sql("CREATE TRIGGER refusal BEFORE INSERT ON _honker_results"
                " BEGIN SELECT RAISE(ABORT, 'not this one'); END");
-    work(7);
-    expect_not_kept("not this one");
+    const auto handler = [](job&) -> asio::awaitable<std::string> { co_return "7"; };
+    auto run = start(handler, {.visibility = 3s});
+    pass(120);
+    EXPECT_THAT(state_of(id), ::testing::StartsWith("dead"));
+    EXPECT_THAT(db_.warnings(), ::testing::Contains(HasSubstr("not this one")));
+    stop(run);
 }
 
 class Drain : public on_file::with_queue_tables<conformance::drain_fixture> {};
