@@ -110,7 +110,8 @@ struct sqlite_options {
 
     /// Lets skein write to a file that is mounted without its folder, or that is on a file system
     /// which several hosts can mount, such as NFS. Commits can be lost there, so by default such a
-    /// file opens only with `database_options::read_only`.
+    /// file opens only with `database_options::read_only`. `SKEIN_ALLOW_UNSAFE_LOCATION=1` in the
+    /// environment has the same effect, also on an `outbox` and on the extension.
     bool allow_unsafe_location = false;
 };
 

@@ -72,9 +72,10 @@ struct outbox_options {
 ///   one: without it, a call fails whenever another connection is committing.
 /// - The connection's `last_insert_rowid()` is preserved.
 /// - The automatic checkpoints of SQLite before 3.51.3 can lose commits, so the constructor
-/// replaces
-///   them with safe ones, for the life of the connection. Set `PRAGMA wal_autocheckpoint` before
-///   that, if at all: afterwards it would bring SQLite's own checkpoints back.
+///   replaces them with safe ones, for the life of the connection. Set `PRAGMA wal_autocheckpoint`
+///   before that, if at all: afterwards it would bring SQLite's own checkpoints back.
+/// - The constructor throws `errc::storage_failure` for a file in an unsafe location, unless the
+///   environment has `SKEIN_ALLOW_UNSAFE_LOCATION=1`; see `sqlite_options::allow_unsafe_location`.
 ///
 /// An outbox keeps prepared statements, so declare it after its connection, and destroy it before
 /// the connection is closed. Use it from one thread at a time, like the connection. This class is

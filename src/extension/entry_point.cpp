@@ -5,7 +5,7 @@
 #include "extension/interface/interface.hpp"
 #include "extension/sqlite_routines.hpp"
 #include "extension/table_functions.hpp"
-#include "sqlite/c_api/safe_checkpoints.hpp"
+#include "sqlite/store/foreign_connection.hpp"
 
 #include <memory>
 #include <string>
@@ -34,7 +34,7 @@ void adopt(const sqlite3_api_routines& routines)
 void load_into(sqlite3* handle)
 {
     const auto host = std::make_shared<host_connection>(handle);
-    sqlite::make_checkpoints_safe(host->connection());
+    store::protect_foreign_connection(host->connection());
     create_notification_tables(*host);
     release_at_close(host);
     for (const auto& list_functions :

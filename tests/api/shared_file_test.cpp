@@ -5,6 +5,7 @@
 
 #include <skein/skein.hpp>
 
+#include <SQLiteCpp/Database.h>
 #include <SQLiteCpp/SQLiteCpp.h>
 #include <gmock/gmock.h>
 
@@ -217,6 +218,9 @@ TEST_F(SharedFile, IsNotWrittenIfMountedWithoutItsFolder)
         }
         skein::support::expect_refused(errc::storage_failure, "mount the folder",
                                        [&] { return skein::database(inside); });
+        SQLite::Database own(inside.string(), SQLite::OPEN_READWRITE);
+        skein::support::expect_refused(errc::storage_failure, "mount the folder",
+                                       [&] { return skein::outbox(own); });
         EXPECT_EQ(bytes(), before);
         manual_database reader(inside, {.read_only = true});
         EXPECT_EQ(reader.run(reader.database().queue("q").counts()).pending, 1U);

@@ -5,9 +5,9 @@
 #include "sqlite/c_api/file_identity.hpp"
 #include "sqlite/c_api/transaction.hpp"
 #include "sqlite/engine/errors.hpp"
-#include "sqlite/engine/location.hpp"
 #include "sqlite/engine/open.hpp"
 #include "sqlite/engine/watch.hpp"
+#include "sqlite/store/location.hpp"
 #include "sqlite/store/planner_statistics.hpp"
 
 #include <SQLiteCpp/Database.h>
@@ -71,9 +71,9 @@ file_engine::file_engine(asio::any_io_executor strand, std::filesystem::path pat
       file_(std::make_unique<open_file>(*this, open_database(path_, options_)))
 {
     set_length_limit(file_->connection.length_limit());
-    for (const skein::finding& warning :
-         location_warnings(sqlite::database_file(file_->connection))) {
-        log(log_level::warning, warning.what + "; " + warning.advice);
+    for (const store::location_risk& risk :
+         store::location_risks(sqlite::database_file(file_->connection))) {
+        log(log_level::warning, risk.problem + "; " + risk.advice);
     }
 }
 

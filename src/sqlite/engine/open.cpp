@@ -7,8 +7,8 @@
 #include "sqlite/c_api/statement.hpp"
 #include "sqlite/engine/batch.hpp"
 #include "sqlite/engine/errors.hpp"
-#include "sqlite/engine/location.hpp"
 #include "sqlite/store/free_pages.hpp"
+#include "sqlite/store/location.hpp"
 #include "text/database_names.hpp"
 #include "text/percent_codes.hpp"
 
@@ -193,8 +193,10 @@ std::unique_ptr<SQLite::Database> open_read_write(const std::string& file,
                                                   const sqlite_options& options)
 {
     if (file != ":memory:" && !is_shared_memory(file)) {
-        if (!options.allow_unsafe_location) {
-            require_safe_location(file);
+        const std::string refusal = store::refusal_of_location(file);
+        if (!refusal.empty() && !options.allow_unsafe_location) {
+            throw error(errc::storage_failure,
+                        file + ": " + refusal + ", or sqlite_options::allow_unsafe_location");
         }
         platform::create_private_file(file);
     }

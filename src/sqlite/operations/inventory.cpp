@@ -8,7 +8,6 @@
 #include "sqlite/c_api/file_identity.hpp"
 #include "sqlite/c_api/wal_reset_bug.hpp"
 #include "sqlite/c_api/write_lock.hpp"
-#include "sqlite/engine/location.hpp"
 #include "sqlite/engine/open.hpp"
 #include "sqlite/engine/operation.hpp"
 #include "sqlite/operations/census.hpp"
@@ -28,6 +27,7 @@
 #include "sqlite/store/disk_space.hpp"
 #include "sqlite/store/file_facts.hpp"
 #include "sqlite/store/free_pages.hpp"
+#include "sqlite/store/location.hpp"
 #include "sqlite/store/log.hpp"
 #include "sqlite/store/rate_limits.hpp"
 #include "text/format.hpp"
@@ -303,8 +303,11 @@ void check_states(session& db, std::vector<finding>& findings)
 backend::storage_check run_checks(engine::file_engine& engine, const engine::read_context& context)
 {
     const sqlite::connection connection(context.database.getHandle());
-    backend::storage_check check{engine::location_warnings(sqlite::database_file(connection)),
-                                 std::nullopt};
+    backend::storage_check check;
+    for (const auto& risk : store::location_risks(sqlite::database_file(connection))) {
+        check.findings.push_back(
+            {finding_kind::unsafe_location, log_level::warning, risk.problem, risk.advice});
+    }
     check_sqlite_version(connection, check.findings);
     try {
         check_disk_space(connection, engine, check.findings);

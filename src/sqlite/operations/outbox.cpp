@@ -5,12 +5,12 @@
 #include "runtime/time.hpp"
 #include "sqlite/c_api/connection.hpp"
 #include "sqlite/c_api/file_identity.hpp"
-#include "sqlite/c_api/safe_checkpoints.hpp"
 #include "sqlite/c_api/transaction.hpp"
 #include "sqlite/engine/errors.hpp"
 #include "sqlite/operations/transport/transport.hpp"
 #include "sqlite/sql/file.hpp"
 #include "sqlite/store/disk_space.hpp"
+#include "sqlite/store/foreign_connection.hpp"
 #include "sqlite/store/log.hpp"
 #include "sqlite/store/queue/capacity.hpp"
 #include "sqlite/store/queue/enqueue.hpp"
@@ -146,7 +146,7 @@ outbox_state::outbox_state(sqlite::connection connection, const outbox_options& 
       space_(connection), file_(connection)
 {
     try {
-        make_checkpoints_safe(connection);
+        store::protect_foreign_connection(connection);
     } catch (const api_error& failure) {
         throw engine::to_error(failure, database_file(connection));
     }

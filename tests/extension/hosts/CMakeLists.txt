@@ -91,3 +91,4 @@ skein_host_test(
     ${SKEIN_PYTHON} ${PROJECT_SOURCE_DIR}/examples/languages/python/with_sqlite3.py ${library}
 )
 skein_host_test(python.closing python ${SKEIN_PYTHON} ${here}/closing.py ${library})
+skein_host_test(node.protections node node ${here}/protections.mjs ${library})
