@@ -74,6 +74,7 @@ struct outbox_options {
 /// - The automatic checkpoints of SQLite before 3.51.3 can lose commits, so the constructor
 ///   replaces them with safe ones, for the life of the connection. Set `PRAGMA wal_autocheckpoint`
 ///   before that, if at all: afterwards it would bring SQLite's own checkpoints back.
+/// - The constructor turns `PRAGMA secure_delete` on for the file, unless it is `ON` or `FAST`.
 /// - The constructor throws `errc::storage_failure` for a file in an unsafe location, unless the
 ///   environment has `SKEIN_ALLOW_UNSAFE_LOCATION=1`; see `sqlite_options::allow_unsafe_location`.
 ///

@@ -31,3 +31,21 @@ test("a file that is mounted alone is refused", { skip: cannotMount }, () => {
   assert.equal(loadWhereMountedAlone(writable, { SKEIN_ALLOW_UNSAFE_LOCATION: "1" }).status, 0);
   assert.equal(loadWhereMountedAlone({ ...writable, readOnly: true }).status, 0);
 });
+
+test("finished payloads are overwritten", () => {
+  const file = `${folder}/jobs.db`;
+  const db = new DatabaseSync(file, { allowExtension: true });
+  db.exec("PRAGMA secure_delete = OFF; PRAGMA synchronous = OFF");
+  db.loadExtension(extension);
+  db.exec("SELECT honker_bootstrap()");
+  for (let job = 0; job < 200; ++job) {
+    db.prepare("SELECT skein_enqueue('q', ?)").get(JSON.stringify(`secret ${job}`.padEnd(200)));
+  }
+  for (let job = 0; job < 200; ++job) {
+    const { id, claim_number: claim } = db.prepare("SELECT * FROM skein_claim('q', 'w')").get();
+    db.prepare("SELECT skein_ack(?, 'w', ?)").get(BigInt(id), BigInt(claim));
+  }
+  assert.equal(db.prepare("SELECT count(*) AS jobs FROM _honker_live").get().jobs, 0);
+  db.close();
+  assert.ok(!fs.readFileSync(file).includes("secret"));
+});

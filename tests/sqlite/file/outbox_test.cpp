@@ -243,4 +243,14 @@ TEST_F(OutboxVerbs, AllTakeValues)
                 ElementsAre("[7]", "[7]", "[7]", "[7]", "[7]"));
 }
 
+TEST(OutboxConnection, OverwritesWhatItDeletes)
+{
+    for (const auto& [before, after] : {std::pair("OFF", 1), std::pair("FAST", 2)}) {
+        SQLite::Database own(":memory:", SQLite::OPEN_READWRITE);
+        own.exec(std::string("PRAGMA secure_delete = ") + before);
+        const skein::outbox protecting(own);
+        EXPECT_EQ(own.execAndGet("PRAGMA secure_delete").getInt(), after);
+    }
+}
+
 } // namespace
