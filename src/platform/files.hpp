@@ -32,8 +32,9 @@ struct file_lookup {
 
 struct remote_file_system {
     std::string name;
-    /// Whether it is a folder that a virtual machine shares with its host, and with no other.
-    bool is_folder_of_host = false;
+    /// Whether no other host may have it, as with a folder that a virtual machine shares with its
+    /// own.
+    bool may_serve_one_host = false;
 };
 
 /// The network file system that holds a file or a folder; empty if it is local or unknown.

@@ -5,6 +5,8 @@
 #include "platform/process.hpp"
 #include "platform/sockets.hpp"
 
+#include <absl/strings/str_split.h>
+
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/stat.h>
@@ -12,12 +14,34 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cinttypes>
 #include <cstdio>
 #include <fstream>
+#include <vector>
 
 namespace skein::platform {
+
+namespace {
+
+/// The type of the mount that holds a file, such as "fuse.sshfs"; just "fuse" if it is not listed.
+std::string fuse_type_of(const std::string& name)
+{
+    const std::uint64_t device = look_up_file(name).id.value_or(file_id()).device;
+    const std::string wanted = std::to_string(major(device)) + ':' + std::to_string(minor(device));
+    std::ifstream mounts("/proc/self/mountinfo");
+    for (std::string line; std::getline(mounts, line);) {
+        const std::vector<std::string> fields = absl::StrSplit(line, ' ');
+        const auto separator = std::ranges::find(fields, "-"); // the type follows it
+        if (fields.end() - separator > 1 && fields.size() > 2 && fields[2] == wanted) {
+            return separator[1];
+        }
+    }
+    return "fuse";
+}
+
+} // namespace
 
 file_lookup look_up_file(const std::string& name) noexcept
 {
@@ -60,7 +84,8 @@ std::optional<remote_file_system> network_file_system_of(const std::string& name
         return std::nullopt;
     }
     // The kernel's number has 32 bits, but f_type is signed and may be wider.
-    return network_file_system(static_cast<std::uint32_t>(status.f_type));
+    const auto magic = static_cast<std::uint32_t>(status.f_type);
+    return magic == fuse_magic ? fuse_file_system(fuse_type_of(name)) : network_file_system(magic);
 }
 
 /// Uses no descriptor: closing one would drop the locks that another thread has taken meanwhile.

@@ -18,12 +18,13 @@ std::vector<location_risk> risks_of_mounts(const std::string& file)
     std::vector<location_risk> risks;
     const std::filesystem::path folder = platform::from_utf8(file).parent_path();
     if (const auto network = platform::network_file_system_of(platform::to_utf8(folder))) {
+        const std::string kind = network->may_serve_one_host ? "virtual" : "network";
         risks.push_back(
-            {.problem = "the file is on a network file system (" + network->name +
+            {.problem = "the file is on a " + kind + " file system (" + network->name +
                         "), where SQLite's locks and its write-ahead log cannot be relied on: "
                         "commits may be lost and the file corrupted",
              .advice = "keep it on a disk of this machine",
-             .is_refused = !network->is_folder_of_host});
+             .is_refused = !network->may_serve_one_host});
     }
     if (platform::is_mounted_alone(file)) {
         risks.push_back(

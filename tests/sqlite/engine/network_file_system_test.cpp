@@ -20,10 +20,10 @@ TEST(NetworkFileSystem, IsKnownByItsMagicNumber)
 
 TEST(NetworkFileSystem, ServesSeveralHostsUnlessItIsTheFolderOfAVirtualMachine)
 {
-    EXPECT_FALSE(network_file_system(0x6969).value().is_folder_of_host) << "NFS";
-    EXPECT_FALSE(network_file_system(0x7461636F).value().is_folder_of_host) << "OCFS2";
-    EXPECT_TRUE(network_file_system(0x01021997).value().is_folder_of_host) << "9p";
-    EXPECT_TRUE(network_file_system(0x786F4256).value().is_folder_of_host) << "vboxsf";
+    EXPECT_FALSE(network_file_system(0x6969).value().may_serve_one_host) << "NFS";
+    EXPECT_FALSE(network_file_system(0x7461636F).value().may_serve_one_host) << "OCFS2";
+    EXPECT_TRUE(network_file_system(0x01021997).value().may_serve_one_host) << "9p";
+    EXPECT_TRUE(network_file_system(0x786F4256).value().may_serve_one_host) << "vboxsf";
 }
 
 TEST(NetworkFileSystem, ExcludesFileSystemsThatMayBeLocal)
@@ -35,6 +35,16 @@ TEST(NetworkFileSystem, ExcludesFileSystemsThatMayBeLocal)
     EXPECT_FALSE(network_file_system(0x794C7630)) << "overlayfs";
     EXPECT_FALSE(network_file_system(0x65735546)) << "FUSE";
     EXPECT_FALSE(network_file_system(0));
+}
+
+TEST(NetworkFileSystem, InUserSpaceIsKnownByItsType)
+{
+    using skein::platform::fuse_file_system;
+    EXPECT_FALSE(fuse_file_system("fuse.sshfs").value().may_serve_one_host);
+    EXPECT_FALSE(fuse_file_system("fuse.glusterfs").value().may_serve_one_host);
+    EXPECT_TRUE(fuse_file_system("fuse.bindfs").value().may_serve_one_host);
+    EXPECT_TRUE(fuse_file_system("virtiofs").value().may_serve_one_host);
+    EXPECT_FALSE(fuse_file_system("fuse.fuse-overlayfs"));
 }
 
 TEST(NetworkFileSystem, IsNotReportedForLocalOrMissingFiles)
