@@ -47,6 +47,11 @@ foreach(orm django sqlalchemy)
 endforeach()
 
 skein_test(
+    docs.node_sqlite EXTENDED NEEDS node python
+    COMMAND ${recipe_test} node ${examples}/languages/node/with_node_sqlite.cjs
+)
+
+skein_test(
     docs.better_sqlite3 NIGHTLY NEEDS node python
     COMMAND ${recipe_test} node ${examples}/languages/node/with_better_sqlite3.cjs
     PROPERTIES FIXTURES_REQUIRED node_drivers ENVIRONMENT NODE_PATH=${node_folder}/node_modules

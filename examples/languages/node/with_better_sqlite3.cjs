@@ -7,6 +7,7 @@ const Database = require("better-sqlite3");
 const [DATABASE, EXTENSION] = process.argv.slice(2);
 
 const db = new Database(DATABASE);
+db.pragma("synchronous = FULL"); // with the driver's default, a power cut loses commits
 db.loadExtension(EXTENSION);
 db.exec("SELECT honker_bootstrap()");
 db.exec("CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY, customer)");

@@ -27,6 +27,7 @@ class File {
 
   constructor(path, extension) {
     this.db = require("better-sqlite3")(path, { timeout: 1000 }).loadExtension(extension);
+    this.db.pragma("synchronous = FULL"); // with the driver's default, a power cut loses commits
     // Every commit writes to this file. A claim that comes too early waits for the writer's lock.
     fs.watch(`${fs.realpathSync(path)}-wal`, () => this.woken.abort()).unref();
   }

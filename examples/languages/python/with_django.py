@@ -31,6 +31,7 @@ def load_skein(connection, **_):
     sqlite.enable_load_extension(True)
     sqlite.load_extension(EXTENSION)
     sqlite.enable_load_extension(False)
+    sqlite.execute("PRAGMA synchronous = FULL")
     sqlite.execute("SELECT honker_bootstrap()")
 
 

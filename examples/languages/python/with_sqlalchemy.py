@@ -27,6 +27,7 @@ def load_skein(connection, _):
     connection.enable_load_extension(True)
     connection.load_extension(EXTENSION)
     connection.enable_load_extension(False)
+    connection.execute("PRAGMA synchronous = FULL")
     connection.execute("SELECT honker_bootstrap()")
 
 

@@ -20,6 +20,7 @@ def connect(path, extension):
     connection.enable_load_extension(True)
     connection.load_extension(extension)
     connection.enable_load_extension(False)
+    connection.execute("PRAGMA synchronous = FULL")
     return connection
 
 

@@ -39,6 +39,7 @@ class File:
         self.db.text_factory = lambda text: text.decode(errors="replace")
         self.db.enable_load_extension(True)
         self.db.load_extension(extension)
+        self.query("PRAGMA synchronous = FULL")
         [[self.watcher]] = self.query("SELECT honker_update_watcher_open(?, NULL)", path)
 
     def query(self, statement, *values):
