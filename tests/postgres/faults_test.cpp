@@ -216,7 +216,8 @@ protected:
     {
         other_.sql("SET search_path TO \"" + schema_ + '"');
         other_.sql(lost);
-        other_.sql("UPDATE skein_home SET place = 'the old server', started_at = '2020-01-01'");
+        other_.sql("UPDATE skein_home SET place = 'the old server', started_at = '2020-01-01';"
+                   "DELETE FROM skein_starts");
         return open();
     }
 };
@@ -337,6 +338,19 @@ TEST_F(PostgresCrash, LosesNothingThatWasAcknowledgedAndEndsNoWait)
     sync_wait(db.queue("late").enqueue("1"));
     claiming.join();
     EXPECT_TRUE(late);
+}
+
+TEST(PostgresRecovery, RepeatsNoOffsetThoughTheServerKeepsItsStartTime)
+{
+    const support::own_server server;
+    const auto publish = [&] {
+        const database db = postgres::open(server.connection(), {.postgres = {.timeout = 1min}});
+        return sync_wait(db.stream("t").publish("1"));
+    };
+    const std::int64_t before = publish();
+    const support::plain_server_connection victim(server.connection());
+    PQclear(PQexec(victim.handle(), "COPY (SELECT) TO PROGRAM 'kill -9 $PPID'"));
+    EXPECT_GT(publish(), before + 1'000'000);
 }
 
 } // namespace

@@ -95,7 +95,8 @@ class Repair(Fixture):
     def test_a_replica_session_repeats_no_id_after_a_failover(self):
         lost = self.enqueue("q", 3)
         self.db.execute("TRUNCATE skein_jobs RESTART IDENTITY; SET session_replication_role = replica;"
-                        "UPDATE skein_home SET place = 'the old server', started_at = '2020-01-01'")
+                        "UPDATE skein_home SET place = 'the old server', started_at = '2020-01-01';"
+                        "DELETE FROM skein_starts")
         self.assertGreater(*self.enqueue("q"), max(lost))
 
     @on_a_server

@@ -277,7 +277,7 @@ class Attacks(Roles):
         attacker, notices = self.forge_type(role)
         if role == SERVICE:
             self.assertRaises(InsufficientPrivilege, attacker.execute, ENQUEUE)
-            attacker.execute("DELETE FROM skein_home; SELECT skein_publish_message('g', '1');"
+            attacker.execute("DELETE FROM skein_home; DELETE FROM skein_starts; SELECT skein_publish_message('g', '1');"
                              "UPDATE harel_transport_groups SET locked_by = 'w', lock_expiry = 1")
         else:
             attacker.execute(ENQUEUE)
@@ -370,7 +370,8 @@ class Attacks(Roles):
         attacker.execute("""SELECT skein_fail(id, 'w', 1, 'no') FROM skein_claim('q', 'w', 9);
             UPDATE skein_jobs SET origin_transport = payload::json #>> '{}' WHERE queue = 'q';
             DELETE FROM skein_jobs WHERE unique_key IS NOT NULL;
-            UPDATE skein_schedules SET expression = name; UPDATE skein_home SET place = '''', started_at = 'epoch'""")
+            UPDATE skein_schedules SET expression = name; UPDATE skein_home SET place = '''', started_at = 'epoch';
+            DELETE FROM skein_starts""")
         redrives = [f"dead redrive {id}" for id, in self.rows("id FROM skein_jobs WHERE queue = 'q'")]
         for command in ["init", "ls", "check", "check --repair", "schedule ls", "prune --yes", *redrives,
                         f"move {self.file}"]:

@@ -16,6 +16,16 @@ CREATE TABLE IF NOT EXISTS skein_home (
 COMMENT ON TABLE skein_home IS
     'Internal: the servers that have used the sequences, so that no id repeats after a failover.';
 
+-- A server that recovers from a process's crash keeps its start time, but empties this table.
+CREATE UNLOGGED TABLE IF NOT EXISTS skein_starts (
+    started_at TIMESTAMPTZ,
+    table_oid OID NOT NULL, -- of this table, which differs in each copy
+    id UUID DEFAULT gen_random_uuid(),
+    PRIMARY KEY (started_at, id)
+);
+
+COMMENT ON TABLE skein_starts IS 'Internal: marks that skein_home has a row for this start.';
+
 -- ---- Low watermarks; see functions/common/low_watermarks.sql ------------------------------------
 
 -- A range of positions in an index. Arrays compare like the columns of the index.

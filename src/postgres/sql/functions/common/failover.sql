@@ -9,8 +9,9 @@
 -- A restored copy of the server's folder looks like a restart. So offsets and fences jump at every
 -- start. The ids of jobs do not, since a gap after a crash would hide that some jobs have finished.
 --
--- `skein_home` gets a row for each start of a server. Nobody changes or locks these rows, so the
--- first use may be part of a long transaction.
+-- `skein_home` gets a row for each start of a server, and for each recovery, which may have lost
+-- commits that were not synced. Nobody changes or locks these rows, so the first use may be part of
+-- a long transaction.
 
 -- Identifies the server. It changes when a standby is promoted. Where a hosted service withholds
 -- these functions, each restart counts as a move.
@@ -117,10 +118,11 @@ ALTER TABLE skein_home ENABLE ALWAYS TRIGGER skein_home_moved;
 -- Every function that uses a sequence calls this first.
 CREATE OR REPLACE FUNCTION _skein_need_new_numbers() RETURNS VOID LANGUAGE plpgsql AS $$
 BEGIN
-    IF NOT EXISTS (SELECT FROM skein_home h
-        WHERE h.started_at = pg_postmaster_start_time() AND h.table_oid = h.tableoid)
+    IF NOT EXISTS (SELECT FROM skein_starts s
+        WHERE s.started_at = pg_postmaster_start_time() AND s.table_oid = s.tableoid)
     THEN
         INSERT INTO skein_home (place, table_oid, started_at)
         VALUES (_skein_place(), 'skein_home'::regclass, pg_postmaster_start_time());
+        INSERT INTO skein_starts VALUES (pg_postmaster_start_time(), 'skein_starts'::regclass);
     END IF;
 END $$;
