@@ -3,6 +3,7 @@
 #include "support/manual_database.hpp"
 #include "support/plain_connection.hpp"
 #include "support/statement_counter.hpp"
+#include "support/temporary_directory.hpp"
 
 #include <gtest/gtest.h>
 
@@ -61,6 +62,25 @@ TEST_F(ManyWaitingQueues, LearnOfDelaysAndLeasesOfOtherPrograms)
     db_.pass(63s, 1s);
     EXPECT_TRUE(claims_[7].is_done());
     EXPECT_TRUE(claims_[8].is_done());
+}
+
+TEST(ManyWaitingQueuesInUtf16, FindTheJobsOfOtherProcesses)
+{
+    const support::temporary_directory folder;
+    const support::plain_connection other(folder / "app.db");
+    other.sql("PRAGMA encoding = 'UTF-16le'; CREATE TABLE own (id)");
+    support::manual_database db(folder / "app.db", support::manual_database::quick());
+    for (const char* const name : {"a", "b", "c"}) {
+        db.run(db.database().queue(name).enqueue("1"));
+    }
+    std::vector<support::operation<job>> claims;
+    for (int number = 0; number != 10; ++number) {
+        claims.push_back(db.launch(db.database().queue("а" + std::to_string(number)).claim()));
+    }
+    db.pass(10ms, 1ms);
+    other.sql("INSERT INTO _honker_live (payload, queue, run_at) VALUES ('1', 'а7', 0)");
+    db.pass(10ms, 1ms);
+    EXPECT_TRUE(claims[7].is_done()) << "in UTF-16, the Cyrillic letter comes before 'a'";
 }
 
 } // namespace

@@ -181,6 +181,7 @@ std::optional<std::vector<std::string>> find_queues_with_jobs(session& db, std::
     while (names.size() <= limit) {
         auto next = next_due_sql::next_queue_with_jobs(db, {.after = names.back()}).value();
         if (!next.name) {
+            std::ranges::sort(names); // a UTF-16 file has another order
             return names;
         }
         names.push_back(std::move(*next.name));
