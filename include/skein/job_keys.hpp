@@ -59,8 +59,9 @@ struct unique_options {
     /// claimed, and again while it waits for another attempt.
     bool holds_while_running = false;
 
-    /// Holds the key for at least this long after `enqueue`, even if the job ends earlier; more
-    /// than zero. Absent: a job that has ended holds no key.
+    /// Holds the key for at least this long after `enqueue`, even if the job finishes or dies
+    /// earlier; more than zero. The period ends when the job is cancelled or dropped, or when its
+    /// dead letter is removed. Absent: a job that has ended holds no key.
     std::optional<duration> period = {};
 
     /// Whether a waiting job that holds the key gets the new payload and the new job's attempts.

@@ -253,4 +253,41 @@ TEST_F(UniqueJobs, ReplacingThePayloadResetsAttemptsProgressAndCheckpoint)
     EXPECT_EQ(claim().checkpoint<int>(), std::nullopt);
 }
 
+class UniquePeriod : public conformance::queue_fixture {
+protected:
+    enqueued_job send_event()
+    {
+        return db_.run(queue_.enqueue("1", {.unique = {.key = "event", .period = 72h}}));
+    }
+};
+
+TEST_F(UniquePeriod, EndsWithACancel)
+{
+    EXPECT_TRUE(db_.run(queue_.cancel(send_event().id)));
+    const enqueued_job again = send_event();
+    EXPECT_TRUE(again.is_created());
+    EXPECT_EQ(serve().size(), 1U);
+    EXPECT_EQ(send_event().id, again.id) << "the new job has a period of its own";
+}
+
+TEST_F(UniquePeriod, OutlastsADeathAndARedriveButNotAPurge)
+{
+    const std::int64_t id = send_event().id;
+    db_.run(claim().fail("no"));
+    EXPECT_EQ(send_event().id, id);
+    EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(id)));
+    db_.run(claim().fail("no"));
+    EXPECT_EQ(send_event().id, id);
+    EXPECT_EQ(db_.run(queue_.dead_letters().purge_many({.all = true})), 1U);
+    EXPECT_TRUE(send_event().is_created());
+}
+
+TEST_F(UniquePeriod, EndsWithADrop)
+{
+    db_.run(queue_.replace_settings({.max_jobs = 1, .when_full = overflow_policy::drop_oldest}));
+    send_event();
+    enqueue();
+    EXPECT_TRUE(send_event().is_created());
+}
+
 } // namespace

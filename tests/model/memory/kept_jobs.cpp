@@ -81,7 +81,8 @@ std::optional<std::int64_t> kept_jobs::holder(const key& which, std::int64_t now
     if (last == keys_.end()) {
         return std::nullopt;
     }
-    if (last->second.ends_at && *last->second.ends_at > now) {
+    const bool is_removed = cancelled_.contains(last->second.id) || died_.contains(last->second.id);
+    if (last->second.ends_at && *last->second.ends_at > now && !is_removed) {
         return last->second.id;
     }
     std::optional<std::int64_t> earlier;

@@ -16,12 +16,20 @@ EXISTS (SELECT 1 FROM _honker_live WHERE id = _skein_job_keys.id)
 -- fragment: is_in_period
 (ends_at > :now AND (taken_at > :now + :MAX_CLOCK_SKEW) IS NOT TRUE)
 
+-- The job was cancelled or dropped, or its dead letter was removed; see tables/job_ends.sql.
+-- fragment: is_removed
+(NOT {{has_live_job}} AND (
+    (SELECT outcome FROM _skein_job_ends AS ends WHERE ends.id = _skein_job_keys.id) IS NOT NULL
+    OR (SELECT bits FROM _skein_forgotten_jobs WHERE block = id >> 6) & (1 << (id & 63))
+    OR (SELECT bits FROM _skein_dropped_jobs WHERE block = id >> 6) & (1 << (id & 63))) IS TRUE)
+
 -- name: find_holder(queue: text, key: text, now: int) -> one int
--- The latest job of a key holds it during the key's period and while it is unclaimed. With
--- is_unique_running, it also holds the key while it is leased or can be claimed again.
+-- The latest job of a key holds it while it is unclaimed, and during the key's period unless it was
+-- removed. With is_unique_running, it also holds the key while it is leased or can be claimed
+-- again.
 SELECT id FROM _skein_job_keys
 WHERE queue = :queue AND key = :key
-    AND ({{is_in_period}} OR EXISTS (
+    AND (({{is_in_period}} AND NOT {{is_removed}}) OR EXISTS (
         SELECT 1 FROM _honker_live AS live
         WHERE live.id = _skein_job_keys.id AND live.queue = :queue
             AND ({{is_unclaimed}} OR (is_unique_running AND (

@@ -71,7 +71,10 @@ BEGIN
     IF _skein_is_in_period(key_row.taken_at, key_row.ends_at, now) THEN
         PERFORM _skein_lock_unclaimed_job(key_row.id)
         WHERE NOT _skein_is_passed_over(key_row.id, now);
-        RETURN key_row.id;
+        -- A removal ends the period. It does not write that, because it would have to lock the key.
+        IF NOT _skein_was_removed(key_row.id) THEN
+            RETURN key_row.id;
+        END IF;
     END IF;
     LOOP -- search again after the lock, since a claim may come between the two
         SELECT j.id,

@@ -106,6 +106,17 @@ BEGIN
     INSERT INTO skein_dropped_jobs SELECT unnest(ids) ON CONFLICT DO NOTHING;
 END $$;
 
+-- Whether a job was cancelled or dropped, or its dead letter was removed, as far as is known.
+CREATE OR REPLACE FUNCTION _skein_was_removed(job_id BIGINT) RETURNS BOOLEAN
+LANGUAGE plpgsql STABLE AS $$
+BEGIN
+    RETURN NOT EXISTS (SELECT FROM skein_jobs j WHERE j.id = job_id) AND (
+        EXISTS (SELECT FROM skein_job_ends e WHERE e.id = job_id)
+        OR EXISTS (SELECT FROM skein_dropped_jobs d WHERE d.id = job_id)
+        OR EXISTS (SELECT FROM skein_forgotten_jobs f
+            WHERE f.block = job_id >> 6 AND f.bits >> (job_id & 63)::int & 1 = 1));
+END $$;
+
 -- An ack leaves no trace, so a job that cannot be seen looks finished. A transaction that gives out
 -- the ids of its jobs before its commit therefore holds advisory locks on them. The server has room
 -- for few locks, so after its first jobs it locks whole blocks of ids.
