@@ -248,6 +248,18 @@ TEST_F(PostgresFailover, ReusesNoJobIdOrLockFence)
     EXPECT_GT(sync_wait(standby.queue("q").enqueue("1")).id, id);
 }
 
+TEST_F(PostgresFailover, KnowsHowOldJobsEndAfterAQueueHasDroppedOneMore)
+{
+    const std::int64_t old_id = sync_wait(db_.queue("q").enqueue("1")).id;
+    const queue bounded = db_.queue("bounded");
+    sync_wait(bounded.replace_settings({.max_jobs = 1, .when_full = overflow_policy::drop_oldest}));
+    sync_wait(bounded.enqueue_many(std::vector<new_job>(2, new_job{"1"})));
+    const database standby = fail_over("SELECT");
+    sync_wait(standby.queue("bounded").enqueue_many(std::vector<new_job>(2, new_job{"1"})));
+    sync_wait(sync_wait(standby.queue("q").claim()).ack());
+    EXPECT_EQ(sync_wait(standby.results().wait(old_id)).outcome, job_outcome::finished);
+}
+
 class PostgresCrash : public ::testing::Test, protected support::own_server {};
 
 /// What is asked at once shares a call and its commit.

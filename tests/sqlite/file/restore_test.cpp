@@ -129,4 +129,31 @@ TEST_F(RestoredBackup, JumpsInTheExtensionEvenIfItsFirstTransactionIsRolledBack)
     }
 }
 
+TEST_F(RestoredBackup, KnowsHowOldJobsEndAfterAQueueHasDroppedOneMore)
+{
+    const auto drop_one = [](const database& db) {
+        const queue bounded = db.queue("bounded");
+        sync_wait(
+            bounded.replace_settings({.max_jobs = 1, .when_full = overflow_policy::drop_oldest}));
+        const std::int64_t id = sync_wait(bounded.enqueue("1")).id;
+        sync_wait(bounded.enqueue("2"));
+        return id;
+    };
+    sync_wait(original_.queue("filler").enqueue_many(std::vector<new_job>(200, new_job{"1"})));
+    const std::int64_t dropped = drop_one(original_);
+    std::filesystem::path backup = folder_ / "first.db";
+    sync_wait(original_.backup(backup));
+    {
+        const database restored(backup, manual_database::quick());
+        drop_one(restored);
+        backup = folder_ / "second.db";
+        sync_wait(restored.backup(backup));
+    }
+    const database twice_restored(backup, manual_database::quick());
+    drop_one(twice_restored);
+    sync_wait(sync_wait(twice_restored.queue("q").claim()).ack());
+    EXPECT_EQ(outcome_of(twice_restored, 1), job_outcome::finished);
+    EXPECT_EQ(outcome_of(twice_restored, dropped), job_outcome::dropped);
+}
+
 } // namespace

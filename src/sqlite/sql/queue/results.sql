@@ -89,8 +89,13 @@ SELECT 'gone', NULL WHERE :id >> 6 < (SELECT min(block) FROM _skein_forgotten_jo
 UNION ALL
 SELECT 'not removed', NULL WHERE :id > (SELECT min(id) FROM _skein_job_ends) AND NOT EXISTS (
     SELECT 1 FROM _skein_dropped_jobs
-    WHERE block > :id >> 6
-        AND block < (SELECT max(block) FROM _skein_dropped_jobs) - :KEPT_DROP_BLOCKS)
+    WHERE block > :id >> 6 AND block < (
+        SELECT (top >> 6) - :KEPT_DROP_BLOCKS - (
+            SELECT coalesce(sum(last - first + 1), 0) / 64 FROM _skein_skipped_ids AS gap
+            WHERE last < top AND top - 1000000 <= last + (
+                SELECT coalesce(sum(last - first + 1), 0) FROM _skein_skipped_ids
+                WHERE first > gap.last AND last < top))
+        FROM (SELECT max(block) * 64 + 63 AS top FROM _skein_dropped_jobs)))
 LIMIT 1;
 
 -- ---- Jobs that may not have ended --------------------------------------------------------------

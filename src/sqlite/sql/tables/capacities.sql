@@ -146,7 +146,11 @@ BEGIN
 
     DELETE FROM _skein_dropped_jobs WHERE block < (
         SELECT max(block) FROM _skein_dropped_jobs
-        WHERE block < (NEW.id >> 6) - 15625 /* KEPT_DROP_BLOCKS */);
+        WHERE block < (NEW.id >> 6) - 15625 /* KEPT_DROP_BLOCKS */ - (
+            SELECT coalesce(sum(last - first + 1), 0) / 64 FROM _skein_skipped_ids AS gap
+            WHERE last < NEW.id AND NEW.id - 1000000 <= last + (
+                SELECT coalesce(sum(last - first + 1), 0) FROM _skein_skipped_ids
+                WHERE first > gap.last AND last < NEW.id)));
 
     INSERT INTO _skein_dropped_jobs (block, bits) VALUES (NEW.id >> 6, 1 << (NEW.id & 63))
     ON CONFLICT (block) DO UPDATE SET bits = bits | excluded.bits;

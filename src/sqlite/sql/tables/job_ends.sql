@@ -53,8 +53,13 @@ BEGIN
         AND id < (SELECT id FROM _skein_job_ends ORDER BY id DESC LIMIT 1 OFFSET 10000);
 
     DELETE FROM _skein_forgotten_jobs WHERE block < (
-        SELECT max(block) FROM _skein_forgotten_jobs
-        WHERE block < (SELECT max(block) FROM _skein_forgotten_jobs) - 10000000 / 64);
+        SELECT max(block) FROM _skein_forgotten_jobs WHERE block < (
+            SELECT (top - 10000000) / 64 - (
+                SELECT coalesce(sum(last - first + 1), 0) / 64 FROM _skein_skipped_ids AS gap
+                WHERE last < top AND top - 10000000 <= last + (
+                    SELECT coalesce(sum(last - first + 1), 0) FROM _skein_skipped_ids
+                    WHERE first > gap.last AND last < top))
+            FROM (SELECT max(block) * 64 + 63 AS top FROM _skein_forgotten_jobs)));
 END;
 
 -- The jobs that full queues have dropped: bit id % 64 of the block id / 64. They can be very many,
@@ -66,6 +71,7 @@ CREATE TABLE IF NOT EXISTS _skein_dropped_jobs (
 );
 
 -- The ids that were skipped after a restore; see restore.sql. No job of this file has had them.
+-- So each range that lies within one of the windows above makes that window longer.
 CREATE TABLE IF NOT EXISTS _skein_skipped_ids (
     first INTEGER PRIMARY KEY,
     last INTEGER NOT NULL

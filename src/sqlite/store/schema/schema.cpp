@@ -102,7 +102,7 @@ const schema& main_schema()
                .scripts = {versions_script(),
                            {"jobs", table_sql::jobs::statements},
                            {"older_honker", table_sql::older_honker::statements},
-                           {"job_ends", table_sql::job_ends::statements, {}, 1},
+                           {"job_ends", table_sql::job_ends::statements, {}, 2},
                            {"finished_jobs", table_sql::finished_jobs::statements},
                            {"queues", table_sql::queues::statements, {}, 1},
                            {"job_keys", table_sql::job_keys::statements},
@@ -168,7 +168,7 @@ script script_of(optional_triggers triggers, std::string_view table_prefix)
     case optional_triggers::dependencies:
         return {"dependencies", table_sql::dependencies::statements, version_row{"dependencies"}};
     case optional_triggers::capacities:
-        return {"capacities", table_sql::capacities::statements, version_row{"capacities"}};
+        return {"capacities", table_sql::capacities::statements, version_row{"capacities"}, 1};
     case optional_triggers::message_notes:
         break;
     }

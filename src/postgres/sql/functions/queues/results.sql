@@ -25,12 +25,25 @@ BEGIN
     PERFORM _skein_advance_cleanup('results', now, start, next_start);
 END $$;
 
+-- The id that lies `distance` jobs before another. Ids that a failover has skipped do not count.
+CREATE OR REPLACE FUNCTION _skein_earlier_id(job_id BIGINT, distance BIGINT, OUT id BIGINT)
+LANGUAGE plpgsql STABLE STRICT SET jit = off AS $$
+DECLARE
+    gap INT8RANGE;
+BEGIN
+    id := job_id - distance;
+    FOR gap IN SELECT unnest(range_agg(h.skipped_job_ids)) FROM skein_home h
+        WHERE upper(h.skipped_job_ids) <= job_id ORDER BY 1 DESC
+    LOOP
+        EXIT WHEN upper(gap) <= id;
+        id := id - (upper(gap) - lower(gap));
+    END LOOP;
+END $$;
+
 -- Shrinks all but the newest ends to one bit each, and keeps those bits for ten million ids. Many
 -- jobs share a row of bits, so only one transaction at a time does this, and the others pass.
 CREATE OR REPLACE FUNCTION _skein_forget_old_ends() RETURNS VOID LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
-DECLARE
-    kept_blocks CONSTANT BIGINT := 10000000 / 64;
 BEGIN
     IF NOT _skein_may_create_row('skein_forgotten_jobs', '') THEN
         RETURN;
@@ -52,7 +65,8 @@ BEGIN
 
     DELETE FROM skein_forgotten_jobs WHERE block < (
         SELECT f.block FROM skein_forgotten_jobs f WHERE f.block < (
-            SELECT l.block - kept_blocks FROM skein_forgotten_jobs l ORDER BY l.block DESC LIMIT 1)
+            SELECT _skein_earlier_id(l.block * 64 + 63, 10000000) >> 6 FROM skein_forgotten_jobs l
+            ORDER BY l.block DESC LIMIT 1)
         ORDER BY f.block DESC LIMIT 1);
 END $$;
 
@@ -82,9 +96,11 @@ END $$;
 -- Of the drops that lie a million ids before the last one, only the highest is kept. It marks the
 -- ids below which a missing record proves nothing. NULL if there is no such drop.
 CREATE OR REPLACE FUNCTION _skein_last_old_drop() RETURNS BIGINT LANGUAGE plpgsql STABLE AS $$
+DECLARE
+    first_kept_id CONSTANT BIGINT := _skein_earlier_id(
+        (SELECT l.id FROM skein_dropped_jobs l ORDER BY l.id DESC LIMIT 1), 1000000);
 BEGIN
-    RETURN (SELECT d.id FROM skein_dropped_jobs d
-        WHERE d.id < (SELECT l.id - 1000000 FROM skein_dropped_jobs l ORDER BY l.id DESC LIMIT 1)
+    RETURN (SELECT d.id FROM skein_dropped_jobs d WHERE d.id < first_kept_id
         ORDER BY d.id DESC LIMIT 1);
 END $$;
 
