@@ -142,6 +142,12 @@ public:
     /// Returns the job's headers, see `enqueue_options::headers`; valid as long as this handle.
     [[nodiscard]] const skein::headers& headers() const noexcept;
 
+    /// Returns the occurrence of the schedule that this job is for, which is earlier than its start
+    /// if the schedule has caught up. After `scheduler::run_now`, it is the time of that call. It
+    /// comes from the header `skein-occurrence`, so retries, redrives and children keep it. It is
+    /// absent for a job that no schedule has enqueued.
+    [[nodiscard]] std::optional<clock::wall_time> occurrence() const;
+
     /// Return the keys that the job was enqueued with, see `enqueue_options::unique` and
     /// `concurrency`; valid as long as this handle.
     [[nodiscard]] std::optional<std::string_view> unique_key() const noexcept;

@@ -6,6 +6,7 @@
 #include "core/envelope.hpp"
 #include "core/error.hpp"
 #include "core/json.hpp"
+#include "core/occurrence.hpp"
 #include "runtime/await.hpp"
 #include "runtime/operation.hpp"
 #include "runtime/time.hpp"
@@ -143,6 +144,17 @@ std::string job::kind() const
 const headers& job::headers() const noexcept
 {
     return touched(lease_).headers;
+}
+
+std::optional<clock::wall_time> job::occurrence() const
+{
+    const auto header = headers().find(std::string(core::occurrence_header));
+    if (header == headers().end()) {
+        return std::nullopt;
+    }
+    return core::read_occurrence(header->second).transform([](std::int64_t second) {
+        return runtime::from_seconds(second);
+    });
 }
 
 std::optional<std::string_view> job::checkpoint_text() const noexcept

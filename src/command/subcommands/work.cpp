@@ -10,6 +10,7 @@
 #include "command/subcommands.hpp"
 #include "command/terminal/input.hpp"
 #include "text/excerpt.hpp"
+#include "text/format.hpp"
 #include "text/states.hpp"
 
 #include <skein/json.hpp>
@@ -322,6 +323,8 @@ child_options child_for(const work_arguments& args, const skein::job& job)
     child.environment.push_back("SKEIN_MAX_ATTEMPTS=" + std::to_string(job.max_attempts()));
     child.environment.push_back(key_variable("SKEIN_UNIQUE_KEY", job.unique_key()));
     child.environment.push_back(key_variable("SKEIN_CONCURRENCY_KEY", job.concurrency_key()));
+    const auto occurrence = job.occurrence().transform([](auto time) { return text::utc(time); });
+    child.environment.push_back(key_variable("SKEIN_OCCURRENCE", occurrence));
     return child;
 }
 
@@ -424,7 +427,8 @@ not wait for delays, retries, suspended jobs, a pause, or the jobs of other work
 
 The command gets these variables: SKEIN_JOB_ID, SKEIN_ATTEMPT, SKEIN_MAX_ATTEMPTS,
 SKEIN_QUEUE, SKEIN_UNIQUE_KEY, SKEIN_CONCURRENCY_KEY, SKEIN_DB, and SKEIN_HEADER_name
-for each header.)");
+for each header. The job of a schedule also has SKEIN_OCCURRENCE, the time that it is
+for, as in 2027-01-09T03:00:00Z.)");
 }
 
 void add_group_work(const command_group& group)

@@ -21,6 +21,8 @@
 #include <skein/log.hpp>
 #include <skein/schedule.hpp>
 
+#include <absl/strings/str_join.h>
+
 #include <algorithm>
 #include <exception>
 #include <functional>
@@ -344,7 +346,8 @@ private:
     struct due_schedule {
         std::string name;
         std::int64_t version = 0;
-        std::string resume_times; ///< one for each job, separated by commas
+        std::string occurrences;  ///< one for each job, separated by commas
+        std::string resume_times; ///< likewise
         std::optional<std::int64_t> next_time;
     };
 
@@ -369,12 +372,10 @@ private:
             try {
                 const core::due_occurrences due =
                     core::find_due_occurrences(stored, core::cron_grammar::extended, now);
-                std::string times;
-                for (const std::int64_t time : core::resume_times(
-                         stored, core::cron_grammar::extended, due.occurrences, now)) {
-                    times.append(times.empty() ? "" : ",").append(std::to_string(time));
-                }
-                due_.push_back({stored.name, row.version, std::move(times), due.next});
+                const std::vector<std::int64_t> resume_times =
+                    core::resume_times(stored, core::cron_grammar::extended, due.occurrences, now);
+                due_.push_back({stored.name, row.version, absl::StrJoin(due.occurrences, ","),
+                                absl::StrJoin(resume_times, ","), due.next});
             } catch (const core::invalid_argument& refusal) {
                 refusals_.push_back({stored.name, core::storable_error_text(refusal.what())});
             }
@@ -396,6 +397,7 @@ private:
         for (const due_schedule& due : due_) {
             firing.names.add(due.name);
             firing.versions.add(due.version);
+            firing.occurrences.add(due.occurrences);
             firing.resume_times.add(due.resume_times);
             firing.next_times.add_optional(due.next_time);
         }

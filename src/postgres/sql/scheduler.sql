@@ -120,18 +120,21 @@ LEFT JOIN LATERAL (
 ) AS s ON true
 ORDER BY (SELECT s.next_at FROM skein_capacities c WHERE c.queue = s.queue) NULLS FIRST, s.name;
 
--- name: fire(clock: real?, names: text[], versions: int[], resume_times: text[], next_times: int[],
---     is_observed: bool) -> many run_row
--- Each element of `:resume_times` lists the times of one schedule, separated by commas.
+-- name: fire(clock: real?, names: text[], versions: int[], occurrences: text[],
+--     resume_times: text[], next_times: int[], is_observed: bool) -> many run_row
+-- Each element of `:occurrences` and `:resume_times` lists the times of one schedule, separated by
+-- commas.
 SELECT 1::bigint AS number, f.*, CASE WHEN :is_observed::bool
     THEN (SELECT s.payload FROM skein_schedules s WHERE s.name = due.name) END AS payload
-FROM unnest(:names::text[], :versions::bigint[], :resume_times::text[], :next_times::bigint[])
-    AS due (name, version, resume_times, next_time)
+FROM unnest(:names::text[], :versions::bigint[], :occurrences::text[], :resume_times::text[],
+    :next_times::bigint[]) AS due (name, version, occurrences, resume_times, next_time)
 CROSS JOIN LATERAL _skein_fire_schedule(:clock, due.name, due.version,
+    string_to_array(due.occurrences, ',')::bigint[],
     string_to_array(due.resume_times, ',')::bigint[], due.next_time) AS f;
 
 -- name: run_now(clock: real?, name: text, is_observed: bool) -> many run_row
-SELECT 1::bigint AS number, s.queue, e.id, e.outcome, s.headers,
+SELECT 1::bigint AS number, s.queue, e.id, e.outcome,
+    _skein_with_occurrence(s.headers, s.now) AS headers,
     CASE WHEN :is_observed::bool THEN s.payload END AS payload
-FROM (SELECT * FROM skein_schedules WHERE name = :name FOR UPDATE) AS s
-CROSS JOIN LATERAL _skein_enqueue_scheduled(:clock, s.name) AS e;
+FROM (SELECT *, _skein_now(:clock) AS now FROM skein_schedules WHERE name = :name FOR UPDATE) AS s
+CROSS JOIN LATERAL _skein_enqueue_scheduled(:clock, s.name, s.now) AS e;

@@ -281,4 +281,40 @@ TEST_F(LastJob, IsReplacedAtEachOccurrence)
     EXPECT_EQ(last("shared").last_job_at, at(120));
 }
 
+class Occurrence : public conformance::schedule_fixture {
+protected:
+    job claim() { return db_.run(queue_.try_claim()).value(); }
+};
+
+TEST_F(Occurrence, TellsTheJobsOfMissedNightsApart)
+{
+    add("report", "CRON_TZ=UTC 0 3 * * *", {.headers = {{"team", "sales"}}});
+    const clock::wall_time first = find("report").next_at.value();
+    db_.advance(72h);
+    const auto serving = serve();
+    for (const auto night : {0h, 24h, 48h}) {
+        job next = claim();
+        EXPECT_EQ(next.occurrence(), first + night);
+        EXPECT_THAT(next.headers().at("skein-occurrence"), ::testing::EndsWith("T03:00:00Z"));
+        EXPECT_EQ(next.headers().at("team"), "sales");
+        db_.run(next.ack());
+    }
+    EXPECT_EQ(find("report").headers, (headers{{"team", "sales"}}));
+}
+
+TEST_F(Occurrence, OutlastsARetryAndARedrive)
+{
+    add("report", "@every 1000h");
+    const auto now = std::chrono::floor<std::chrono::seconds>(db_.now());
+    const std::int64_t id = db_.run(scheduler_.run_now("report")).value().id;
+    db_.run(claim().retry(1h));
+    db_.advance(2h);
+    db_.run(claim().fail("no"));
+    EXPECT_TRUE(db_.run(queue_.dead_letters().redrive(id)));
+    const job redriven = claim();
+    EXPECT_EQ(redriven.occurrence(), now);
+    db_.run(queue_.enqueue("1"));
+    EXPECT_EQ(claim().occurrence(), std::nullopt);
+}
+
 } // namespace

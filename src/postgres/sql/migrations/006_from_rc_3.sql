@@ -8,6 +8,9 @@ DECLARE
 BEGIN
     IF NOT EXISTS (SELECT FROM skein_parts WHERE version > 102) THEN
         DROP FUNCTION IF EXISTS _skein_report_worker, _skein_finish_message;
+        -- The job of a schedule gets its occurrence.
+        DROP FUNCTION IF EXISTS _skein_enqueue_scheduled, _skein_enqueue_if_room,
+            _skein_fire_schedule;
     END IF;
     FOR prefix IN
         SELECT substr(name, 11) FROM skein_parts WHERE name ~ '^transport ' AND version <= 102

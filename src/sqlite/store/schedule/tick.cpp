@@ -2,6 +2,7 @@
 
 #include "core/error.hpp"
 #include "core/json.hpp"
+#include "core/occurrence.hpp"
 #include "sqlite/sql/schedule/jobs.hpp"
 #include "sqlite/sql/schedule/write.hpp"
 #include "sqlite/store/queue/capacity.hpp"
@@ -29,14 +30,18 @@ std::string check_payload(const core::schedule& schedule)
     }
 }
 
-enqueued_job enqueue_scheduled_job(session& db, const core::schedule& schedule, std::int64_t now)
+enqueued_job enqueue_scheduled_job(session& db, const core::schedule& schedule,
+                                   std::int64_t occurrence, std::int64_t now)
 {
     const core::new_job job{.queue = schedule.queue,
                             .payload = schedule.payload,
                             .priority = schedule.priority,
                             .max_attempts = schedule.max_attempts,
                             .expires_in = schedule.expires_in};
-    enqueued_job enqueued = enqueue_job(db, job, schedule.jobs.keys(), now);
+    const std::string headers = core::with_occurrence(schedule.jobs.headers, occurrence);
+    core::job_keys keys = schedule.jobs.keys();
+    keys.headers = headers;
+    enqueued_job enqueued = enqueue_job(db, job, keys, now);
     mark_dropped_jobs(db, schedule.queue, {&enqueued, 1});
     return enqueued;
 }
@@ -61,10 +66,12 @@ std::int64_t dead_letter_occurrence(session& db, const core::schedule& schedule,
 /// A full queue must not keep other schedules from firing. Returns `nullopt` if the occurrence must
 /// wait for room. One that is refused for good is skipped and counted.
 std::optional<enqueued_job> enqueue_if_room(session& db, const core::schedule& schedule,
-                                            const core::capacity& limits, std::int64_t now)
+                                            const core::capacity& limits, std::int64_t occurrence,
+                                            std::int64_t now)
 {
     try {
-        return db.savepoint().run([&] { return enqueue_scheduled_job(db, schedule, now); });
+        return db.savepoint().run(
+            [&] { return enqueue_scheduled_job(db, schedule, occurrence, now); });
     } catch (const api_error& failure) {
         if (!is_queue_full(failure)) {
             throw;
@@ -114,8 +121,9 @@ std::size_t enqueue_occurrences(session& db, core::schedule& schedule,
         }
         if (payload_error.empty()) {
             const std::optional<enqueued_job> job =
-                capacity ? enqueue_if_room(db, schedule, core::capacity_in(*capacity), now)
-                         : enqueue_scheduled_job(db, schedule, now);
+                capacity
+                    ? enqueue_if_room(db, schedule, core::capacity_in(*capacity), occurrence, now)
+                    : enqueue_scheduled_job(db, schedule, occurrence, now);
             if (!job) {
                 return index;
             }
@@ -246,7 +254,7 @@ std::optional<started_job> run_schedule_now(session& db, std::string_view name, 
     if (is_blocked_by_overlap(db, schedule, now)) {
         return started_job{schedule.queue, {*schedule.last_job, enqueue_outcome::skipped}};
     }
-    const enqueued_job enqueued = enqueue_scheduled_job(db, schedule, now);
+    const enqueued_job enqueued = enqueue_scheduled_job(db, schedule, now, now);
     if (counts_as_run(enqueued)) {
         if (row->table == schedule_table::own) {
             sql::schedule::write::set_last_job(db, {.name = name, .job = enqueued.id});

@@ -1,9 +1,17 @@
 -- Enqueues the jobs of schedules. The client computes their occurrences and passes them in.
 
+-- The counterpart of `core::with_occurrence`.
+CREATE OR REPLACE FUNCTION _skein_with_occurrence(headers TEXT, occurrence BIGINT) RETURNS TEXT
+LANGUAGE sql STABLE AS $$
+    SELECT concat(coalesce(nullif(left(headers, -1), '{') || ',', '{'), '"skein-occurrence":',
+        to_json(to_char(to_timestamp(occurrence) AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"')),
+        '}')
+$$;
+
 -- Enqueues one job of a schedule whose row the caller has locked. A schedule that avoids overlaps
 -- skips it while its last job is running or can still run.
 CREATE OR REPLACE FUNCTION _skein_enqueue_scheduled(clock DOUBLE PRECISION, schedule_name TEXT,
-    OUT id BIGINT, OUT outcome TEXT)
+    occurrence BIGINT, OUT id BIGINT, OUT outcome TEXT)
 LANGUAGE plpgsql AS $$
 DECLARE
     now CONSTANT BIGINT := _skein_now(clock);
@@ -34,7 +42,7 @@ BEGIN
         delays => ARRAY[NULL::bigint],
         all_max_attempts => ARRAY[schedule.max_attempts],
         lifetimes => ARRAY[schedule.expires_in],
-        all_headers => ARRAY[schedule.headers],
+        all_headers => ARRAY[_skein_with_occurrence(schedule.headers, occurrence)],
         unique_keys => ARRAY[schedule.unique_key],
         are_unique_running => ARRAY[schedule.is_unique_running],
         unique_periods => ARRAY[schedule.unique_period],
@@ -49,11 +57,11 @@ END $$;
 -- A full queue must not keep other schedules from firing. The outcome is 'waiting' if the
 -- occurrence must wait for room. One that is refused for good is skipped and counted.
 CREATE OR REPLACE FUNCTION _skein_enqueue_if_room(clock DOUBLE PRECISION, schedule skein_schedules,
-    OUT id BIGINT, OUT outcome TEXT)
+    occurrence BIGINT, OUT id BIGINT, OUT outcome TEXT)
 LANGUAGE plpgsql AS $$
 BEGIN
     SELECT e.id, e.outcome INTO id, outcome
-    FROM _skein_enqueue_scheduled(clock, schedule.name) AS e;
+    FROM _skein_enqueue_scheduled(clock, schedule.name, occurrence) AS e;
 EXCEPTION WHEN SQLSTATE 'SK100' THEN
     IF EXISTS (SELECT FROM skein_capacities c WHERE c.queue = schedule.queue
         AND (c.when_full <> 'wait' OR octet_length(schedule.payload) > c.max_bytes))
@@ -65,20 +73,20 @@ EXCEPTION WHEN SQLSTATE 'SK100' THEN
     END IF;
 END $$;
 
--- Enqueues a job for each of `resume_times`, and moves the schedule on to `next_time`. It does
+-- Enqueues a job for each of `occurrences`, and moves the schedule on to `next_time`. It does
 -- nothing if the version has changed, because another process was faster. Returns the jobs that it
 -- has created or changed.
 --
--- If a job must wait for room, the schedule moves on only to that job's resume time, and gets a row
--- with the outcome 'waiting'. If another transaction has locked the schedule, its key or its last
--- job, the other schedules must not wait. It stays due, and gets a row with the outcome 'locked'.
+-- If a job must wait for room, the schedule moves on only to its element of `resume_times`, and
+-- gets a row with the outcome 'waiting'. If another transaction has locked the schedule, its key or
+-- its last job, the other schedules must not wait. It stays due, and gets a row with the outcome
+-- 'locked'.
 CREATE OR REPLACE FUNCTION _skein_fire_schedule(clock DOUBLE PRECISION, schedule_name TEXT,
-    read_version BIGINT, resume_times BIGINT[], next_time BIGINT)
+    read_version BIGINT, occurrences BIGINT[], resume_times BIGINT[], next_time BIGINT)
 RETURNS TABLE (queue TEXT, id BIGINT, outcome TEXT, headers TEXT)
 LANGUAGE plpgsql SET lock_timeout = '20ms' AS $$
 DECLARE
     schedule skein_schedules;
-    resume_time BIGINT;
 BEGIN
     SELECT * INTO schedule FROM skein_schedules s
     WHERE s.name = schedule_name AND s.version = read_version FOR UPDATE;
@@ -86,19 +94,20 @@ BEGIN
         RETURN;
     END IF;
     queue := schedule.queue;
-    headers := schedule.headers;
-    FOREACH resume_time IN ARRAY coalesce(resume_times, '{}') LOOP
+    FOR n IN 1 .. coalesce(cardinality(occurrences), 0) LOOP
         EXIT WHEN schedule.runs_left <= 0;
+        headers := _skein_with_occurrence(schedule.headers, occurrences[n]);
         -- Only a bounded queue pays for a subtransaction.
         IF EXISTS (SELECT FROM skein_capacities c WHERE c.queue = schedule.queue) THEN
-            SELECT * INTO id, outcome FROM _skein_enqueue_if_room(clock, schedule);
+            SELECT * INTO id, outcome FROM _skein_enqueue_if_room(clock, schedule, occurrences[n]);
         ELSE
-            SELECT * INTO id, outcome FROM _skein_enqueue_scheduled(clock, schedule.name);
+            SELECT * INTO id, outcome
+            FROM _skein_enqueue_scheduled(clock, schedule.name, occurrences[n]);
         END IF;
         CONTINUE WHEN outcome = 'skipped';
         RETURN NEXT;
         IF outcome = 'waiting' THEN
-            next_time := resume_time;
+            next_time := resume_times[n];
             EXIT;
         ELSIF outcome <> 'changed' THEN
             schedule.runs_left := schedule.runs_left - 1;
