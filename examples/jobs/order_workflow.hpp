@@ -129,7 +129,7 @@ inline asio::awaitable<bool> fulfil(skein::job& job, order placed, skein::queue 
 
     std::optional<decision> answer;
     if (std::ranges::all_of(parcels, has_finished)) {
-        answer = co_await job.wait_for<decision>("approval of " + name, 24h);
+        answer = co_await job.wait_for<decision>(std::format("approval of job {}", job.id()), 24h);
     }
     bool can_ship = answer && answer->is_approved;
     if (can_ship) {

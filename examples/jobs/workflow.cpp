@@ -11,8 +11,11 @@
 
 #include <cstdint>
 #include <exception>
+#include <format>
 #include <iostream>
+#include <stdexcept>
 #include <stop_token>
+#include <string>
 #include <vector>
 
 using job_ids = std::vector<std::int64_t>;
@@ -24,6 +27,14 @@ asio::awaitable<int> count_shipped(skein::job& job, job_ids orders)
         shipped += end.outcome == skein::job_outcome::finished && end.value<bool>() ? 1 : 0;
     }
     co_return shipped;
+}
+
+asio::awaitable<void> approve(skein::database db, std::int64_t order_job)
+{
+    const std::string name = std::format("approval of job {}", order_job);
+    if (!co_await db.signal(name, shop::decision{.is_approved = true})) {
+        throw std::runtime_error("somebody else has decided already");
+    }
 }
 
 asio::awaitable<void> place_orders(skein::database db, std::stop_source stopper)
@@ -39,8 +50,8 @@ asio::awaitable<void> place_orders(skein::database db, std::stop_source stopper)
     const skein::enqueued_job report =
         co_await db.queue("reports").enqueue(ids, {.after = ids, .even_if_failed = true});
 
-    co_await db.signal("approval of order-17", shop::decision{.is_approved = true});
-    co_await db.signal("approval of order-19", shop::decision{.is_approved = true});
+    co_await approve(db, placed[0].id);
+    co_await approve(db, placed[2].id);
 
     const skein::job_end end = co_await db.results().wait(report.id);
     stopper.request_stop();

@@ -345,7 +345,7 @@ asio::awaitable<void> onboard(skein::job& job, email user)
 {
     co_await job.step("welcome", [&] { return deliver(user); });
 
-    const auto confirmed = co_await job.wait_for<bool>("confirmed " + user.to, 72h);
+    const auto confirmed = co_await job.wait_for<bool>(std::format("confirmed {}", job.id()), 72h);
     if (!confirmed.has_value()) {
         co_await job.step("remind", [&] { return deliver(user); });
     }
@@ -357,13 +357,14 @@ TEST(Guide, OnboardingWaitsThreeDaysOnlyForAUserWhoDoesNotConfirm)
     const skein::database db{":memory:", {.clock = clock}};
     const skein::queue signups = db.queue("signups");
     const std::vector<email> users{{"ann@example.org"}, {"ben@example.org"}};
-    skein::sync_wait(signups.enqueue_many(users));
+    const std::int64_t ann = skein::sync_wait(signups.enqueue_many(users)).at(0).id;
     EXPECT_EQ(skein::sync_wait(skein::testing::drain(signups, onboard)).finished, 0U);
 
-    skein::sync_wait(db.signal("confirmed ann@example.org", "true"));
+    EXPECT_TRUE(skein::sync_wait(db.signal(std::format("confirmed {}", ann), "true")));
+    skein::sync_wait(signups.enqueue(users.at(0))); // the same address must confirm again
     EXPECT_EQ(skein::sync_wait(skein::testing::drain(signups, onboard)).finished, 1U);
     clock->advance(72h);
-    EXPECT_EQ(skein::sync_wait(skein::testing::drain(signups, onboard)).finished, 1U);
+    EXPECT_EQ(skein::sync_wait(skein::testing::drain(signups, onboard)).finished, 2U);
 }
 
 asio::awaitable<void> deliver_until_stopped(skein::queue emails, std::stop_token stop)

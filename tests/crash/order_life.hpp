@@ -20,7 +20,7 @@ inline void run_shop(const std::filesystem::path& file, int life)
     sync_wait(testing::drain(db.queue("orders"), on_order));
     sync_wait(testing::drain(packing, shop::pack));
     sync_wait(testing::drain(db.queue("orders"), on_order));
-    sync_wait(db.signal("approval of order-17", shop::decision{.is_approved = true}));
+    sync_wait(db.signal("approval of job 1", shop::decision{.is_approved = true}));
     sync_wait(testing::drain(db.queue("orders"), on_order));
 }
 
