@@ -138,6 +138,7 @@ int main()
     tasks.start([&](std::stop_token stop) { return send_newsletters(db, stop); });
     tasks.start([&](std::stop_token stop) { return remind_hourly(db.queue("emails"), stop); });
     tasks.start([&](std::stop_token stop) { return act_as_clients(db, stop); });
+    tasks.start([&](std::stop_token stop) { return db.maintain(stop); });
 
     asio::signal_set signals(io, SIGINT, SIGTERM);
     signals.async_wait([&](asio::error_code, int) { tasks.request_stop(); });

@@ -42,6 +42,9 @@ struct event_retention {
 /// of old rate limits. **Dead letters and events are data**: none is removed unless these options
 /// say so.
 ///
+/// Without maintenance, new notifications and rate limits remove a few that are older than their
+/// default ages. That stops for good once they have been pruned with a longer retention.
+///
 /// While any job waits for other jobs, a pass also calls `queue::sweep_expired` for all queues.
 ///
 /// Each pass ends by giving the free pages of a SQLite file back to the file system, once they

@@ -2,7 +2,6 @@
 #include "api/arguments/jobs.hpp"
 #include "api/arguments/messages.hpp"
 #include "api/arguments/rate_limits.hpp"
-#include "api/bulk.hpp"
 #include "api/read_group.hpp"
 #include "backend/driver.hpp"
 #include "core/message.hpp"
@@ -158,15 +157,6 @@ asio::awaitable<std::int64_t> database::changed(std::int64_t seen) const
                                    [source = owner_->driver(), seen](runtime::timeout /*none*/) {
                                        return source->changed(seen);
                                    });
-    });
-}
-
-asio::awaitable<std::size_t> database::prune_notifications(retention limits) const
-{
-    const driver& impl = driver::of(*this);
-    return runtime::await_verb(impl.engine(), [&] {
-        return api::run_bulk(impl.engine(),
-                             impl.prune_notifications(arguments::checked_limits(limits)));
     });
 }
 

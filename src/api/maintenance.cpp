@@ -4,6 +4,7 @@
 #include "api/inspection/listing.hpp"
 #include "backend/driver.hpp"
 #include "core/pace.hpp"
+#include "core/retention.hpp"
 #include "runtime/await.hpp"
 #include "runtime/errors.hpp"
 #include "text/partial_work.hpp"
@@ -31,7 +32,7 @@ constexpr std::string_view maintenance_lock = "skein maintenance";
 constexpr std::chrono::seconds min_maintenance_lock_ttl{30};
 constexpr std::chrono::minutes max_maintenance_lock_ttl{5};
 
-constexpr std::chrono::days default_notification_age{7};
+constexpr std::chrono::seconds default_notification_age{core::notification_age};
 constexpr std::chrono::seconds default_rate_limit_age{core::max_window};
 
 constexpr std::chrono::seconds initial_retry_pause{1};
@@ -83,20 +84,36 @@ removed_count prune_signals(driver_handle driver, maintenance_options /*options*
     return run_bulk(driver->engine(), driver->make_workflows()->prune_signals());
 }
 
+removed_count prune_notifications_beyond(driver_handle driver, core::retention_limits limits)
+{
+    if (limits.older_than > core::notification_age || !limits.older_than) {
+        const auto stop = driver->stop_cleanup(backend::feature::notifications);
+        co_await runtime::await_request(driver->engine(), stop);
+    }
+    co_return co_await run_bulk(driver->engine(), driver->prune_notifications(limits));
+}
+
 removed_count prune_notifications(driver_handle driver, maintenance_options options)
 {
     retention limits = options.notifications;
     if (!limits.older_than && !limits.keep) {
         limits.older_than = default_notification_age;
     }
-    return run_bulk(driver->engine(),
-                    driver->prune_notifications(arguments::checked_limits(limits)));
+    return prune_notifications_beyond(std::move(driver), arguments::checked_limits(limits));
 }
 
 removed_count prune_rate_limits(driver_handle driver, maintenance_options options)
 {
     const duration age = options.rate_limits.value_or(default_rate_limit_age);
-    return run_bulk(driver->engine(), driver->prune_rate_limits(arguments::checked_age(age)));
+    if (age > default_rate_limit_age) {
+        const auto stop = driver->stop_cleanup(backend::feature::rate_limits);
+        co_await runtime::await_request(driver->engine(), stop);
+    }
+    if (age >= forever) {
+        co_return 0;
+    }
+    co_return co_await run_bulk(driver->engine(),
+                                driver->prune_rate_limits(arguments::checked_age(age)));
 }
 
 removed_count prune_dead_letters(driver_handle driver, maintenance_options options)
@@ -184,10 +201,8 @@ std::vector<maintenance_step> steps_for(const maintenance_options& options)
         {&report::unique_keys, feature::unique_keys, prune_unique_keys},
         {nullptr, feature::signals, sweep_for_dependents},
         {&report::signals, feature::signals, prune_signals},
-        {&report::notifications, feature::notifications, prune_notifications}};
-    if (options.rate_limits.value_or(default_rate_limit_age) < forever) {
-        steps.push_back({&report::rate_limits, feature::rate_limits, prune_rate_limits});
-    }
+        {&report::notifications, feature::notifications, prune_notifications},
+        {&report::rate_limits, feature::rate_limits, prune_rate_limits}};
     if (has_limit(options.dead_letters)) {
         steps.push_back({&report::dead_letters, feature::jobs, prune_dead_letters});
     }
@@ -324,6 +339,13 @@ asio::awaitable<void> run_passes(driver_handle driver, maintenance_options optio
 } // namespace skein::api
 
 namespace skein::inline v1_0 {
+
+asio::awaitable<std::size_t> database::prune_notifications(retention limits) const
+{
+    return runtime::await_verb(owner_->driver()->engine(), [&] {
+        return api::prune_notifications_beyond(owner_->driver(), arguments::checked_limits(limits));
+    });
+}
 
 asio::awaitable<void> database::maintain(maintenance_options options, std::stop_token stop) const
 {

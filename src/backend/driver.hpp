@@ -151,6 +151,9 @@ public:
     queues_with_dead_letters() const = 0;
     [[nodiscard]] virtual runtime::request<std::vector<std::string>> topics() const = 0;
 
+    /// Stops the cleanups that writes do for `notifications` or `rate_limits`; see
+    /// core/retention.hpp. Returns false if they were stopped already.
+    [[nodiscard]] virtual runtime::request<bool> stop_cleanup(feature rows) const = 0;
     /// Removes the finished jobs whose retention period has passed.
     [[nodiscard]] virtual bulk_operation prune_finished_jobs() const = 0;
     /// Removes the unique keys whose period has passed.

@@ -105,4 +105,49 @@ TEST_F(Cleanup, RepairReachesEveryGhostAndOrphan)
     EXPECT_EQ(db_.run(messages_.claim()).group(), "orphan 0");
 }
 
+class WithoutMaintenance : public support::manual_fixture {
+protected:
+    /// Sends notifications, and takes a permit of new limits of both kinds.
+    void work(const std::string& tenant)
+    {
+        db_.run(db_.database().transaction([&](transaction& tx) {
+            for (int number = 0; number != 16; ++number) {
+                const std::string name = tenant + std::to_string(number);
+                db_.database().channel(tenant).notify(tx, "1");
+                EXPECT_TRUE(db_.database().rate_limit(name, fixed_window(1, 1s)).try_take(tx));
+                EXPECT_TRUE(db_.database().rate_limit(name, paced(1, 1s)).try_take(tx));
+            }
+        }));
+    }
+
+    /// How many notifications and rate limits a default pass still has to remove.
+    std::pair<std::size_t, std::size_t> leftovers()
+    {
+        const maintenance_report report = db_.run(db_.database().maintain_once());
+        return {report.notifications, report.rate_limits};
+    }
+};
+
+TEST_F(WithoutMaintenance, WritesRemoveOldNotificationsAndRateLimits)
+{
+    work("ann");
+    db_.advance(24h * 33);
+    work("ben");
+    EXPECT_EQ(leftovers(), std::pair(0UZ, 0UZ));
+    db_.advance(24h * 6);
+    work("cleo");
+    db_.advance(24h * 33);
+    EXPECT_EQ(leftovers(), std::pair(32UZ, 64UZ)) << "young ones stay";
+}
+
+TEST_F(WithoutMaintenance, WritesRespectALongerRetention)
+{
+    work("ann");
+    db_.run(db_.database().maintain_once(
+        {.notifications = {.older_than = forever}, .rate_limits = forever}));
+    db_.advance(24h * 33);
+    work("ben");
+    EXPECT_EQ(leftovers(), std::pair(16UZ, 32UZ));
+}
+
 } // namespace

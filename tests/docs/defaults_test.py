@@ -22,7 +22,7 @@ ELSEWHERE = {
     "database::ping": (DATABASE, r" ping\([^;]*seconds\{(\d+)", "s"),
     "database::signal": ("src/core/workflow.hpp", r"default_signal_ttl = std::int64_t\{(\d+)\} \* 24 \* 60 \* 60", "days"),
     "enqueue_options::priority": ("src/api/arguments/jobs.cpp", r"priority.value_or\((\d+)", ""),
-    "maintenance_options::notifications": (MAINTENANCE, r"days default_notification_age\{(\d+)", "days"),
+    "maintenance_options::notifications": ("src/core/retention.hpp", r"notification_age = std::int64_t\{(\d+)", "days"),
     "maintenance_options::rate_limits": ("src/core/pace.hpp", r"max_window = std::int64_t\{(\d+)", "days"),
     "queue_options::visibility": ("src/backend/queue.hpp", r"default_visibility = (\d+)", "s"),
     "sqlite_options::log_size": ("src/sqlite/store/disk_space.cpp", r"default_log = (\d+)'000 \* kilobyte", "MB"),

@@ -20,8 +20,8 @@ void notify(function_call& call)
     call.result(host.add(payload.size(), [&] {
         store::file_tables& file = host.prepared().tables;
         file.need_new_numbers();
-        return store::append(file.unchecked(), store::log_kind::notifications,
-                             {.name = channel, .payload = payload}, call.now());
+        return store::append_without_cleanup(file.unchecked(), store::log_kind::notifications,
+                                             {.name = channel, .payload = payload}, call.now());
     }));
 }
 

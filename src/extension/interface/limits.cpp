@@ -91,7 +91,8 @@ result_rows try_rate_limit(function_call& call)
         const store::permit_attempt attempt =
             burst ? store::take_paced_permit(
                         db, name, checked_pace(permits, call.number(2), *burst), now.microseconds())
-                  : store::take_window_permit(db, {name, permits, per.rounded_up()}, now.second);
+                  : store::take_window_permit_and_prune(db, {name, permits, per.rounded_up()},
+                                                        now.second);
         if (attempt.is_taken) {
             return {{std::int64_t{1}, 0.0}};
         }

@@ -219,6 +219,12 @@ public:
         return postgres::topics();
     }
 
+    runtime::request<bool> stop_cleanup(backend::feature rows) const override
+    {
+        return postgres::stop_cleanup(rows == backend::feature::rate_limits ? "rate limits"
+                                                                            : "notifications");
+    }
+
     backend::bulk_operation prune_finished_jobs() const override
     {
         return postgres::prune_finished_jobs(server_);

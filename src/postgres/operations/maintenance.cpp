@@ -53,6 +53,11 @@ runtime::request<std::vector<std::string>> topics()
     return make_query(log_schema(), sql::maintenance::topics.unprepared());
 }
 
+runtime::request<bool> stop_cleanup(std::string_view rows)
+{
+    return make_query(common_schema(), sql::maintenance::stop_cleanup.unprepared({.rows = rows}));
+}
+
 backend::bulk_operation prune_finished_jobs(const std::shared_ptr<server_engine>& server)
 {
     const auto remove = [server](const backend::slice_range& /*range*/) {

@@ -15,6 +15,7 @@ namespace skein::postgres {
 [[nodiscard]] runtime::request<bool> has_tables(backend::feature feature);
 [[nodiscard]] runtime::request<std::vector<std::string>> queues_with_dead_letters();
 [[nodiscard]] runtime::request<std::vector<std::string>> topics();
+[[nodiscard]] runtime::request<bool> stop_cleanup(std::string_view rows);
 [[nodiscard]] backend::bulk_operation
 prune_finished_jobs(const std::shared_ptr<server_engine>& server);
 [[nodiscard]] backend::bulk_operation

@@ -37,6 +37,11 @@ WITH RECURSIVE topics (name) AS (
 )
 SELECT name FROM topics WHERE name IS NOT NULL;
 
+-- name: stop_cleanup(rows: text) -> exists
+-- See `_skein_may_clean_up`.
+INSERT INTO skein_cleanups VALUES ('own retention of ' || :rows::text, 0, 0)
+ON CONFLICT DO NOTHING RETURNING 1;
+
 -- name: prune_finished_jobs(clock: real?, max_count: int) -> one int
 -- Removes finished jobs whose retention has ended, and returns how many. It also removes the
 -- watermark and the record of sweeps of each queue that has had no claim for a day.

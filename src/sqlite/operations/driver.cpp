@@ -22,6 +22,7 @@
 #include "sqlite/operations/workers.hpp"
 #include "sqlite/operations/workflows.hpp"
 #include "sqlite/sql/queue/results.hpp"
+#include "sqlite/sql/retention.hpp"
 #include "sqlite/sql/streams.hpp"
 #include "sqlite/store/queue/dead_letters.hpp"
 #include "sqlite/store/queue/inspect.hpp"
@@ -250,6 +251,15 @@ public:
     {
         return operations::make_write_op(
             [](engine::batch& batch) { return sql::streams::list_topics(batch.tables()); });
+    }
+
+    runtime::request<bool> stop_cleanup(backend::feature rows) const override
+    {
+        return operations::make_write_op([rows](engine::batch& batch) {
+            const bool are_limits = rows == backend::feature::rate_limits;
+            return sql::retention::stop_cleanup(
+                       batch.tables(), {.rows = are_limits ? "rate limits" : "notifications"}) == 1;
+        });
     }
 
     backend::bulk_operation prune_finished_jobs() const override

@@ -128,8 +128,8 @@ permit_result file_rate_limit::take_in(engine::batch& batch) const
             db, limit.name, *limit.pace, runtime::to_microseconds(batch.now()));
         return {attempt.is_taken, runtime::from_microseconds(attempt.free_at)};
     }
-    const store::permit_attempt attempt =
-        store::take_window_permit(db, window_limit_of(limit), runtime::to_seconds(batch.now()));
+    const store::permit_attempt attempt = store::take_window_permit_and_prune(
+        db, window_limit_of(limit), runtime::to_seconds(batch.now()));
     return {attempt.is_taken, runtime::from_seconds(attempt.free_at)};
 }
 

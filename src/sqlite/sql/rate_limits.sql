@@ -5,6 +5,10 @@
 INSERT INTO _honker_rate_limits (name, window_start, count) VALUES (:name, :window_start, 1)
 ON CONFLICT (name, window_start) DO UPDATE SET count = count + 1 WHERE count < :permits;
 
+-- name: take_from_open_window like take_from_window
+UPDATE _honker_rate_limits SET count = count + 1
+WHERE name = :name AND window_start = :window_start AND count < :permits;
+
 -- name: find_full_window(name: text, window_start: int, permits: int) -> exists
 SELECT 1 FROM _honker_rate_limits
 WHERE name = :name AND window_start = :window_start AND count >= :permits;

@@ -1,6 +1,8 @@
 #include "sqlite/store/log.hpp"
 
 #include "core/page_size.hpp"
+#include "core/retention.hpp"
+#include "sqlite/sql/retention.hpp"
 #include "sqlite/store/insert_rows.hpp"
 
 #include <algorithm>
@@ -56,9 +58,33 @@ void insert_entry_headers(session& db, log_kind kind, std::span<const new_entry>
     }
 }
 
+void clean_up_after(session& db, log_kind kind, std::span<const std::int64_t> numbers,
+                    std::int64_t now)
+{
+    if (kind != log_kind::notifications) {
+        return;
+    }
+    const std::int64_t cleanups = std::ranges::count_if(
+        numbers, [](std::int64_t id) { return id % core::notifications_per_cleanup == 0; });
+    if (cleanups != 0) {
+        sql::retention::delete_notifications(
+            db, {.age = core::notification_age,
+                 .now = now,
+                 .limit = 2 * cleanups * core::notifications_per_cleanup});
+    }
+}
+
 } // namespace
 
 std::int64_t append(session& db, log_kind kind, const new_entry& entry, std::int64_t now)
+{
+    const std::int64_t number = append_without_cleanup(db, kind, entry, now);
+    clean_up_after(db, kind, {&number, 1}, now);
+    return number;
+}
+
+std::int64_t append_without_cleanup(session& db, log_kind kind, const new_entry& entry,
+                                    std::int64_t now)
 {
     const std::int64_t number =
         with_insert_of(kind, now, [&](const auto& insert, const auto& arguments_for) {
@@ -76,6 +102,7 @@ std::vector<std::int64_t> append(session& db, log_kind kind, std::span<const new
             return insert_numbered(db, insert, entries, arguments_for);
         });
     insert_entry_headers(db, kind, entries, numbers);
+    clean_up_after(db, kind, numbers, now);
     return numbers;
 }
 

@@ -33,8 +33,12 @@ struct new_entry {
     std::optional<std::string_view> headers = std::nullopt;
 };
 
-/// Adds an entry with its headers, and returns its number.
+/// Adds an entry with its headers, and returns its number. A notification may remove old ones.
 std::int64_t append(session& db, log_kind kind, const new_entry& entry, std::int64_t now);
+
+/// For honker's `notify`, which never removes anything.
+std::int64_t append_without_cleanup(session& db, log_kind kind, const new_entry& entry,
+                                    std::int64_t now);
 
 /// Adds several entries, which may belong to different logs of one kind. Returns their numbers, in
 /// order.

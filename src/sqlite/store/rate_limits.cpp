@@ -1,8 +1,10 @@
 #include "sqlite/store/rate_limits.hpp"
 
 #include "core/error.hpp"
+#include "core/exact_time.hpp"
 #include "core/format.hpp"
 #include "core/saturating.hpp"
+#include "sqlite/sql/retention.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -59,6 +61,21 @@ permit_attempt take_window_permit(session& db, const window_limit& limit, std::i
     return {.is_taken = false, .free_at = free_at};
 }
 
+permit_attempt take_window_permit_and_prune(session& db, const window_limit& limit,
+                                            std::int64_t now)
+{
+    const auto [name, permits, per] = limit;
+    if (sql::rate_limits::take_from_open_window(
+            db, {.name = name, .window_start = window_of(now, per), .permits = permits}) == 1) {
+        return {.is_taken = true};
+    }
+    const permit_attempt first = take_window_permit(db, limit, now);
+    if (first.is_taken) {
+        sql::retention::delete_windows(db, {.age = core::max_window, .now = now});
+    }
+    return first;
+}
+
 std::int64_t next_window_permit(session& db, const window_limit& limit, std::int64_t now)
 {
     const auto [name, permits, per] = limit;
@@ -91,6 +108,10 @@ permit_attempt take_paced_permit(session& db, std::string_view name, const core:
         sql::rate_limits::write_arrival(db, {.key = key, .arrival = bucket.arrival}) == 0) {
         throw sqlite::api_error(SQLITE_CONSTRAINT_TRIGGER,
                                 "a trigger on _skein_rate_limits ignores the permit");
+    }
+    if (!stored) {
+        sql::retention::delete_paced_limits(
+            db, {.age = core::max_window, .now = core::exact_time::from_microseconds(now).second});
     }
     return {is_taken, bucket.free_at()};
 }

@@ -40,6 +40,10 @@ void require_rate_limit(std::int64_t limit, std::int64_t per);
 /// must accept the limit.
 permit_attempt take_window_permit(session& db, const window_limit& limit, std::int64_t now);
 
+/// The same, but a new window removes up to two that are too old for any limit of skein's.
+permit_attempt take_window_permit_and_prune(session& db, const window_limit& limit,
+                                            std::int64_t now);
+
 /// When the next permit is free: `now`, or the start of the next window.
 [[nodiscard]] std::int64_t next_window_permit(session& db, const window_limit& limit,
                                               std::int64_t now);

@@ -99,6 +99,7 @@ public:
         refuse();
     }
     runtime::request<std::vector<std::string>> topics() const override { refuse(); }
+    runtime::request<bool> stop_cleanup(backend::feature /*rows*/) const override { refuse(); }
     backend::bulk_operation prune_finished_jobs() const override { refuse(); }
     backend::bulk_operation prune_unique_keys() const override { refuse(); }
     backend::bulk_operation prune_notifications(core::retention_limits /*limits*/) const override

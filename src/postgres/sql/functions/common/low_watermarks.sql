@@ -267,3 +267,13 @@ BEGIN
         END IF;
     END IF;
 END $$;
+
+-- Whether a write may remove old notifications or rate limits; see core/retention.hpp. One
+-- transaction at a time does, so that no write waits for another, or fails because of one.
+CREATE OR REPLACE FUNCTION _skein_may_clean_up(its_rows TEXT) RETURNS BOOLEAN
+LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN current_setting('transaction_isolation') = 'read committed'
+        AND NOT EXISTS (SELECT FROM skein_cleanups c WHERE c.list = 'own retention of ' || its_rows)
+        AND _skein_may_create_row('skein_cleanups', its_rows);
+END $$;

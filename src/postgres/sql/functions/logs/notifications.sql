@@ -1,6 +1,18 @@
 -- Publishing notifications, and recording their removal. These functions are the counterparts of
 -- those in events.sql, where they are explained.
 
+-- Removes the oldest notifications that are older than `core::notification_age`.
+CREATE OR REPLACE FUNCTION _skein_clean_up_notifications(now BIGINT, max_count BIGINT) RETURNS VOID
+LANGUAGE plpgsql SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
+BEGIN
+    IF _skein_may_clean_up('notifications') THEN
+        DELETE FROM skein_notifications WHERE ctid = ANY (ARRAY(
+            SELECT n.ctid FROM skein_notifications n
+            WHERE n.created_at >= _skein_first_true_time(now) AND n.created_at < now - 7 * 86400
+            ORDER BY n.created_at, n.id LIMIT max_count FOR UPDATE SKIP LOCKED));
+    END IF;
+END $$;
+
 CREATE OR REPLACE FUNCTION _skein_publish_notifications(clock DOUBLE PRECISION, its_channel TEXT,
     keys TEXT[], payloads TEXT[], all_headers TEXT[], anchor REGCLASS = 'skein_parts')
 RETURNS TABLE (number BIGINT, id BIGINT)
@@ -19,6 +31,8 @@ BEGIN
     INSERT INTO skein_notifications (channel, id, key, payload, headers, created_at)
     SELECT its_channel, e.*, published_at FROM unnest(ids, keys, payloads, all_headers) AS e;
     PERFORM _skein_wake('channel ' || its_channel);
+    PERFORM _skein_clean_up_notifications(published_at, 32 * count(*))
+    FROM unnest(ids) AS i (id) WHERE i.id % 16 = 0 HAVING count(*) > 0;
     RETURN QUERY SELECT i.number, i.id FROM unnest(ids) WITH ORDINALITY AS i (id, number);
 END $$;
 

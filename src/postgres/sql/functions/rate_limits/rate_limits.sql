@@ -12,6 +12,22 @@ LANGUAGE sql AS $$
     SELECT round(coalesce(clock, extract(epoch FROM clock_timestamp())) * 1e6)::bigint
 $$;
 
+-- Removes up to two rows of each kind that have been unused for longer than `core::max_window`.
+CREATE OR REPLACE FUNCTION _skein_clean_up_rate_limits(now BIGINT) RETURNS VOID
+LANGUAGE plpgsql AS $$
+DECLARE
+    unused_since CONSTANT BIGINT := now - 32 * 86400;
+BEGIN
+    IF _skein_may_clean_up('rate limits') THEN
+        DELETE FROM skein_rate_windows WHERE ctid = ANY (ARRAY(
+            SELECT w.ctid FROM skein_rate_windows w WHERE w.starts_at + 0 < unused_since
+            ORDER BY w.starts_at + 0 LIMIT 2 FOR UPDATE SKIP LOCKED));
+        DELETE FROM skein_paced_limits WHERE ctid = ANY (ARRAY(
+            SELECT l.ctid FROM skein_paced_limits l WHERE l.arrival_minute < unused_since / 60
+            ORDER BY l.arrival_minute LIMIT 2 FOR UPDATE SKIP LOCKED));
+    END IF;
+END $$;
+
 -- Takes permits of a limit that allows `permits` in each window of `window_length` seconds.
 -- A call stays in the window in which it began, even if it waits for the row. In the next window it
 -- would queue again behind later calls, and could starve.
@@ -31,6 +47,7 @@ BEGIN
     IF taken_count IS NULL THEN
         INSERT INTO skein_rate_windows (name, starts_at, taken) VALUES (limit_name, window_start, 0)
         ON CONFLICT DO NOTHING;
+        PERFORM _skein_clean_up_rate_limits(floor(now)::bigint);
     END IF;
     IF coalesce(taken_count, 0) < permits THEN
         SELECT w.ctid, least(requested, permits - w.taken) INTO locked_row, granted_count
@@ -68,6 +85,7 @@ BEGIN
             WHERE l.key BETWEEN limit_key AND limit_key ORDER BY l.key DESC LIMIT 1 FOR UPDATE;
             EXIT WHEN FOUND;
             INSERT INTO skein_paced_limits VALUES (limit_key, now) ON CONFLICT DO NOTHING;
+            PERFORM _skein_clean_up_rate_limits(now / 1000000);
         END LOOP;
         now := _skein_microsecond(clock); -- again, since it may have waited for the row's lock
         next_arrival := least(greatest(next_arrival, now), now + tolerance + spacing);
