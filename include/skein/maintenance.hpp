@@ -45,7 +45,8 @@ struct event_retention {
 /// Without maintenance, new notifications and rate limits remove a few that are older than their
 /// default ages. That stops for good once they have been pruned with a longer retention.
 ///
-/// While any job waits for other jobs, a pass also calls `queue::sweep_expired` for all queues.
+/// A pass also calls `queue::sweep_expired` for each queue with `queue_settings::on_death`, and for
+/// all queues while any job waits for other jobs.
 ///
 /// Each pass ends by giving the free pages of a SQLite file back to the file system, once they
 /// amount to 256 KiB and a tenth of the file. It also empties a write-ahead log of 256 KiB or more.

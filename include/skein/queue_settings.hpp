@@ -68,6 +68,16 @@ struct queue_settings {
     /// Absent: an acknowledged job is removed at once.
     std::optional<duration> keep_finished = {};
 
+    /// The queue that gets a `death_notice` for each dead letter of this one. The notice is an
+    /// ordinary job, and is enqueued in the commit that writes the dead letter: after a failure, a
+    /// last lapsed lease, expiry or a failed dependency, or for a message, and by any program.
+    /// `database::maintain` sweeps this queue, so that its jobs also die without workers.
+    ///
+    /// A notice never makes the death fail or wait. It may exceed the capacity of its queue, drops
+    /// no other job, and may use the disk's reserve. A notice that dies makes no notice. A job that
+    /// is cancelled or dropped has not died.
+    std::optional<std::string> on_death = {};
+
     friend bool operator==(const queue_settings&, const queue_settings&) = default;
 };
 

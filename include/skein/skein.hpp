@@ -20,6 +20,7 @@
 // Queues and jobs
 #include <skein/claim_options.hpp>  // who claims a job, and for how long
 #include <skein/dead_letters.hpp>   // lists, redrives and purges jobs that have failed
+#include <skein/death_notice.hpp>   // tells a handler that another job has died
 #include <skein/decision.hpp>       // the result of an ack, which need not be awaited
 #include <skein/fence.hpp>          // identifies a claim, to pass it to another process
 #include <skein/job.hpp>            // a claimed job: ack, retry, fail, steps and waits

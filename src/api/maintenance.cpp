@@ -16,6 +16,7 @@
 #include <chrono>
 #include <exception>
 #include <optional>
+#include <ranges>
 #include <string>
 #include <utility>
 #include <vector>
@@ -147,26 +148,40 @@ removed_count prune_events(driver_handle driver, maintenance_options options)
     co_return count;
 }
 
-/// Only a claim finds that a job has expired, and a job often expires because nobody claims from
-/// its queue. So while any job waits for others, this sweeps all queues.
-removed_count sweep_for_dependents(driver_handle driver, maintenance_options /*options*/)
+// Only a claim finds that a job has expired, and a job often expires because nobody claims from its
+// queue. So a pass sweeps the queues whose deaths somebody waits for.
+
+removed_count sweep_queues(driver_handle driver, std::vector<std::string> queues)
 {
-    const auto count_waits = driver->make_workflows()->waits();
-    const std::vector<queue_waits> waits =
-        co_await runtime::await_request(driver->engine(), count_waits);
     std::size_t count = 0;
-    if (std::ranges::count(waits, step_kind::jobs, &queue_waits::kind) == 0) {
-        co_return count;
-    }
-    const auto listing = driver->queues();
-    const auto queues = co_await runtime::await_request(driver->engine(), listing);
-    for (const auto& queue : queues) {
-        const backend::bulk_operation sweep = driver->make_queue(queue.first, {})->sweep();
+    for (const std::string& queue : queues) {
+        const backend::bulk_operation sweep = driver->make_queue(queue, {})->sweep();
         const std::size_t swept =
             co_await text::after_items(count, run_bulk(driver->engine(), sweep));
         count += swept;
     }
     co_return count;
+}
+
+/// Sweeps all queues while any job waits for others.
+removed_count sweep_for_dependents(driver_handle driver, maintenance_options /*options*/)
+{
+    const auto count_waits = driver->make_workflows()->waits();
+    const std::vector<queue_waits> waits =
+        co_await runtime::await_request(driver->engine(), count_waits);
+    if (std::ranges::count(waits, step_kind::jobs, &queue_waits::kind) == 0) {
+        co_return 0;
+    }
+    const auto listing = driver->queues();
+    const auto queues = co_await runtime::await_request(driver->engine(), listing);
+    co_return co_await sweep_queues(driver, {std::from_range, std::views::keys(queues)});
+}
+
+removed_count sweep_for_notices(driver_handle driver, maintenance_options /*options*/)
+{
+    const auto listing = driver->queues_with_notices();
+    co_return co_await sweep_queues(driver,
+                                    co_await runtime::await_request(driver->engine(), listing));
 }
 
 removed_count prune_free_pages(driver_handle driver, maintenance_options /*options*/)
@@ -200,6 +215,7 @@ std::vector<maintenance_step> steps_for(const maintenance_options& options)
         {&report::finished_jobs, feature::finished_jobs, prune_finished_jobs},
         {&report::unique_keys, feature::unique_keys, prune_unique_keys},
         {nullptr, feature::signals, sweep_for_dependents},
+        {nullptr, feature::jobs, sweep_for_notices},
         {&report::signals, feature::signals, prune_signals},
         {&report::notifications, feature::notifications, prune_notifications},
         {&report::rate_limits, feature::rate_limits, prune_rate_limits}};

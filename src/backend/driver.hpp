@@ -149,6 +149,9 @@ public:
     [[nodiscard]] virtual runtime::request<bool> has_tables(feature tables) const = 0;
     [[nodiscard]] virtual runtime::request<std::vector<std::string>>
     queues_with_dead_letters() const = 0;
+    /// The queues that have `queue_settings::on_death`.
+    [[nodiscard]] virtual runtime::request<std::vector<std::string>>
+    queues_with_notices() const = 0;
     [[nodiscard]] virtual runtime::request<std::vector<std::string>> topics() const = 0;
 
     /// Stops the cleanups that writes do for `notifications` or `rate_limits`; see

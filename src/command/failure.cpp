@@ -28,6 +28,7 @@ std::string with_option_name(const std::string& text)
         {"burst:", "--burst:"},
         {"concurrency:", "--concurrency:"},
         {"keep_finished:", "--keep-finished:"},
+        {"on_death:", "--on-death:"},
         {"min_priority:", "--min-priority:"},
         {"per:", "--rate:"},
         {"prefix:", "--transport:"},

@@ -328,4 +328,14 @@ void require_json(std::string_view text)
     }
 }
 
+bool is_json(std::string_view text)
+{
+    try {
+        require_json(text);
+        return true;
+    } catch (const invalid_payload&) {
+        return false;
+    }
+}
+
 } // namespace skein::core

@@ -19,6 +19,9 @@ inline constexpr std::size_t max_headers_bytes = 8192;
 /// decoded: ". Except for nesting, it ends with "at line N column N"; columns count bytes from 1.
 void require_json(std::string_view text);
 
+/// Whether `require_json` accepts the text.
+[[nodiscard]] bool is_json(std::string_view text);
+
 /// The fast path of `require_json`: one pass, ten times as fast as a parser. `true` means that the
 /// text is accepted. `false` is inconclusive: it is also returned for rare valid texts, such as
 /// those with an escaped surrogate pair or a very long number.

@@ -139,6 +139,7 @@ slowest_first(const std::map<std::string, std::int64_t>& consumers)
     queue_settings limits =
         find_named(contents.configured_queues, queue).value_or(queue_settings());
     limits.keep_finished.reset();
+    limits.on_death.reset();
     return limits != queue_settings();
 }
 

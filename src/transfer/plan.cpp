@@ -212,6 +212,8 @@ void add_jobs(plan_builder steps)
 void add_settings(plan_builder steps)
 {
     steps.copy("settings", "_skein_queues", source::queue_settings, target::queue_settings);
+    steps.copy("", "", source::notice_queues, target::notice_queues,
+               installing(optional_triggers::death_notices));
     steps.copy("settings", "_skein_concurrency_keys", source::key_settings, target::key_settings);
     steps.copy("", "", source::queue_features, target::queue_features);
     steps.copy("settings", "_skein_queues", source::capacities, target::capacities,

@@ -45,6 +45,20 @@ TEST_F(CommandConfigure, KeepsFinishedJobsForEveryProcess)
     EXPECT_EQ(run("skein configure q --concurrency-key k --keep-finished 1h").code, 2);
 }
 
+TEST_F(CommandConfigure, NamesTheQueueForNoticesOfDeaths)
+{
+    output_of("skein enqueue q 7 --attempts 1");
+    EXPECT_THAT(output_of("skein configure q --on-death deaths"),
+                HasSubstr("on death:        deaths\n"));
+    EXPECT_EQ(
+        output_of(
+            "skein fail $(skein claim q | head -n 1) --error no; skein claim deaths | tail -n 1"),
+        "{\"id\":1,\"queue\":\"q\",\"error\":\"no\",\"payload\":7}\n");
+    EXPECT_EQ(output_of("skein configure q --json"), "{\"queue\":\"q\",\"on_death\":\"deaths\"}\n");
+    EXPECT_EQ(output_of("skein configure q --on-death none --json"), "{\"queue\":\"q\"}\n");
+    EXPECT_EQ(run("skein configure q --on-death ''").code, 2);
+}
+
 TEST_F(CommandConfigure, LimitsClaimsAndWhySaysSo)
 {
     output_of("skein enqueue q 1 2; skein configure q --concurrency 1; skein claim q");

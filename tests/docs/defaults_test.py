@@ -15,7 +15,6 @@ UNSET = {"none", "false", "0"}
 
 # Defaults that no struct shows: the source, a pattern for the number, and its unit.
 KEPT = ("src/api/arguments/common.cpp", r"ttl.value_or\(std::chrono::days\{(\d+)", "days")
-MAINTENANCE = "src/api/maintenance.cpp"
 DATABASE = "include/skein/database.hpp"
 ELSEWHERE = {
     "database::lock": (DATABASE, r" lock\([^;]*seconds\{(\d+)", "s"),

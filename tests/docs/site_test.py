@@ -23,7 +23,7 @@ HEADERS = [path for path in ROOT.glob("include/**/*.hpp") if path.parent.name !=
 PUBLIC_NAMESPACE = re.compile(
     r"(?ms)^namespace skein(::(?:postgres|schema|testing|web))?::inline[^{]*\{$(.*?)^\} // namespace")
 DECLARATION = re.compile(
-    r"(?m)^(?:(?:class|struct|enum class) (?:SKEIN_EXPORT )?(\w+) "  # a type
+    r"(?m)^(?:(?:class|struct|enum class) (?:SKEIN_EXPORT )?(?!SKEIN_EXPORT)(\w+) "  # a type
     r"|(?:using|concept|inline constexpr \S+) (\w+)"  # an alias, a concept or a constant
     r"|(?![\s/#]|template|static_assert)(?:[^(\n]* )?(\w+)\()")  # a function
 

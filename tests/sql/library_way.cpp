@@ -246,6 +246,9 @@ void add_settings(function_table& table, const skein::database& db)
                                        .max_bytes = number(given["max_bytes"]),
                                        .max_dead_letters = number(given["max_dead_letters"]),
                                        .keep_finished = length(given["keep_finished_s"])};
+        if (given["on_death"].is_string()) {
+            settings.on_death = text(given["on_death"]);
+        }
         for (const auto policy :
              {skein::overflow_policy::refuse, skein::overflow_policy::drop_oldest}) {
             settings.when_full =
@@ -263,7 +266,8 @@ void add_settings(function_table& table, const skein::database& db)
         row.insert(row.end(),
                    {cell(stored.key_concurrency), cell(stored.max_jobs), cell(stored.max_bytes),
                     to_string(stored.when_full), cell(stored.max_dead_letters),
-                    stored.keep_finished ? json(stored.keep_finished->count()) : json()});
+                    stored.keep_finished ? json(stored.keep_finished->count()) : json(),
+                    stored.on_death ? json(*stored.on_death) : json()});
         return json::array({row});
     };
     table["settings_of_key"] = [&](json& call) {

@@ -2,6 +2,7 @@
 #include "support/asio.hpp"
 #include "support/temporary_directory.hpp"
 
+#include <skein/death_notice.hpp>
 #include <skein/postgres/transfer.hpp>
 #include <skein/testing/drain.hpp>
 #include <skein/testing/manual_clock.hpp>
@@ -68,6 +69,25 @@ private:
 
     const support::temporary_directory folder_;
 };
+
+TEST_P(TransferOfWorkflows, CarriesNoticesAndTheirSettingAndCausesNone)
+{
+    {
+        const database db = source();
+        const queue own = db.queue("q");
+        sync_wait(own.replace_settings({.on_death = "q"}));
+        sync_wait(own.enqueue("1"));
+        sync_wait(sync_wait(own.claim()).fail("no"));
+    }
+    const database db = move_everything();
+    const queue jobs = db.queue("q");
+    EXPECT_EQ(sync_wait(jobs.counts()).live(), 1U);
+    sync_wait(sync_wait(jobs.claim()).fail("a notice makes no notice"));
+    EXPECT_EQ(sync_wait(jobs.counts()).live(), 0U);
+    const std::int64_t id = sync_wait(jobs.enqueue("2")).id;
+    sync_wait(sync_wait(jobs.claim()).fail("no"));
+    EXPECT_EQ(sync_wait(jobs.try_claim()).value().payload<death_notice>().id, id);
+}
 
 INSTANTIATE_TEST_SUITE_P(, TransferOfWorkflows,
                          ::testing::Values(direction::to_server, direction::to_file),

@@ -151,8 +151,9 @@ class Operator(Dashboard):
                                "--key-concurrency=2", "--max-dead-letters=5", "--keep-finished=2h")
         self.do(page, **shown | {"concurrency": 8})
         self.assertEqual(self.settings(), theirs | {"concurrency": 8})
-        self.assertRegex(self.do(page, **shown | {"rate": "2/s", "keep_finished": "1d"}),
-                         "2 in 1 s, with a burst of 3.*10,000 jobs and 5,000 bytes.*86400 s")
+        self.assertRegex(self.do(page, **shown | {"rate": "2/s", "keep_finished": "1d", "on_death": "deaths"}),
+                         "2 in 1 s, with a burst of 3.*10,000 jobs and 5,000 bytes.*86400 s.*deaths")
+        self.assertEqual(self.settings()["on_death"], "deaths")
         shown = self.form(page, "configure")
         self.do(page, **shown | {name: "" for name in shown if "shown_" + name in shown and name != "when_full"})
         self.assertEqual(self.settings(), {"queue": "q"})

@@ -64,6 +64,9 @@ void require_settings(const queue_settings& settings)
     if (settings.keep_finished) {
         checked_length("keep_finished", *settings.keep_finished, accepted_length::more_than_zero);
     }
+    if (settings.on_death) {
+        static_cast<void>(owned_name("on_death", *settings.on_death));
+    }
     if (settings.when_full != overflow_policy::wait && !settings.max_jobs && !settings.max_bytes) {
         throw error(errc::invalid_argument, "when_full: the queue has no capacity, so it can never "
                                             "be full; also set max_jobs or max_bytes");

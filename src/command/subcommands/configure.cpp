@@ -3,6 +3,7 @@
 #include "command/failure.hpp"
 #include "command/format/values.hpp"
 #include "command/subcommands.hpp"
+#include "command/terminal/plain_text.hpp"
 #include "text/capacity.hpp"
 #include "text/durations.hpp"
 #include "text/rates.hpp"
@@ -49,6 +50,7 @@ struct configure_arguments {
     setting_argument<overflow_policy> when_full;
     setting_argument<std::int64_t> max_dead_letters;
     setting_argument<duration> keep_finished;
+    setting_argument<std::string> on_death;
     bool is_confirmed = false;
 
     [[nodiscard]] bool changes_capacity() const
@@ -60,7 +62,7 @@ struct configure_arguments {
     [[nodiscard]] bool has_changes() const
     {
         return concurrency.is_given || key_concurrency.is_given || rate.is_given || burst ||
-               changes_capacity() || keep_finished.is_given;
+               changes_capacity() || keep_finished.is_given || on_death.is_given;
     }
 };
 
@@ -103,6 +105,14 @@ overflow_policy parse_policy(const std::string& name)
 duration parse_retention(const std::string& length)
 {
     return duration(std::ceil(parse_duration(length).count()));
+}
+
+std::string parse_queue(const std::string& name)
+{
+    if (name.empty()) {
+        throw CLI::ValidationError("give the name of a queue, or none");
+    }
+    return name;
 }
 
 paced parse_rate(const std::string& rate)
@@ -189,6 +199,9 @@ json_object settings_object(const std::string& queue, const queue_settings& sett
     if (settings.keep_finished) {
         object.add("keep_finished_s", settings.keep_finished->count());
     }
+    if (settings.on_death) {
+        object.add("on_death", *settings.on_death);
+    }
     if (text::has_capacity(settings)) {
         object.add("max_jobs", settings.max_jobs)
             .add("max_bytes", settings.max_bytes)
@@ -214,6 +227,9 @@ void print_settings(const output& out, const std::string& queue, const queue_set
     out.print("rate:            " + setting_text(settings.rate));
     if (settings.keep_finished) {
         out.print("keep finished:   " + text::in_seconds(*settings.keep_finished) + " s");
+    }
+    if (settings.on_death) {
+        out.print("on death:        " + without_controls(*settings.on_death));
     }
     if (settings.max_jobs || settings.max_bytes) {
         out.print("capacity:        " + text::load_in_words(settings.max_jobs, settings.max_bytes));
@@ -283,6 +299,7 @@ asio::awaitable<queue_settings> change_settings(skein::queue queue, configure_ar
         args.key_concurrency.apply_to(settings.key_concurrency);
         apply_capacity(args, settings);
         args.keep_finished.apply_to(settings.keep_finished);
+        args.on_death.apply_to(settings.on_death);
         queue_excess excess;
         if (args.changes_capacity()) {
             excess = co_await queue.count_excess(settings);
@@ -382,14 +399,17 @@ void add_configure(const command_group& program)
     add_setting(command, "--keep-finished", "DURATION", args->keep_finished, parse_retention,
                 "How long finished jobs stay listed: 1h, 7d")
         .excludes(key);
+    add_setting(command, "--on-death", "QUEUE", args->on_death, parse_queue,
+                "The queue that gets a notice whenever a job of this one dies")
+        .excludes(key);
     command.add_flag("--yes", args->is_confirmed,
                      "Do not ask before dropping jobs or dead letters");
     command.footer(
         R"text(The value `none` removes a setting, and settings that are not given stay. A
 change applies to the next claim or ack of every worker. Without a change, this
 prints the settings of the queue and of its keys. With --json, the first line has
-the members queue, concurrency, key_concurrency, rate (permits, per_s and burst)
-and keep_finished_s. A bounded queue also has max_jobs, max_bytes, when_full,
+the members queue, concurrency, key_concurrency, rate (permits, per_s and burst),
+keep_finished_s and on_death. A bounded queue also has max_jobs, max_bytes, when_full,
 max_dead_letters, jobs, bytes, dropped_jobs and dropped_dead_letters. The line of
 a key has queue, concurrency_key and concurrency.)text");
 }

@@ -9,6 +9,7 @@
 #include "sqlite/sql/queue/settings.hpp"
 #include "sqlite/store/locks.hpp"
 #include "sqlite/store/queue/capacity.hpp"
+#include "sqlite/store/queue/death_notices.hpp"
 #include "sqlite/store/queue/settings.hpp"
 #include "sqlite/store/rate_limits.hpp"
 
@@ -136,10 +137,10 @@ core::capacity capacity_of(const json_options& options)
     return limits;
 }
 
-constexpr std::array queue_setting_names{"concurrency",    "permits",         "per_s",
-                                         "burst",          "key_concurrency", "max_jobs",
-                                         "max_bytes",      "when_full",       "max_dead_letters",
-                                         "keep_finished_s"};
+constexpr std::array queue_setting_names{"concurrency",     "permits",         "per_s",
+                                         "burst",           "key_concurrency", "max_jobs",
+                                         "max_bytes",       "when_full",       "max_dead_letters",
+                                         "keep_finished_s", "on_death"};
 constexpr std::array key_setting_names{"concurrency"};
 
 void replace_settings(function_call& call)
@@ -149,6 +150,9 @@ void replace_settings(function_call& call)
     const store::stored_settings settings = settings_of(options);
     const core::capacity limits = capacity_of(options);
     const auto retention = rounded_up(options.positive_seconds("keep_finished_s"));
+    const auto on_death = options.text_or_null("on_death").transform([](std::string_view name) {
+        return checked_name("on_death", name);
+    });
     call.result(call.host().atomically_anywhere([&] {
         constexpr std::int64_t jobs_per_slice = 10'000;
         sqlite::session& db = call.host().tables();
@@ -157,7 +161,7 @@ void replace_settings(function_call& call)
         for (bool has_more = limits.is_set(); has_more;) {
             has_more = store::count_earlier_jobs(db, queue, jobs_per_slice);
         }
-        return has_changed;
+        return store::set_notice_queue(db, queue, on_death) || has_changed;
     }));
 }
 
@@ -190,7 +194,8 @@ result_rows read_queue_settings(function_call& call)
     row.insert(row.end(),
                {nullable(settings.key_concurrency), nullable(limits.max_jobs),
                 nullable(limits.max_bytes), std::string(core::text_of(limits.when_full)),
-                nullable(limits.max_dead_letters), nullable(store::find_keep_finished(db, queue))});
+                nullable(limits.max_dead_letters), nullable(store::find_keep_finished(db, queue)),
+                nullable(store::find_notice_queue(db, queue))});
     return {row};
 }
 

@@ -214,6 +214,11 @@ public:
         return postgres::queues_with_dead_letters();
     }
 
+    runtime::request<std::vector<std::string>> queues_with_notices() const override
+    {
+        return postgres::queues_with_notices();
+    }
+
     runtime::request<std::vector<std::string>> topics() const override
     {
         return postgres::topics();

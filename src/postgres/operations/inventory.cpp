@@ -128,6 +128,7 @@ asio::awaitable<void> inspect_settings(shared_engine engine, inventory* contents
         queue_settings& settings = contents->configured_queues[row.queue];
         settings.concurrency = row.concurrency;
         settings.key_concurrency = row.key_concurrency;
+        settings.on_death = row.on_death;
         if (row.keep_finished) {
             settings.keep_finished = std::chrono::seconds(*row.keep_finished);
         }

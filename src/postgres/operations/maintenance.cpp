@@ -48,6 +48,11 @@ runtime::request<std::vector<std::string>> queues_with_dead_letters()
     return make_query(queue_schema(), sql::maintenance::queues_with_ended_jobs.unprepared());
 }
 
+runtime::request<std::vector<std::string>> queues_with_notices()
+{
+    return make_query(queue_schema(), sql::maintenance::queues_with_notices.unprepared());
+}
+
 runtime::request<std::vector<std::string>> topics()
 {
     return make_query(log_schema(), sql::maintenance::topics.unprepared());

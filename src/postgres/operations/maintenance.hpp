@@ -14,6 +14,7 @@ namespace skein::postgres {
 
 [[nodiscard]] runtime::request<bool> has_tables(backend::feature feature);
 [[nodiscard]] runtime::request<std::vector<std::string>> queues_with_dead_letters();
+[[nodiscard]] runtime::request<std::vector<std::string>> queues_with_notices();
 [[nodiscard]] runtime::request<std::vector<std::string>> topics();
 [[nodiscard]] runtime::request<bool> stop_cleanup(std::string_view rows);
 [[nodiscard]] backend::bulk_operation

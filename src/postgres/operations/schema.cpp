@@ -20,6 +20,7 @@
 #include "postgres/sql/functions/queues/claim.hpp"
 #include "postgres/sql/functions/queues/control.hpp"
 #include "postgres/sql/functions/queues/dead_letters.hpp"
+#include "postgres/sql/functions/queues/death_notices.hpp"
 #include "postgres/sql/functions/queues/dependencies.hpp"
 #include "postgres/sql/functions/queues/due_times.hpp"
 #include "postgres/sql/functions/queues/enqueue.hpp"
@@ -139,6 +140,7 @@ const shared_module& queue_schema()
                        functions::claim::statements,
                        functions::control::statements,
                        functions::dead_letters::statements,
+                       functions::death_notices::statements,
                        functions::dependencies::statements,
                        functions::due_times::statements,
                        functions::enqueue::statements,

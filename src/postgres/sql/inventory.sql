@@ -21,10 +21,10 @@ SELECT queue, former_key_rates FROM skein_paused_queues;
 
 -- name: configured_queues()
 --     -> many (queue: text, concurrency: int?, key_concurrency: int?, permits: int?, per: int,
---     burst: int, keep_finished: int?)
-SELECT queue, concurrency, key_concurrency, permits, per, burst, keep_finished
+--     burst: int, keep_finished: int?, on_death: text?)
+SELECT queue, concurrency, key_concurrency, permits, per, burst, keep_finished, on_death
 FROM skein_queue_settings
-WHERE num_nonnulls(concurrency, key_concurrency, permits, keep_finished) > 0;
+WHERE num_nonnulls(concurrency, key_concurrency, permits, keep_finished, on_death) > 0;
 
 -- name: streams() -> many (topic: text, first_offset: int, last_offset: int, consumers: int)
 -- Finds each topic with one index lookup.

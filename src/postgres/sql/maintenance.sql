@@ -12,6 +12,9 @@ WITH RECURSIVE queues (name) AS (
 )
 SELECT name FROM queues WHERE name IS NOT NULL;
 
+-- name: queues_with_notices() -> many text
+SELECT queue FROM skein_queue_settings WHERE on_death IS NOT NULL ORDER BY queue;
+
 -- name: queues_with_keys() -> many text
 -- The queues that have unique keys or concurrency keys.
 WITH RECURSIVE with_unique_keys (name) AS (

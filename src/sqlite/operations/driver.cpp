@@ -21,6 +21,7 @@
 #include "sqlite/operations/transport/transport.hpp"
 #include "sqlite/operations/workers.hpp"
 #include "sqlite/operations/workflows.hpp"
+#include "sqlite/sql/queue/death_notices.hpp"
 #include "sqlite/sql/queue/results.hpp"
 #include "sqlite/sql/retention.hpp"
 #include "sqlite/sql/streams.hpp"
@@ -245,6 +246,13 @@ public:
     runtime::request<std::vector<std::string>> queues_with_dead_letters() const override
     {
         return operations::make_write_op(list_queues_with_dead_letters);
+    }
+
+    runtime::request<std::vector<std::string>> queues_with_notices() const override
+    {
+        return operations::make_write_op([](engine::batch& batch) {
+            return sql::queue::death_notices::list_queues(batch.tables());
+        });
     }
 
     runtime::request<std::vector<std::string>> topics() const override

@@ -129,6 +129,9 @@ engine::serve_result schedule_ticker::serve(std::span<waiter* const> /*waiters*/
     for (const std::string& queue : outcome.bounded_queues) {
         announce_drops(batch, queue);
     }
+    for (const std::string& queue : outcome.queues_with_deaths) {
+        announce_notices(batch, queue);
+    }
     drops.report();
     result = failures_.after_refusals(outcome.refusals, outcome.waiting, now,
                                       [&](const std::string& text) {

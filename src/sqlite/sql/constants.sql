@@ -27,3 +27,9 @@
 
 -- The blocks of _skein_dropped_jobs that a million ids take.
 .parameter set :KEPT_DROP_BLOCKS 15625
+
+-- The value of `core::default_max_attempts`.
+.parameter set :DEFAULT_MAX_ATTEMPTS 10
+
+-- The value of `core::max_notice_payload_bytes`.
+.parameter set :MAX_NOTICE_PAYLOAD 4096

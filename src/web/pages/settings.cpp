@@ -136,8 +136,9 @@ markup capacity_fields(const form& sent, const queue_settings& settings)
 /// to.
 queue_settings with_edits(queue_settings settings, const form& fields)
 {
-    expect_fields(fields, {"concurrency", "key_concurrency", "rate", "burst", "max_jobs",
-                           "max_bytes", "when_full", "max_dead_letters", "keep_finished"});
+    expect_fields(fields,
+                  {"concurrency", "key_concurrency", "rate", "burst", "max_jobs", "max_bytes",
+                   "when_full", "max_dead_letters", "keep_finished", "on_death"});
     edit_limit(fields, "concurrency", settings.concurrency);
     edit_limit(fields, "key_concurrency", settings.key_concurrency);
     edit_rate(fields, settings.rate);
@@ -146,6 +147,9 @@ queue_settings with_edits(queue_settings settings, const form& fields)
     edit_limit(fields, "max_dead_letters", settings.max_dead_letters);
     if (is_edited(fields, "keep_finished")) {
         settings.keep_finished = duration_in(fields, "keep_finished");
+    }
+    if (is_edited(fields, "on_death")) {
+        settings.on_death = fields.find("on_death");
     }
     if (is_edited(fields, "when_full")) {
         const std::optional<overflow_policy> policy =
@@ -173,14 +177,16 @@ key_settings with_edits(key_settings settings, const form& fields)
 markup queue_section(const page_context& ctx, const queue_settings& settings,
                      const queue_usage& usage)
 {
-    markup section = html(R"(<dl id="stored" class="facts" data-live>)"
-                          R"(<div><dt>Concurrency</dt><dd>{}</dd></div>)"
-                          R"(<div><dt>Concurrency of each key</dt><dd>{}</dd></div>)"
-                          R"(<div><dt>Rate</dt><dd>{}</dd></div>{})"
-                          R"(<div><dt>Keep finished jobs</dt><dd>{}</dd></div></dl>)",
-                          setting_text(settings.concurrency),
-                          setting_text(settings.key_concurrency), setting_text(settings.rate),
-                          capacity_facts(settings, usage), setting_text(settings.keep_finished));
+    markup section =
+        html(R"(<dl id="stored" class="facts" data-live>)"
+             R"(<div><dt>Concurrency</dt><dd>{}</dd></div>)"
+             R"(<div><dt>Concurrency of each key</dt><dd>{}</dd></div>)"
+             R"(<div><dt>Rate</dt><dd>{}</dd></div>{})"
+             R"(<div><dt>Keep finished jobs</dt><dd>{}</dd></div>)"
+             R"(<div><dt>Notices of deaths go to</dt><dd>{}</dd></div></dl>)",
+             setting_text(settings.concurrency), setting_text(settings.key_concurrency),
+             setting_text(settings.rate), capacity_facts(settings, usage),
+             setting_text(settings.keep_finished), settings.on_death.value_or("none"));
     if (ctx.may_change()) {
         const form& sent = sent_by(ctx, "configure");
         markup fields = limit_field(sent, "concurrency", "Concurrency", settings.concurrency);
@@ -192,6 +198,8 @@ markup queue_section(const page_context& ctx, const queue_settings& settings,
             sent, "keep_finished", "Keep finished",
             settings.keep_finished ? text::in_seconds(*settings.keep_finished) + 's' : "",
             "e.g. 7d");
+        fields +=
+            edit_field(sent, "on_death", "On death", settings.on_death.value_or(""), "a queue");
         section += settings_form(ctx, fields, button("do", "configure", "Save"));
     }
     return section;

@@ -98,6 +98,7 @@ public:
     {
         refuse();
     }
+    runtime::request<std::vector<std::string>> queues_with_notices() const override { refuse(); }
     runtime::request<std::vector<std::string>> topics() const override { refuse(); }
     runtime::request<bool> stop_cleanup(backend::feature /*rows*/) const override { refuse(); }
     backend::bulk_operation prune_finished_jobs() const override { refuse(); }

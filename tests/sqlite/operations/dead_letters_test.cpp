@@ -217,4 +217,34 @@ TEST_F(DeadLetterSlices, StayRedrivenWhenTheDatabaseIsClosedBetweenTwoSlices)
     EXPECT_EQ(value("SELECT count(*) FROM _honker_dead"), "1300");
 }
 
+class NoticesInFile : public on_file::queue_fixture {
+protected:
+    NoticesInFile() { db_.run(queue_.replace_settings({.on_death = "deaths"})); }
+
+    std::string next_notice()
+    {
+        job notice = db_.run(db_.database().queue("deaths").try_claim()).value();
+        db_.run(notice.ack());
+        return std::string(notice.payload());
+    }
+};
+
+TEST_F(NoticesInFile, TellOfTheDeadLettersOfOtherPrograms)
+{
+    other_.sql("PRAGMA trusted_schema = 0; PRAGMA recursive_triggers = 1;"
+               "INSERT INTO _honker_dead (id, queue, payload, last_error, died_at) VALUES"
+               " (90, 'q', ' [1]', 'a\"' || char(10), 5), (91, 'q', 'text', NULL, 5),"
+               " (92, 'other', '1', NULL, 5)");
+    EXPECT_EQ(next_notice(), R"({"id":90,"queue":"q","error":"a\"\u000a","payload": [1]})");
+    EXPECT_EQ(next_notice(), R"({"id":91,"queue":"q","error":"","payload":null})");
+    EXPECT_EQ(value("SELECT count(*) FROM _honker_live"), "0");
+}
+
+TEST_F(NoticesInFile, LeaveOutAPayloadThatOnlyLooksLikeJson)
+{
+    other_.sql("INSERT INTO _honker_live (queue, payload, run_at) VALUES ('q', '{''a'': 1}', 0)");
+    db_.run(claim().fail("no"));
+    EXPECT_EQ(next_notice(), R"({"id":1,"queue":"q","error":"no","payload":null})");
+}
+
 } // namespace

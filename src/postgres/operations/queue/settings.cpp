@@ -35,6 +35,7 @@ runtime::request<bool> server_queue::replace_settings(queue_settings settings) c
     if (settings.keep_finished) {
         arguments.keep_finished = runtime::whole_seconds(*settings.keep_finished);
     }
+    arguments.on_death = optional_view(settings.on_death);
     return make_query(queue_schema(), settings_sql::set_for_queue(arguments));
 }
 
@@ -61,6 +62,7 @@ runtime::request<queue_settings> server_queue::find_settings() const
             if (row->keep_finished) {
                 settings.keep_finished = std::chrono::seconds(*row->keep_finished);
             }
+            settings.on_death = row->on_death;
         }
         return settings;
     };

@@ -11,6 +11,10 @@ BEGIN
         -- The job of a schedule gets its occurrence.
         DROP FUNCTION IF EXISTS _skein_enqueue_scheduled, _skein_enqueue_if_room,
             _skein_fire_schedule;
+        -- A queue can have notices of its deaths.
+        DROP FUNCTION IF EXISTS _skein_set_queue_settings, skein_settings;
+        ALTER TABLE IF EXISTS skein_queue_settings ADD on_death TEXT;
+        ALTER TABLE IF EXISTS skein_jobs ADD is_notice BOOLEAN NOT NULL DEFAULT false;
     END IF;
     FOR prefix IN
         SELECT substr(name, 11) FROM skein_parts WHERE name ~ '^transport ' AND version <= 102

@@ -96,7 +96,9 @@ CREATE TABLE IF NOT EXISTS skein_jobs (
     grace_end BIGINT,
     lapsed_before_grace BOOLEAN,
 
-    claimed_in BIGINT NOT NULL DEFAULT 0 -- the id of the transaction that last claimed it
+    claimed_in BIGINT NOT NULL DEFAULT 0, -- the id of the transaction that last claimed it
+
+    is_notice BOOLEAN NOT NULL DEFAULT false -- whether it tells of another job's death
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
 
 COMMENT ON TABLE skein_jobs IS

@@ -24,7 +24,8 @@ CREATE TABLE IF NOT EXISTS skein_queue_settings (
     keep_finished BIGINT, -- for how many seconds an acknowledged job is kept; NULL deletes it
     -- The time between two permits, as `core::pace::interval` has it.
     spacing BIGINT GENERATED ALWAYS AS
-        (CASE WHEN permits > 0 THEN least((per - 1) / permits + 1, 3155760000000000000) END) STORED
+        (CASE WHEN permits > 0 THEN least((per - 1) / permits + 1, 3155760000000000000) END) STORED,
+    on_death TEXT -- the queue that gets the notices of this one's deaths, or NULL
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, vacuum_truncate = off);
 
 COMMENT ON TABLE skein_queue_settings IS 'Internal: the settings of queues. Call skein_settings.';

@@ -1,5 +1,6 @@
 #include "sqlite/operations/queue/events.hpp"
 #include "sqlite/store/queue/dead_letters.hpp"
+#include "sqlite/store/queue/death_notices.hpp"
 #include "sqlite/store/queue/inspect.hpp"
 #include "sqlite/store/queue/metadata.hpp"
 
@@ -115,11 +116,20 @@ void emit_lapsed(engine::batch& batch, const queue_source& queue,
     }
 }
 
+void announce_notices(engine::batch& batch, std::string_view queue)
+{
+    if (const auto target = store::find_notice_queue(batch.tables(), queue)) {
+        batch.notify_waiters(*queue_source_of(batch.engine(), *target));
+    }
+}
+
 void emit_swept(engine::batch& batch, const queue_source& queue,
                 const std::vector<store::swept_job>& jobs)
 {
     if (std::ranges::any_of(jobs, &store::swept_job::has_dependents)) {
         batch.notify_all_waiters();
+    } else if (!jobs.empty()) {
+        announce_notices(batch, queue.name);
     }
     for (const store::swept_job& job : jobs) {
         if (job.error == core::lapsed_error) {

@@ -54,6 +54,9 @@ private:
 void emit_lapsed(engine::batch& batch, const queue_source& queue,
                  const std::vector<core::claimed_job>& jobs);
 
+/// Call it after jobs of a queue have died. Wakes the claims for their notices.
+void announce_notices(engine::batch& batch, std::string_view queue);
+
 /// Reports the jobs that a sweep has dead-lettered, and logs those whose last lease lapsed. If
 /// other jobs depend on them, it also wakes the waiters for those jobs.
 void emit_swept(engine::batch& batch, const queue_source& queue,

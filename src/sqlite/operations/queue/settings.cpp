@@ -7,6 +7,7 @@
 #include "sqlite/operations/generic_ops.hpp"
 #include "sqlite/operations/queue/queue.hpp"
 #include "sqlite/sql/queue/settings.hpp"
+#include "sqlite/store/queue/death_notices.hpp"
 
 #include <utility>
 
@@ -36,6 +37,7 @@ queue_settings read_queue_settings(session& db, std::string_view queue)
     if (const auto seconds = store::find_keep_finished(db, queue)) {
         settings.keep_finished = std::chrono::seconds(*seconds);
     }
+    settings.on_death = store::find_notice_queue(db, queue);
     return settings;
 }
 
@@ -46,10 +48,13 @@ runtime::request<bool> file_queue::replace_settings(queue_settings settings) con
                                         .rate = stored_rate(settings.rate)};
     const core::capacity limits = backend::capacity_of(settings);
     const auto retention = settings.keep_finished.transform(runtime::whole_seconds);
-    return make_write_op([queue = self(), stored, limits, retention](engine::batch& batch) {
+    return make_write_op([queue = self(), stored, limits, retention,
+                          on_death = std::move(settings.on_death)](engine::batch& batch) {
         batch.notify_waiters(*queue->source);
-        return store::replace_settings(batch.tables(), queue->name(), stored, limits, retention,
-                                       runtime::to_exact_time(batch.now()));
+        session& db = batch.tables();
+        const bool has_changed = store::replace_settings(
+            db, queue->name(), stored, limits, retention, runtime::to_exact_time(batch.now()));
+        return store::set_notice_queue(db, queue->name(), on_death) || has_changed;
     });
 }
 

@@ -1,6 +1,7 @@
 #include "sqlite/operations/transport/finish.hpp"
 
 #include "runtime/time.hpp"
+#include "sqlite/operations/queue/events.hpp"
 #include "sqlite/operations/queue/queue.hpp"
 #include "sqlite/operations/transport/events.hpp"
 #include "sqlite/store/transport/failed_messages.hpp"
@@ -34,7 +35,7 @@ bool move(engine::batch& batch, const held_message& claim, const message_action&
     const backend::failure_destination& destination = *action.destination;
     if (destination.dead_letter_queue != nullptr) {
         const auto& queue = static_cast<const file_queue&>(*destination.dead_letter_queue);
-        static_cast<void>(batch.tables()); // dead letters belong to the main schema
+        announce_notices(batch, queue.name()); // also opens the main schema, for the dead letter
         const store::failure_queue target{.name = queue.name(), .origin = transport.name()};
         return store::dead_letter_message(transport.tables(batch), claim.fence, target,
                                           action.error, runtime::to_seconds(batch.now()))

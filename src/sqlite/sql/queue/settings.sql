@@ -11,7 +11,7 @@ FROM _skein_queues WHERE queue = :queue;
 
 -- name: list_configured_queues() -> many text
 SELECT queue FROM _skein_queues
-WHERE coalesce(concurrency, key_concurrency, permits, keep_finished) IS NOT NULL;
+WHERE coalesce(concurrency, key_concurrency, permits, keep_finished, on_death) IS NOT NULL;
 
 -- name: set_for_queue(queue: text, concurrency: int?, key_concurrency: int?, permits: int?,
 --     per: int?, burst: int?)
@@ -37,7 +37,7 @@ ON CONFLICT (queue) DO UPDATE SET keep_finished = excluded.keep_finished;
 -- A queue with limits for claims has features, and keeps its row.
 DELETE FROM _skein_queues
 WHERE queue = :queue AND NOT is_paused AND NOT has_features
-    AND keep_finished IS NULL AND when_full IS NULL;
+    AND keep_finished IS NULL AND when_full IS NULL AND on_death IS NULL;
 
 -- name: set_queue_arrival(queue: text, arrival: int)
 UPDATE _skein_queues SET arrival = :arrival WHERE queue = :queue;

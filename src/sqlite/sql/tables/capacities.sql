@@ -43,7 +43,7 @@ BEGIN
     ON CONFLICT (queue, priority, id) DO NOTHING;
 
     UPDATE _skein_queues SET new_job = NEW.id, is_change = 0, written_at = NEW.created_at
-    WHERE queue = NEW.queue;
+    WHERE queue = NEW.queue AND NOT is_taking_notice;
 END;
 
 CREATE TRIGGER IF NOT EXISTS _skein_bound_changed_job
@@ -62,6 +62,7 @@ BEGIN
     UPDATE _skein_queues SET new_job = NEW.id, is_change = 1, written_at = NULL
     WHERE queue = NEW.queue AND when_full IS NOT NULL
         AND (NEW.queue <> OLD.queue OR (bytes > max_bytes
+            AND NOT EXISTS (SELECT 1 FROM _skein_jobs WHERE id = NEW.id AND is_notice)
             AND length(CAST(NEW.payload AS BLOB)) > length(CAST(OLD.payload AS BLOB))));
 END;
 

@@ -17,6 +17,9 @@
 --
 -- former_key_rates describes the rates that the keys of the queue had before an upgrade, which has
 -- paused the queue for that reason. Resuming the queue clears it.
+--
+-- on_death is the queue that gets the notices of this one's deaths, or NULL. Writing the id of a
+-- dead letter to new_death enqueues one. Meanwhile, is_taking_notice lifts that queue's capacity.
 CREATE TABLE IF NOT EXISTS _skein_queues (
     queue TEXT PRIMARY KEY,
     is_paused INTEGER NOT NULL DEFAULT 0,
@@ -52,7 +55,11 @@ CREATE TABLE IF NOT EXISTS _skein_queues (
     is_change INTEGER NOT NULL DEFAULT 0,
     written_at INTEGER,
     -- The pause
-    former_key_rates TEXT
+    former_key_rates TEXT,
+    -- Notices of deaths
+    on_death TEXT,
+    new_death INTEGER,
+    is_taking_notice INTEGER NOT NULL DEFAULT 0
 ) WITHOUT ROWID;
 
 CREATE INDEX IF NOT EXISTS _skein_queues_with_capacity

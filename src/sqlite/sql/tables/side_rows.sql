@@ -46,7 +46,9 @@ CREATE TABLE IF NOT EXISTS _skein_jobs (
     unique_key TEXT,
     is_unique_running INTEGER NOT NULL DEFAULT 0,
     limit_key TEXT,
-    requested_limit INTEGER
+    requested_limit INTEGER,
+    -- Whether it is the notice of another job's death
+    is_notice INTEGER NOT NULL DEFAULT 0
 );
 
 -- Every index slows down each new side row, even if the row does not belong in it.

@@ -7,6 +7,7 @@
 #include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/queue/capacity.hpp"
 #include "sqlite/store/queue/control.hpp"
+#include "sqlite/store/queue/death_notices.hpp"
 #include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/queue/metadata.hpp"
@@ -125,7 +126,9 @@ void dead_letter_jobs(session& db, std::span<const std::int64_t> ids, std::strin
     for (const std::int64_t id : dead_letters_sql::select_used_ids(db, {.ids = ids})) {
         resolve_id_collision(db, id);
     }
-    dead_letters_sql::copy_from_live(db, {.error = error, .now = now, .ids = ids});
+    write_dead_letters(db, [&] {
+        return dead_letters_sql::copy_from_live(db, {.error = error, .now = now, .ids = ids});
+    });
     dead_letters_sql::delete_live(db, {.ids = ids});
 }
 

@@ -8,6 +8,7 @@
 #include "sqlite/sql/queue/results.hpp"
 #include "sqlite/store/queue/attempts.hpp"
 #include "sqlite/store/queue/dead_letters.hpp"
+#include "sqlite/store/queue/death_notices.hpp"
 #include "sqlite/store/queue/due_times.hpp"
 #include "sqlite/store/queue/held_jobs.hpp"
 #include "sqlite/store/queue/metadata.hpp"
@@ -65,11 +66,14 @@ bool move_to_dead(session& db, const copy_query& copy, const core::job_fence& fe
                   std::string_view error, std::int64_t now)
 {
     resolve_id_collision(db, fence.id);
-    const bool is_copied = copy(db, {.id = fence.id,
-                                     .worker = fence.worker_id,
-                                     .attempt = fence.attempts,
-                                     .now = now,
-                                     .error = storable_last_error(db, error)}) == 1;
+    const auto insert = [&] {
+        return copy(db, {.id = fence.id,
+                         .worker = fence.worker_id,
+                         .attempt = fence.attempts,
+                         .now = now,
+                         .error = storable_last_error(db, error)});
+    };
+    const bool is_copied = write_dead_letters(db, insert) == 1;
     if (is_copied) {
         finish_sql::delete_copied(db, {.id = fence.id});
     }

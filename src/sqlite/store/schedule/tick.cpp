@@ -138,6 +138,7 @@ std::size_t enqueue_occurrences(session& db, core::schedule& schedule,
         } else {
             schedule.last_job =
                 dead_letter_occurrence(db, schedule, payload_error, occurrence, now);
+            outcome.queues_with_deaths.push_back(schedule.queue);
         }
         if (schedule.runs_left) {
             --*schedule.runs_left;

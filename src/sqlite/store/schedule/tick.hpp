@@ -32,6 +32,7 @@ struct tick_outcome {
     std::vector<core::schedule_refusal> refusals; ///< by name
     std::vector<std::string> bounded_queues = {}; ///< those that may have dropped jobs
     std::vector<core::waiting_schedule> waiting = {};
+    std::vector<std::string> queues_with_deaths = {}; ///< for payloads that are not JSON
 };
 
 /// Fires all enabled schedules that are due at `due_at`. Enqueues their jobs at `now`, from which

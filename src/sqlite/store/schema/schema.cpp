@@ -3,6 +3,7 @@
 #include "core/immortal.hpp"
 #include "core/message.hpp"
 #include "sqlite/sql/tables/capacities.hpp"
+#include "sqlite/sql/tables/death_notices.hpp"
 #include "sqlite/sql/tables/dependencies.hpp"
 #include "sqlite/sql/tables/finished_jobs.hpp"
 #include "sqlite/sql/tables/held_jobs.hpp"
@@ -104,7 +105,7 @@ const schema& main_schema()
                            {"older_honker", table_sql::older_honker::statements},
                            {"job_ends", table_sql::job_ends::statements, {}, 2},
                            {"finished_jobs", table_sql::finished_jobs::statements},
-                           {"queues", table_sql::queues::statements, {}, 1},
+                           {"queues", table_sql::queues::statements, {}, 2},
                            {"job_keys", table_sql::job_keys::statements},
                            script_of(side_rows),
                            script_of(holds),
@@ -112,6 +113,7 @@ const schema& main_schema()
                            script_of(steps),
                            script_of(dependencies),
                            script_of(capacities),
+                           script_of(death_notices),
                            logs_script(),
                            {"streams", table_sql::streams::statements},
 
@@ -158,7 +160,7 @@ script script_of(optional_triggers triggers, std::string_view table_prefix)
 {
     switch (triggers) {
     case optional_triggers::side_rows:
-        return {"side_rows", table_sql::side_rows::statements, version_row{"side_rows"}, 1};
+        return {"side_rows", table_sql::side_rows::statements, version_row{"side_rows"}, 2};
     case optional_triggers::held_jobs:
         return {"held_jobs", held_jobs_statements, version_row{"held_jobs", 3}};
     case optional_triggers::holds:
@@ -169,6 +171,9 @@ script script_of(optional_triggers triggers, std::string_view table_prefix)
         return {"dependencies", table_sql::dependencies::statements, version_row{"dependencies"}};
     case optional_triggers::capacities:
         return {"capacities", table_sql::capacities::statements, version_row{"capacities"}, 1};
+    case optional_triggers::death_notices:
+        return {"death_notices", table_sql::death_notices::statements,
+                version_row{"death_notices"}};
     case optional_triggers::message_notes:
         break;
     }

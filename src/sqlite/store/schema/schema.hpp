@@ -70,11 +70,12 @@ struct schema {
 /// Tables whose triggers would slow down every job or message. The tables always exist, but
 /// the triggers are installed only before the first row is written; see `install_triggers`.
 enum class optional_triggers {
-    side_rows, ///< the next four need these, and install them too
+    side_rows, ///< the next five need these, and install them too
     held_jobs,
     holds,
     steps,
     dependencies,
+    death_notices,
     capacities,
     message_notes,
 };

@@ -284,7 +284,7 @@ void install_triggers(session& db, optional_triggers triggers)
     }
     using enum optional_triggers;
     if (triggers == held_jobs || triggers == holds || triggers == steps ||
-        triggers == dependencies) {
+        triggers == dependencies || triggers == death_notices) {
         install_triggers(db, side_rows);
     }
     const std::vector<declaration> declarations = declarations_of(source, table_prefix);

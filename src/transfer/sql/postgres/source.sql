@@ -56,9 +56,9 @@ FROM skein_jobs WHERE state = _skein_dead() ORDER BY id;
 -- due. The holds follow later.
 SELECT id, queue, uncounted, lapses, has_begun, parent_id, root_id, progress, progress_text,
     due_run_at, due_at, wakes_at, earlier_unique_key, unique_key, is_unique_running, limit_key,
-    slot_count
+    slot_count, is_notice
 FROM (
-    SELECT id, j.queue, j.uncounted, j.lapses, j.has_begun::int,
+    SELECT id, j.queue, j.uncounted, j.lapses, j.has_begun::int, j.is_notice::int,
         j.is_in_workflow, parent_id, root_id, shown.progress, shown.progress_text,
         CASE WHEN is_delayed AND live.due_at IS NOT NULL
             OR NOT is_delayed AND live.run_at > j.created_at THEN live.run_at END AS due_run_at,
@@ -79,7 +79,7 @@ FROM (
     JOIN skein_shown_jobs shown USING (id)
     LEFT JOIN skein_children USING (id)
     LEFT JOIN ({{live_jobs}}) AS live USING (id)) AS facts
-WHERE uncounted + lapses + has_begun > 0 OR is_in_workflow
+WHERE uncounted + lapses + has_begun + is_notice > 0 OR is_in_workflow
     OR num_nonnulls(parent_id, progress, due_run_at, earlier_unique_key, unique_key, limit_key) > 0
 ORDER BY id;
 
@@ -126,7 +126,11 @@ ORDER BY k.queue, k.key;
 -- A row without settings only records that keys still await a change. In the file, none does.
 SELECT queue, concurrency, key_concurrency, permits, per, burst, arrival, keep_finished
 FROM skein_queue_settings
-WHERE num_nonnulls(concurrency, key_concurrency, permits, keep_finished) > 0 ORDER BY queue;
+WHERE num_nonnulls(concurrency, key_concurrency, permits, keep_finished, on_death) > 0
+ORDER BY queue;
+
+-- text: notice_queues
+SELECT queue, on_death FROM skein_queue_settings WHERE on_death IS NOT NULL ORDER BY queue;
 
 -- text: capacities
 SELECT c.queue, c.max_jobs, c.max_bytes, c.when_full, c.max_dead_letters, u.dropped_jobs,

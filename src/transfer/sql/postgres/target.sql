@@ -4,7 +4,7 @@
 COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_attempts, created_at,
     expires_at, worker, leased_until, claimed_at, uncounted, lapses, unique_key, is_unique_running,
     limit_key, due_at, headers, errors, checkpoint, progress, progress_text,
-    hold_reason, hold_subject, hold_place, hold_attempt, is_in_workflow, has_begun)
+    hold_reason, hold_subject, hold_place, hold_attempt, is_in_workflow, has_begun, is_notice)
 FROM STDIN;
 
 -- text: dead_letters
@@ -12,7 +12,7 @@ COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, uncounte
     max_attempts, created_at,
     unique_key, is_unique_running, limit_key, headers, errors, checkpoint, progress, progress_text,
     ended_at, last_error, origin_transport, origin_group, origin_priority, origin_routing_key,
-    origin_payload, origin_headers, is_in_workflow, has_begun) FROM STDIN;
+    origin_payload, origin_headers, is_in_workflow, has_begun, is_notice) FROM STDIN;
 
 -- text: finished_jobs
 COPY skein_jobs (id, queue, state, payload, priority, run_at, attempts, max_attempts, created_at,
@@ -41,7 +41,7 @@ COPY skein_job_limits (key, queue, slot_count, look_at) FROM STDIN;
 
 -- text: queue_settings
 COPY skein_queue_settings (queue, concurrency, key_concurrency, permits, per, burst, arrival,
-    keep_finished, next_key) FROM STDIN;
+    keep_finished, on_death, next_key) FROM STDIN;
 
 -- text: capacities
 COPY skein_capacities (queue, max_jobs, max_bytes, when_full, max_dead_letters) FROM STDIN;

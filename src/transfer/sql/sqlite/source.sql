@@ -27,7 +27,7 @@ SELECT id, queue,
     worker_id, {{claim_expires_at}}, {{claimed_at}}, uncounted, lapses, unique_key,
     is_unique_running, limit_key, exact_due_at, headers, {{errors}}, checkpoint, progress,
     progress_text, hold_reason, hold_subject, hold_place, hold_attempt, {{is_in_workflow}},
-    {{has_begun}}
+    {{has_begun}}, is_notice
 FROM (
     SELECT live.*, limited.slot_state AS slot, limited.key AS limit_key,
         CASE WHEN live.state NOT IN ('pending', 'scheduled', 'processing') THEN :MAX_INTEGER
@@ -45,7 +45,7 @@ FROM (
         coalesce(latest.is_unique_running,
             side.earlier_unique_key IS NOT NULL AND side.is_unique_running) AS is_unique_running,
         min(coalesce(side.uncounted, 0), max(live.attempts, 0)) AS uncounted,
-        coalesce(side.lapses, 0) AS lapses,
+        coalesce(side.lapses, 0) AS lapses, coalesce(side.is_notice, 0) AS is_notice,
         headers, errors, checkpoint, side.progress, side.progress_text
     FROM _honker_live live
     LEFT JOIN _skein_jobs side ON side.id = live.id
@@ -67,7 +67,7 @@ SELECT id, job.queue, {{dead}}, payload, priority, {{run_at}}, attempts,
     {{created_at}}, unique_key, coalesce(is_unique_running, 0), limit_key, headers, {{errors}},
     checkpoint, progress, progress_text, {{died_at}}, last_error, origin_transport, origin_group,
     origin_priority, origin_routing_key, origin_payload, origin_headers, {{is_in_workflow}},
-    {{has_begun}}
+    {{has_begun}}, coalesce(is_notice, 0)
 FROM _honker_dead job LEFT JOIN _skein_jobs USING (id) LEFT JOIN _skein_job_contents USING (id)
 ORDER BY id;
 
@@ -130,10 +130,10 @@ WHERE skein_is_short_name(queue) AND skein_is_short_name(key)
 ORDER BY queue, key;
 
 -- text: queue_settings
-SELECT queue, concurrency, key_concurrency, permits, per, burst, arrival, keep_finished,
+SELECT queue, concurrency, key_concurrency, permits, per, burst, arrival, keep_finished, on_death,
     iif(next_key IS NULL, NULL, '')
 FROM _skein_queues
-WHERE coalesce(concurrency, key_concurrency, permits, next_key, keep_finished) IS NOT NULL
+WHERE coalesce(concurrency, key_concurrency, permits, next_key, keep_finished, on_death) IS NOT NULL
 ORDER BY queue;
 
 -- text: capacities

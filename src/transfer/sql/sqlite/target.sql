@@ -16,13 +16,13 @@ VALUES (:id, :queue, :payload, :priority, :run_at, :attempts, :max_attempts, :la
 
 -- text: side_rows(id, queue, uncounted, lapses, has_begun, parent_id, root_id, progress,
 --     progress_text, due_run_at, due_at, wakes_at, earlier_unique_key, unique_key,
---     is_unique_running, limit_key, requested_limit)
+--     is_unique_running, limit_key, requested_limit, is_notice)
 INSERT INTO _skein_jobs (id, queue, uncounted, lapses, has_begun, parent_id, root_id, progress,
     progress_text, due_run_at, due_at, wakes_at, earlier_unique_key, unique_key, is_unique_running,
-    limit_key, requested_limit)
+    limit_key, requested_limit, is_notice)
 VALUES (:id, :queue, :uncounted, :lapses, :has_begun, :parent_id, :root_id, :progress,
     :progress_text, :due_run_at, :due_at, :wakes_at, :earlier_unique_key, :unique_key,
-    :is_unique_running, :limit_key, :requested_limit);
+    :is_unique_running, :limit_key, :requested_limit, :is_notice);
 
 -- text: job_contents(id, headers, errors, checkpoint, transport, group_id, priority, routing_key,
 --     payload, message_headers)
@@ -66,6 +66,10 @@ VALUES (:key, :queue, :id, :requested_at, :taken_at, :while_running, :ends_at);
 INSERT INTO _skein_queues (
     queue, concurrency, key_concurrency, permits, per, burst, arrival, keep_finished)
 VALUES (:queue, :concurrency, :key_concurrency, :permits, :per, :burst, :arrival, :keep_finished);
+
+-- text: notice_queues(queue, on_death)
+-- The dead letters have arrived already, so they make no notices.
+UPDATE _skein_queues SET on_death = :on_death WHERE queue = :queue;
 
 -- text: capacities(queue, max_jobs, max_bytes, when_full, max_dead_letters, dropped_jobs,
 --     dropped_dead_letters)

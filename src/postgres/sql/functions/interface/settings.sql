@@ -23,7 +23,7 @@ DECLARE
     stored_queue CONSTANT TEXT := _skein_required_name('queue', queue);
     given CONSTANT JSONB := _skein_checked_options(options::text,
         '{concurrency,permits,per_s,burst,key_concurrency,max_jobs,max_bytes,when_full,'
-        'max_dead_letters,keep_finished_s}');
+        'max_dead_letters,keep_finished_s,on_death}');
     rate CONSTANT RECORD := _skein_rate_options(given);
     max_jobs CONSTANT BIGINT := _skein_number_option(given, 'max_jobs', 1);
     max_bytes CONSTANT BIGINT := _skein_number_option(given, 'max_bytes', 1);
@@ -44,7 +44,8 @@ BEGIN
     RETURN greatest(has_new_capacity, -- unlike OR, it always calls the function
         _skein_set_queue_settings(NULL, stored_queue, _skein_number_option(given, 'concurrency', 1),
             _skein_number_option(given, 'key_concurrency', 1), rate.permits, rate.per, rate.burst,
-            ceil(_skein_seconds_option(given, 'keep_finished_s', 'more than zero'))::bigint));
+            ceil(_skein_seconds_option(given, 'keep_finished_s', 'more than zero'))::bigint,
+            _skein_name_option(given, 'on_death')));
 END $$;
 
 COMMENT ON FUNCTION skein_replace_settings(TEXT, ANYCOMPATIBLE, REGCLASS) IS
@@ -69,7 +70,7 @@ COMMENT ON FUNCTION skein_replace_key_settings(TEXT, TEXT, ANYCOMPATIBLE, REGCLA
 CREATE OR REPLACE FUNCTION skein_settings(queue TEXT, anchor REGCLASS = 'skein_parts')
 RETURNS TABLE (concurrency BIGINT, permits BIGINT, per_s DOUBLE PRECISION, burst BIGINT,
     key_concurrency BIGINT, max_jobs BIGINT, max_bytes BIGINT, when_full TEXT,
-    max_dead_letters BIGINT, keep_finished_s BIGINT)
+    max_dead_letters BIGINT, keep_finished_s BIGINT, on_death TEXT)
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
@@ -78,7 +79,8 @@ DECLARE
 BEGIN
     RETURN QUERY
     SELECT s.concurrency, s.permits, s.per / 1e6::float8, s.burst, s.key_concurrency, c.max_jobs,
-        c.max_bytes, coalesce(c.when_full, 'wait'), c.max_dead_letters, s.keep_finished
+        c.max_bytes, coalesce(c.when_full, 'wait'), c.max_dead_letters, s.keep_finished,
+        _skein_unescaped(s.on_death)
     FROM (SELECT) AS one_row
     LEFT JOIN skein_queue_settings s ON s.queue = stored_queue LEFT JOIN skein_capacities c
         ON c.queue = stored_queue;

@@ -21,6 +21,7 @@ BEGIN
     RETURNING id INTO letter_id;
     PERFORM _skein_count_jobs(c.queue, ARRAY[letter_id]) FROM skein_capacities c
     WHERE c.queue = queue_name;
+    PERFORM _skein_enqueue_notices(ARRAY[queue_name], ARRAY[letter_id], now);
     PERFORM _skein_drop_dead_letters(ARRAY[queue_name], 1);
 END $$;
 
@@ -57,13 +58,13 @@ BEGIN
 
     INSERT INTO skein_jobs (id, queue, state, payload, priority, run_at, attempts, uncounted,
         max_attempts, created_at, headers, errors, checkpoint, unique_key, is_unique_running,
-        limit_key, is_in_workflow, has_begun)
+        limit_key, is_in_workflow, has_begun, is_notice)
     VALUES (job.id, job.queue, CASE WHEN job.limit_key IS NULL THEN _skein_pending()
         ELSE _skein_held() END,
         job.payload, job.priority, now, job.attempts, job.attempts,
         _skein_add(job.attempts, greatest(job.max_attempts - job.uncounted, 1)), job.created_at,
         job.headers, job.errors, job.checkpoint, job.unique_key, job.is_unique_running,
-        job.limit_key, job.is_in_workflow, job.has_begun);
+        job.limit_key, job.is_in_workflow, job.has_begun, job.is_notice);
     IF job.is_in_workflow THEN
         PERFORM _skein_reopen_workflow(job.id);
     END IF;

@@ -210,6 +210,10 @@ BEGIN
         PERFORM _skein_assign_slots(queues, keys, changed_ids, instant => _skein_instant(clock));
     END IF;
     PERFORM _skein_count_ends(queues, changed_ids);
+    IF dead_numbers IS NOT NULL THEN
+        PERFORM _skein_enqueue_notices(queues, ARRAY(SELECT ids[unnest(dead_numbers)]),
+            _skein_now(clock));
+    END IF;
     IF actions && '{retry,fail}' THEN
         PERFORM _skein_drop_dead_letters(queues, cardinality(accepted));
     END IF;

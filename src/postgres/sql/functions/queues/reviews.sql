@@ -124,7 +124,8 @@ BEGIN
     END IF;
     IF dead_ids <> '{}' THEN
         PERFORM _skein_pass_on_ends(dead_ids, NULL),
-            _skein_announce_ends(ARRAY[queue_name], dead_ids);
+            _skein_announce_ends(ARRAY[queue_name], dead_ids),
+            _skein_enqueue_notices(ARRAY[queue_name], dead_ids, _skein_now(clock));
     END IF;
     IF reviewed_ids <> '{}' THEN
         PERFORM _skein_wake('queue ' || queue_name); -- other claims have skipped the locked rows

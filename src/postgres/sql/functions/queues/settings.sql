@@ -51,7 +51,7 @@ BEGIN
     WHERE s.queue = queue_name;
     DELETE FROM skein_queue_settings s WHERE s.queue = queue_name
         AND num_nonnulls(s.concurrency, s.key_concurrency, s.permits, s.next_key,
-            s.keep_finished) = 0;
+            s.keep_finished, s.on_death) = 0;
     PERFORM _skein_serve_in_claim(_skein_requests_for(queue_name, keys[:_skein_slice_size()], true),
         clock);
     RETURN cardinality(keys) > _skein_slice_size() AND NOT is_repeated;
@@ -60,7 +60,7 @@ END $$;
 -- Replaces the settings of a queue, and returns whether they have changed.
 CREATE OR REPLACE FUNCTION _skein_set_queue_settings(clock DOUBLE PRECISION, queue_name TEXT,
     new_concurrency BIGINT, new_key_concurrency BIGINT, new_permits BIGINT, new_per BIGINT,
-    new_burst BIGINT, new_keep_finished BIGINT = NULL)
+    new_burst BIGINT, new_keep_finished BIGINT = NULL, new_on_death TEXT = NULL)
 RETURNS BOOLEAN LANGUAGE plpgsql
 SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
 DECLARE
@@ -71,8 +71,8 @@ BEGIN
     SELECT * INTO old FROM skein_queue_settings s WHERE s.queue = queue_name;
     keeps_rate :=
         (old.permits, old.per, old.burst) IS NOT DISTINCT FROM (new_permits, new_per, new_burst);
-    IF keeps_rate AND (old.concurrency, old.key_concurrency, old.keep_finished)
-        IS NOT DISTINCT FROM (new_concurrency, new_key_concurrency, new_keep_finished)
+    IF keeps_rate AND (old.concurrency, old.key_concurrency, old.keep_finished, old.on_death)
+        IS NOT DISTINCT FROM (new_concurrency, new_key_concurrency, new_keep_finished, new_on_death)
     THEN
         RETURN false;
     END IF;
@@ -81,7 +81,7 @@ BEGIN
     UPDATE skein_queue_settings s
     SET concurrency = new_concurrency, key_concurrency = new_key_concurrency,
         permits = new_permits, per = new_per, burst = new_burst, keep_finished = new_keep_finished,
-        arrival = CASE WHEN keeps_rate THEN s.arrival END,
+        on_death = new_on_death, arrival = CASE WHEN keeps_rate THEN s.arrival END,
         next_key = CASE WHEN s.key_concurrency IS DISTINCT FROM new_key_concurrency THEN ''
             ELSE s.next_key END
     WHERE s.queue = queue_name;

@@ -55,7 +55,8 @@ BEGIN
         PERFORM _skein_assign_slots(array_fill(queue_name, ARRAY[cardinality(keys)]), keys,
             instant => now);
     END IF;
-    PERFORM _skein_announce_ends(ARRAY[queue_name], dead_ids);
+    PERFORM _skein_announce_ends(ARRAY[queue_name], dead_ids),
+        _skein_enqueue_notices(ARRAY[queue_name], dead_ids, now);
     RETURN dead_ids;
 END $$;
 
