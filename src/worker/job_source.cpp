@@ -11,6 +11,7 @@
 #include "worker/throttle.hpp"
 
 #include <array>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -45,14 +46,32 @@ handled::way way_of(backend::job_action::kind action) noexcept
     }
 }
 
+/// Returns whether the queue has a job in this state that a claim will get, given time. A limit of
+/// 0 pauses the jobs of its key, and of the claimed jobs only those count whose lease has lapsed.
 asio::awaitable<bool> has_job_in(const backend::queue* queue, live_state state)
 {
+    constexpr std::size_t page_size = 1000;
+    const auto now = std::chrono::floor<std::chrono::seconds>(queue->engine()->wall_now());
+    std::set<std::string> paused_keys;
     std::optional<backend::job_cursor> after;
     do {
-        const auto listing = queue->list({.state = state}, after, 1);
+        const auto listing =
+            queue->list({.state = state}, after, paused_keys.empty() ? 1 : page_size);
         const list_page<job_info> page = co_await runtime::await_request(queue->engine(), listing);
-        if (!page.empty()) {
-            co_return true;
+        for (const job_info& job : page) {
+            if (state == live_state::processing && job.leased_until.value_or(now) >= now) {
+                co_return false; // the lapsed ones come first
+            }
+            if (!job.concurrency_key) {
+                co_return true;
+            }
+            if (paused_keys.insert(*job.concurrency_key).second) {
+                const auto lookup = queue->find_key_settings(*job.concurrency_key);
+                const key_settings key = co_await runtime::await_request(queue->engine(), lookup);
+                if (key.concurrency != 0) {
+                    co_return true;
+                }
+            }
         }
         after = backend::job_cursor::from(page.next);
     } while (after);
@@ -154,8 +173,10 @@ asio::awaitable<handled> job_source::handle(task& claimed)
 
 asio::awaitable<bool> job_source::has_backlog() const
 {
-    // A held job may become pending between the two reads, so the held ones come first.
-    static constexpr std::array due_states{live_state::held, live_state::pending};
+    // A held job may become pending between the two reads, so the held ones come first. A job
+    // whose lease has lapsed may need a permit, too.
+    static constexpr std::array due_states{live_state::held, live_state::pending,
+                                           live_state::processing};
     const std::vector<const backend::queue*> queues = source_->queues();
     for (const backend::queue* const queue : queues) {
         const auto lookup = queue->is_paused();
@@ -167,13 +188,6 @@ asio::awaitable<bool> job_source::has_backlog() const
             if (co_await has_job_in(queue, state)) {
                 co_return true;
             }
-        }
-        // A job whose lease has lapsed may need a permit, too. A list has such jobs first.
-        const auto listing = queue->list({.state = live_state::processing}, std::nullopt, 1);
-        const list_page<job_info> claimed = co_await runtime::await_request(engine(), listing);
-        const auto now = std::chrono::floor<std::chrono::seconds>(engine()->wall_now());
-        if (!claimed.empty() && claimed.front().leased_until.value_or(now) < now) {
-            co_return true;
         }
     }
     co_return false;

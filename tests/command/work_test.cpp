@@ -30,6 +30,17 @@ skein work q --until-empty -- cat; echo)sh"),
               "skein: the queue is paused, and has jobs left: 3 held\n123\n");
 }
 
+TEST_F(CommandWork, UntilEmptyDoesNotWaitForAPausedKey)
+{
+    EXPECT_EQ(output_of(R"sh(
+seq 1200 | skein enqueue q --concurrency-key paused
+skein configure q --concurrency-key paused --concurrency 0 > /dev/null
+seq 2 | skein enqueue q --concurrency-key other
+skein configure q --rate 5/s > /dev/null
+timeout 60 skein work q --until-empty -- sh -c 'cat; echo' 2> /dev/null)sh"),
+              "1\n2\n");
+}
+
 TEST_F(CommandWork, ExitCode75SnoozesTheJobWithoutUsingAnAttempt)
 {
     EXPECT_EQ(output_of("skein enqueue q 1 --attempts 1; skein work q --until-empty --later 1h -- "
