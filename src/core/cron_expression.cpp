@@ -77,6 +77,26 @@ bool same_name(std::string_view text, std::string_view name)
     });
 }
 
+/// Names the dialect that a value is from; empty if it is from none. They stay refused, since the
+/// same expression means other days there: Quartz counts the weekdays from Sunday as 1.
+std::string_view dialect_hint(std::string_view value)
+{
+    if (value == "?") {
+        return "? is from Quartz and AWS, whose weekdays begin with 1 for Sunday. Write *, and "
+               "give the weekdays by name";
+    }
+    if (value == "H" || value.starts_with("H(")) {
+        return "H is from Jenkins, where it stands for a hashed value. Give a number";
+    }
+    const bool is_relative_day =
+        value.contains('#') ||
+        ((value.ends_with('L') || value.ends_with('W')) &&
+         (value.size() <= 2 || read_number(value.substr(0, value.size() - 1))));
+    return is_relative_day ? "L, W and # are from Quartz and AWS, and have no equivalent. Fire on "
+                             "more days, and let the handler check the date"
+                           : "";
+}
+
 /// One element of a field's list: the values `first`, `first + step`, … up to `last`.
 struct cron_part {
     unsigned first = 0;
@@ -159,7 +179,8 @@ private:
         }
         const std::optional<unsigned> number = read_number(text);
         if (!number) {
-            throw cron_refusal{text, "not a number" + names_hint()};
+            const std::string hint(dialect_hint(text));
+            throw cron_refusal{text, hint.empty() ? "not a number" + names_hint() : hint};
         }
         if (*number < range_.lowest || *number > highest()) {
             throw cron_refusal{text, "not within " + limits()};
@@ -362,9 +383,24 @@ cron_expression read_every(std::string_view text, cron_grammar grammar)
     return expression;
 }
 
+/// No field has a letter behind a slash, as "Europe/Berlin" does.
+bool looks_like_zone(std::string_view piece)
+{
+    const std::string_view place = piece.substr(std::min(piece.find('/'), piece.size()));
+    return same_name(piece, "UTC") || same_name(piece, "GMT") ||
+           (place.size() > 1 && place[1] >= 'A' && piece.front() >= 'A');
+}
+
 cron_expression read_fields(std::string_view text, cron_grammar grammar)
 {
     const std::vector<std::string_view> pieces = split(text);
+    if (grammar != cron_grammar::shared && pieces.size() > 1 && looks_like_zone(pieces.back())) {
+        throw cron_refusal{pieces.back(),
+                           "a time zone stands in front, as in \"CRON_TZ=UTC 0 9 * * *\""};
+    }
+    if (pieces.size() == 7 && text.contains('?')) {
+        throw cron_refusal{pieces.back(), "a field for the year is from Quartz. Leave it out"};
+    }
     if (pieces.size() != 5 && pieces.size() != 6) {
         throw invalid_argument("schedule expression requires 5 or 6 cron fields, or '@every "
                                "<n><unit>'; got " +
