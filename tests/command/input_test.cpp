@@ -173,7 +173,6 @@ TEST_F(CommandInput, AStepThatIsNoIntervalIsSpelledOutOrRefused)
 {
     EXPECT_THAT(output_of("skein cron '*/45 * * * *'"),
                 HasSubstr("at minute 0 and 45 of every hour"));
-    EXPECT_THAT(output_of("skein cron '*/90 * * * *'"), HasSubstr("at minute 0 of every hour"));
     EXPECT_THAT(run("skein schedule add s q '0 */36 * * *'").text, HasSubstr("@every"));
     EXPECT_EQ(run("skein schedule ls").code, 1);
 }

@@ -16,9 +16,8 @@ class CommandSchedules : public skein::support::shell {};
 TEST_F(CommandSchedules, CronDescribesExpressionsInWords)
 {
     const auto words_of = [&](const std::string& expression) {
-        return output_of("skein cron '" + expression + "' | head -n 1");
+        return output_of("skein cron '" + expression + "' 2> /dev/null | head -n 1");
     };
-    EXPECT_EQ(words_of("5/10 * * * *"), words_of("5 * * * *"));
     EXPECT_EQ(words_of("0 3 * * MON-FRI"), "at 03:00, on Monday to Friday\n");
     EXPECT_EQ(words_of("*/5 9-17 * * *"), "every 5 minutes, in hour 9 to 17\n");
     EXPECT_EQ(words_of("0 9,18 1,15 JAN *"),
@@ -35,7 +34,24 @@ TEST_F(CommandSchedules, CronDescribesExpressionsInWords)
     EXPECT_THAT(
         output_of("skein cron '0 3 * * *' --zone Asia/Tokyo -n 1"),
         MatchesRegex("at 03:00, in the time zone Asia/Tokyo\n.* 03:00:00 JST  (in .*|now)\n"));
-    EXPECT_EQ(run("skein cron '61 * * * *'").code, 2);
+}
+
+TEST_F(CommandSchedules, CronRefusesWhatAddRefusesAndCountsInWhatWasTyped)
+{
+    for (const auto& [expression, complaint] : {
+             std::pair{"'0 0/2 * * *'", "character 3 "},
+             std::pair{"'*/90 * * * *'", "use @every"},
+             std::pair{"'0 25 * * *' --zone UTC", "character 3 "},
+             std::pair{"' 0 9 * January, March 8' --zone Europe/Berlin", "character 23 "},
+             std::pair{"'cron_tz=utc 0 25 * * Monday'", "character 15 "},
+             std::pair{"'0 0 12 ? * MON'", "Quartz"},
+         }) {
+        const auto explained = run(std::string("skein cron ") + expression);
+        EXPECT_EQ(explained.code, 2);
+        EXPECT_THAT(explained.text, testing::HasSubstr(complaint));
+        EXPECT_EQ(run(std::string("skein schedule add s q ") + expression).text, explained.text);
+    }
+    EXPECT_THAT(run("skein cron '0 0 13 * 5'").text, testing::HasSubstr("needs --both-days"));
 }
 
 TEST_F(CommandSchedules, AreAddedListedAndRemoved)

@@ -11,6 +11,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <optional>
+#include <ranges>
 #include <span>
 #include <system_error>
 #include <utility>
@@ -98,6 +99,7 @@ std::string spell_fields(std::string_view typed)
 
 zoned_expression spell_expression(std::string_view typed, std::string_view zone)
 {
+    const std::string whole(typed);
     typed = text::trimmed(typed);
     if (zone.empty() && text::in_lower_case(typed).starts_with(text::in_lower_case(zone_prefix))) {
         const std::string_view word = typed.substr(0, typed.find_first_of(text::white_space));
@@ -105,10 +107,29 @@ zoned_expression spell_expression(std::string_view typed, std::string_view zone)
         typed = zone.empty() ? typed : text::trimmed(typed.substr(word.size()));
     }
     if (zone.empty()) {
-        return {spell_fields(typed), ""};
+        return {spell_fields(typed), "", whole};
     }
     std::string name = spell_zone(zone);
-    return {std::string(zone_prefix) + name + ' ' + spell_fields(typed), std::move(name)};
+    return {std::string(zone_prefix) + name + ' ' + spell_fields(typed), std::move(name), whole};
+}
+
+std::string zoned_expression::as_typed(std::string complaint) const
+{
+    constexpr std::string_view lead = "schedule expression, character ";
+    if (!complaint.starts_with(lead)) {
+        return complaint;
+    }
+    const std::size_t digits = complaint.find(' ', lead.size()) - lead.size();
+    const std::size_t position =
+        text::parse_number<std::size_t>(complaint.substr(lead.size(), digits)).value_or(1);
+    // Spelling only leaves characters out of the fields, so the two texts match from their ends.
+    const std::string longer = text::in_lower_case(typed);
+    std::size_t at = longer.size();
+    for (const char letter : text::in_lower_case(text.substr(position - 1)) | std::views::reverse) {
+        const std::size_t match = at == 0 ? std::string::npos : longer.rfind(letter, at - 1);
+        at = match == std::string::npos ? 0 : match;
+    }
+    return complaint.replace(lead.size(), digits, std::to_string(at + 1));
 }
 
 } // namespace skein::command

@@ -9,6 +9,10 @@ namespace skein::command {
 struct zoned_expression {
     std::string text; ///< begins with `CRON_TZ=` if there is a zone
     std::string zone;
+    std::string typed; ///< what `text` was made from
+
+    /// Returns the library's complaint about `text`, with its position counted in `typed`.
+    [[nodiscard]] std::string as_typed(std::string complaint) const;
 };
 
 /// Spells an expression as the library reads it: "@every 90m" for "@every 1h 30min", and

@@ -10,6 +10,7 @@
 #include "text/cron_words.hpp"
 #include "text/occurrences.hpp"
 
+#include <skein/error.hpp>
 #include <skein/json.hpp>
 
 #include <algorithm>
@@ -42,9 +43,22 @@ struct listing_arguments {
     std::size_t count = 10;
 };
 
+/// Awaits the addition of a schedule, and says where a mistake is in what was typed.
+asio::awaitable<void> add_as_typed(zoned_expression expression, asio::awaitable<void> addition)
+{
+    try {
+        co_await std::move(addition);
+    } catch (const error& refusal) {
+        if (refusal.code() != errc::invalid_argument) {
+            throw;
+        }
+        throw error(errc::invalid_argument, expression.as_typed(refusal.what()));
+    }
+}
+
 asio::awaitable<exit_code> add_schedule(session ctx, schedule_arguments args)
 {
-    args.expression = spell_expression(args.expression, args.zone).text;
+    const zoned_expression spelled = spell_expression(args.expression, args.zone);
     if (args.is_text) {
         args.payload = payload_codec<nlohmann::json>::encode(args.payload);
     }
@@ -53,8 +67,8 @@ asio::awaitable<exit_code> add_schedule(session ctx, schedule_arguments args)
     args.options.overlap = args.skips_overlap ? overlap_policy::skip : overlap_policy::allow;
     args.options.headers = args.headers;
     const first_write add = [&](const skein::database& target) {
-        return target.scheduler().add(args.name, args.queue, args.expression, args.payload,
-                                      args.options);
+        return add_as_typed(spelled, target.scheduler().add(args.name, args.queue, spelled.text,
+                                                            args.payload, args.options));
     };
     const skein::database db = co_await ctx.open_or_create(add);
     const skein::scheduler scheduler = db.scheduler();
@@ -237,9 +251,21 @@ struct cron_arguments {
     std::size_t count = 5;
 };
 
+/// Throws unless a schedule could be added with this expression. `scheduler::occurrences` accepts
+/// more, because it also serves the schedules that other programs have stored.
+asio::awaitable<void> require_acceptable(zoned_expression expression)
+{
+    const skein::database scratch(":memory:");
+    schedule_options options;
+    options.match_both_days = expression.zone.empty();
+    co_await add_as_typed(
+        expression, scratch.scheduler().add("cron", "cron", expression.text, "null", options));
+}
+
 asio::awaitable<exit_code> explain(session ctx, cron_arguments args)
 {
     const zoned_expression spelled = spell_expression(args.expression, args.zone);
+    co_await require_acceptable(spelled);
     const std::string& expression = spelled.text;
     const std::vector<clock::wall_time> times = scheduler::occurrences(expression, args.count);
     if (ctx.out.is_json()) {
@@ -254,7 +280,11 @@ asio::awaitable<exit_code> explain(session ctx, cron_arguments args)
         ctx.out.print(object);
         co_return exit_code::done;
     }
-    ctx.out.print(text::cron_words(expression));
+    const std::string words = text::cron_words(expression);
+    ctx.out.print(words);
+    if (words.contains("if that is")) {
+        print_error("a schedule needs --both-days for that. With --zone, either day is enough");
+    }
     for (const clock::wall_time time : times) {
         ctx.out.print("  " + local_time(time, spelled.zone) + "  " + distance(time));
     }
