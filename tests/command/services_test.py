@@ -67,7 +67,8 @@ class Units(unittest.TestCase):
         manager = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
         manager.bind(re.sub("^@", "\0", name))
         manager.settimeout(120)
-        environment = {**os.environ, "NOTIFY_SOCKET": name, "WATCHDOG_USEC": "100000", **environment}
+        environment = {**os.environ, "NOTIFY_SOCKET": name, "WATCHDOG_USEC": "100000",
+                       "SKEIN_WEB_TOKEN": "a-token-of-16-bytes", **environment}
         service = self.start(unit, environment, **DAEMONS[unit])
         self.assertEqual(self.settings["Type"], "notify")
         return service, manager
@@ -145,19 +146,16 @@ class Units(unittest.TestCase):
         self.assertEqual(service.wait(60), 0)
 
     def test_the_dashboard_stops(self):
-        service = self.start("skein-web.service", SKEIN_OPTIONS="--listen 127.0.0.1:0")
-        self.assertIn("Open http", service.stdout.readline())
-        self.assertIn("Read-only link", service.stdout.readline())
+        service = self.start("skein-web.service", os.environ | {"SKEIN_WEB_TOKEN": "a-token-of-16-bytes"},
+                             SKEIN_OPTIONS="--listen 127.0.0.1:0")
+        self.assertRegex(service.stdout.readline(), "^Open http://[^?]*$")
         service.terminate()
         self.assertEqual(service.wait(60), 0)
 
-    def test_the_dashboard_prints_no_token_to_the_journal(self):
-        with open(self.folder / "journal", "w+") as journal:
-            status = os.fstat(journal.fileno())
-            end = subprocess.run([PROGRAM, "web", "--listen=0"], stdout=journal, stderr=journal, timeout=60,
-                                 env=os.environ | {"JOURNAL_STREAM": f"{status.st_dev}:{status.st_ino}"})
-        self.assertEqual(end.returncode, 2)
-        self.assertIn("Set SKEIN_WEB_TOKEN", (self.folder / "journal").read_text())
+    def test_the_dashboard_prints_no_token_into_a_log(self):
+        end = subprocess.run([PROGRAM, "web", "--listen=0"], capture_output=True, text=True, timeout=60)
+        self.assertEqual((end.returncode, end.stdout), (2, ""))
+        self.assertIn("Set SKEIN_WEB_TOKEN", end.stderr)
 
 
 if __name__ == "__main__":

@@ -103,15 +103,6 @@ bool has_lost_output_reader() noexcept
     return ::poll(&request, 1, 0) == 1 && (request.revents & POLLERR) != 0;
 }
 
-bool is_output_journal()
-{
-    // The variable alone is not enough, because a desktop's terminals inherit it.
-    const char* const journal = std::getenv("JOURNAL_STREAM"); // NOLINT(concurrency-mt-unsafe)
-    struct stat status = {};
-    return journal != nullptr && ::fstat(standard_output, &status) == 0 &&
-           journal == std::to_string(status.st_dev) + ':' + std::to_string(status.st_ino);
-}
-
 int own_process_id() noexcept
 {
     return ::getpid();

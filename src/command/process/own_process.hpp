@@ -46,9 +46,6 @@ void write_output(std::string_view text, int signals);
 /// Returns whether standard output is a pipe whose reading end is closed.
 [[nodiscard]] bool has_lost_output_reader() noexcept;
 
-/// Returns whether standard output leads to the journal of systemd.
-[[nodiscard]] bool is_output_journal();
-
 [[nodiscard]] int own_process_id() noexcept;
 
 /// Sends SIGTERM to the whole process, not only to the calling thread.

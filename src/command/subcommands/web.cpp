@@ -2,7 +2,6 @@
 
 #include "command/failure.hpp"
 #include "command/process/descriptors.hpp"
-#include "command/process/own_process.hpp"
 #include "command/process/service_manager.hpp"
 #include "command/process/stop_signals.hpp"
 #include "command/subcommands.hpp"
@@ -87,11 +86,18 @@ bool has_configured_access(const web::dashboard_options& options)
     return !options.token.empty() || !options.read_token.empty() || !options.user_header.empty();
 }
 
-/// A secret that was configured is not printed, since the output of a service goes to a log.
+/// The output of a service goes to a log. So a secret that was configured is never printed, and a
+/// random one only where a person or a program reads it.
 void print_links(const output& out, const web::server& server,
                  const web::dashboard_options& options)
 {
     const bool is_configured = has_configured_access(options);
+    if (!is_configured && !out.is_terminal() && !out.is_json()) {
+        throw failure(exit_code::misuse,
+                      "the output is no terminal, so a random token could end up in a log. Set "
+                      "SKEIN_WEB_TOKEN, for the unit skein-web in /etc/default/skein-web. A "
+                      "program that reads the links can give --json");
+    }
     const auto link = [&](web::access rights) {
         const std::string address = server.link(rights);
         return is_configured ? address.substr(0, address.find('?')) : address;
@@ -178,11 +184,6 @@ asio::awaitable<exit_code> serve_pages(session ctx, web_arguments args)
 {
     args.options.token = token_in("SKEIN_WEB_TOKEN");
     args.options.read_token = token_in("SKEIN_WEB_READ_TOKEN");
-    if (!has_configured_access(args.options) && is_output_journal()) {
-        throw failure(exit_code::misuse,
-                      "a random token would be printed to the journal, where others can read it. "
-                      "Set SKEIN_WEB_TOKEN, for the unit skein-web in /etc/default/skein-web");
-    }
     const service_manager manager;
     const web::server_options endpoint = address_of(args.listen);
     if (!is_loopback(endpoint.address)) {
@@ -234,7 +235,7 @@ void add_web(const command_group& program)
     command.footer(
         R"text(SKEIN_WEB_TOKEN is the secret for changes, and SKEIN_WEB_READ_TOKEN the one for
 read-only access. Each has 16 characters or more. If neither is set, random
-tokens are made and printed.
+tokens are made. They are printed only to a terminal, or with --json.
 
 A browser adds ?token=TOKEN to the address. /metrics takes a token as
 "Authorization: Bearer TOKEN"; /healthz needs none. Every change is logged on
