@@ -109,6 +109,18 @@ namespace skein::text {
            name.starts_with("sqlite3:") || (has_parameters && name.find_first_of("./\\") != 0);
 }
 
+/// Whether it is a name as JDBC, .NET or ODBC take it: "jdbc:sqlite:app.db" or "Data
+/// Source=app.db".
+[[nodiscard]] inline bool is_for_other_driver(std::string_view name)
+{
+    constexpr auto beginnings = std::to_array<std::string_view>(
+        {"jdbc:", "data source=", "datasource=", "filename=", "database=", "server=", "driver="});
+    const auto lower = [](unsigned char c) { return static_cast<char>(std::tolower(c)); };
+    return std::ranges::any_of(beginnings, [&](std::string_view beginning) {
+        return std::ranges::equal(name.substr(0, beginning.size()), beginning, {}, lower);
+    });
+}
+
 /// Returns why it cannot be the path of a file; empty if it can. That text does not repeat the
 /// name, which may have a password in it.
 [[nodiscard]] inline std::string why_no_path(std::string_view name)
@@ -124,6 +136,11 @@ namespace skein::text {
     if (!name.starts_with("file:") && contains_address(name)) {
         return "it seems to contain a URL or a password. A PostgreSQL URL must begin with "
                "postgresql://. If it really names a file, begin with ./";
+    }
+    if (is_for_other_driver(name)) {
+        return "it looks like a connection string of JDBC, .NET or ODBC; expected a plain file "
+               "path, or a URL that begins with postgresql://. If it really names a file, begin "
+               "with ./";
     }
     if (is_sqlite_uri(name)) {
         return "it looks like a SQLite URI; expected a plain file path without parameters. If it "

@@ -5,6 +5,7 @@
 
 #include "platform/files.hpp"
 #include "platform/paths.hpp"
+#include "postgres/wire/connection_string.hpp"
 #include "postgres/wire/connector.hpp"
 #include "postgres/wire/errors.hpp"
 #include "runtime/asio.hpp"

@@ -24,6 +24,31 @@ protected:
     }
 };
 
+TEST_F(CommandOnPostgres, TheConnectionStringsOfOtherDriversAreMistakesWithACause)
+{
+    const std::string server = skein::support::postgres_connection();
+    const std::string url = "postgresql:///app?host=/nowhere&";
+    for (const auto& [name, cause] : std::to_array<std::array<std::string, 2>>({
+             {url + "schema=public", "\"schema\" is for another driver"},
+             {url + "sslmode=require&pgbouncer=true", "notices a pooler"},
+             {url + "password=a&secret=b", "malformed"},
+             {url + "sslmode=no-verify", "invalid sslmode value"},
+             {server + " target_session_attrs=main", "invalid target_session_attrs value"},
+             {server + " port=a", "invalid integer value"},
+             {"jdbc:sqlite:other.db", "JDBC"},
+             {"Data Source=other.db", ".NET"},
+         })) {
+        for (const char* const command :
+             {"enqueue q 1", "work q -- true", "--json web --listen 0"}) {
+            const script_end end = run("timeout 60 skein --db '" + name + "' " + command);
+            EXPECT_EQ(end.code, 2) << name << ' ' << command;
+            EXPECT_THAT(end.text, AllOf(HasSubstr(cause), testing::Not(HasSubstr("secret"))));
+        }
+    }
+    EXPECT_EQ(run("PGSSLMODE=no-verify skein ls").code, 2);
+    EXPECT_THAT(output_of("ls"), testing::Not(HasSubstr("other.db")));
+}
+
 TEST_F(CommandOnPostgres, JobAndMessageCommandsWork)
 {
     output_of("skein init");

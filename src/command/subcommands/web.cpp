@@ -145,12 +145,16 @@ asio::awaitable<void> wait_forever()
     co_await timer.async_wait(asio::use_awaitable);
 }
 
-/// The dashboard itself reports a database that cannot be read, so only a missing one ends it.
+/// The dashboard itself reports a database that cannot be read, so only a missing or misnamed one
+/// ends it.
 asio::awaitable<skein::database> open_despite_outage(session ctx, intent access)
 {
     try {
         co_return co_await ctx.open(access);
     } catch (const error& thrown) {
+        if (thrown.code() == errc::invalid_argument) {
+            throw;
+        }
         print_error("warning: " + std::string(thrown.what()));
     }
     co_return ctx.connect(access);

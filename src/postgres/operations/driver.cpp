@@ -18,6 +18,7 @@
 #include "postgres/operations/workers.hpp"
 #include "postgres/sql/commits.hpp"
 #include "postgres/sql/session.hpp"
+#include "postgres/wire/connection_string.hpp"
 #include "postgres/wire/connector.hpp"
 
 #include <skein/error.hpp>

@@ -2,6 +2,7 @@
 
 #include "platform/sockets.hpp"
 #include "postgres/sql/session.hpp"
+#include "postgres/wire/connection_string.hpp"
 #include "postgres/wire/errors.hpp"
 
 #include <algorithm>
@@ -163,6 +164,7 @@ void connection::begin_opening()
                             ports.c_str(),
                             static_cast<const char*>(nullptr)};
     stream_.adopt(PQconnectStartParams(keywords.data(), values.data(), 1));
+    require_valid_settings(stream_.handle());
     stream_.require(is_open() && PQstatus(stream_.handle()) != CONNECTION_BAD);
     PQsetErrorVerbosity(stream_.handle(), PQERRORS_VERBOSE); // so that a refusal has its SQLSTATE
 }

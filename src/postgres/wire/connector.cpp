@@ -24,40 +24,7 @@ constexpr std::chrono::hours max_timeout{24 * 24};
 
 constexpr std::chrono::milliseconds min_silence_limit{1000};
 
-/// A password with a bare @ or / in it leaves an @ in what libpq takes for the host or the path.
-bool has_stray_at_sign(std::string_view url)
-{
-    url.remove_prefix(url.find("://") + 3);
-    url = url.substr(0, url.find('?', url.find('/')));
-    const std::size_t last = url.rfind('@');
-    return last != std::string_view::npos && url.find_first_of("@/") < last;
-}
-
-bool is_well_formed(const std::string& text)
-{
-    const bool is_url = text.starts_with("postgresql://") || text.starts_with("postgres://");
-    if (!is_url && !text.contains('=')) {
-        return !text.contains(':'); // only the name of a database
-    }
-    PQconninfoOption* const options = PQconninfoParse(text.c_str(), nullptr);
-    const bool is_parsed = options != nullptr;
-    PQconninfoFree(options);
-    return is_parsed && !(is_url && has_stray_at_sign(text));
-}
-
 } // namespace
-
-std::string checked_connection(std::string text)
-{
-    if (!is_well_formed(text)) {
-        throw error(
-            errc::invalid_argument,
-            "connection: malformed, and not shown, since it may contain a password. Use libpq's "
-            "keywords, as in \"host=db password='a b'\", or a URL such as "
-            "postgresql://user:password@db/app, with %40 for @ and %2F for / in a password");
-    }
-    return text;
-}
 
 std::chrono::milliseconds retry_pause(int failures) noexcept
 {

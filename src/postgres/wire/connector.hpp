@@ -17,10 +17,6 @@
 
 namespace skein::postgres {
 
-/// Returns a connection string if libpq can parse it and would not misread part of a password.
-/// Otherwise throws `errc::invalid_argument`; libpq's own errors would quote the password.
-[[nodiscard]] std::string checked_connection(std::string text);
-
 /// How long the engine's calls wait for a lock. They then give up their connection, and try again.
 inline constexpr std::chrono::milliseconds usual_lock_timeout{200};
 
