@@ -24,7 +24,8 @@ public:
     {
         // NOLINTNEXTLINE(cppcoreguidelines-pro-type-const-cast): the stream only reads
         char* const begin = const_cast<char*>(text.data());
-        setg(begin, begin, begin + text.size());
+        setg(begin, begin, begin);
+        text_ = text;
         stream_.clear();
         nlohmann::detail::json_sax_acceptor<nlohmann::json> builds_nothing;
         const bool is_whole = nlohmann::json::sax_parse(
@@ -36,6 +37,22 @@ public:
     [[nodiscard]] std::string_view scanned() const { return {eback(), gptr()}; }
 
 private:
+    /// Hands over a line at a time, and skips the blank ones. The parser would keep them for its
+    /// error text, with eight bytes for each line break.
+    int_type underflow() override
+    {
+        constexpr std::size_t largest_piece = 4096; // a line may have many values
+        std::size_t next = scanned().size();
+        if (scanned().ends_with('\n')) {
+            next = std::min(text_.find_first_not_of(text::white_space, next), text_.size());
+        }
+        const std::string_view piece = text_.substr(next, largest_piece);
+        const std::size_t size = piece.contains('\n') ? piece.find('\n') + 1 : piece.size();
+        setg(eback(), eback() + next, eback() + next + size);
+        return size == 0 ? traits_type::eof() : traits_type::to_int_type(*gptr());
+    }
+
+    std::string_view text_;
     std::istream stream_{this};
 };
 
@@ -63,6 +80,17 @@ std::string without_layout(std::string_view value)
         }
     }
     return result;
+}
+
+/// Names what people paste among JSON; empty for anything else.
+std::string_view advice_for_remark(std::string_view text)
+{
+    if (text.starts_with("```")) {
+        return ": it is a fence of Markdown. Remove it";
+    }
+    return text.starts_with('#') || text.starts_with("//") || text.starts_with("/*")
+               ? ": JSON cannot have comments. Remove it"
+               : "";
 }
 
 /// Each line would become a message, although the input is probably one document.
@@ -157,9 +185,11 @@ std::vector<input_text> payload_reader::take_values()
         }
         // "12 apples" and "1-2" are not two values, so only objects and arrays may share a line.
         const bool is_container = begins_container(value);
-        if (outcome == value_scanner::outcome::invalid ||
-            (!is_container && !nlohmann::json::accept(rest.substr(0, rest.find('\n'))))) {
-            refuse_value(value);
+        if (outcome == value_scanner::outcome::invalid) {
+            refuse_value(value, rest.substr(std::max<std::size_t>(value.size(), 1) - 1));
+        }
+        if (!is_container && !nlohmann::json::accept(rest.substr(0, rest.find('\n')))) {
+            refuse_value(value, text::trimmed(rest.substr(value.size())));
         }
         const std::size_t breaks = count_line_breaks(value);
         line_ += breaks;
@@ -171,15 +201,17 @@ std::vector<input_text> payload_reader::take_values()
     return values;
 }
 
-/// `value`: the text up to the mistake.
-void payload_reader::refuse_value(std::string_view value) const
+/// `value`: the text up to the mistake. `mistake`: the text from there on.
+void payload_reader::refuse_value(std::string_view value, std::string_view mistake) const
 {
     const std::size_t last_line = line_ + count_line_breaks(value);
     std::string complaint = "line " + std::to_string(last_line) + " is not valid JSON";
     if (last_line != line_) {
         complaint += ", in the value that begins in line " + std::to_string(line_);
     }
-    throw failure(exit_code::misuse, complaint + std::string(advice_for_plain_text(value)));
+    const std::string_view remark = advice_for_remark(mistake);
+    complaint += remark.empty() ? advice_for_plain_text(value) : remark;
+    throw failure(exit_code::misuse, complaint);
 }
 
 } // namespace skein::command

@@ -43,7 +43,7 @@ private:
     [[nodiscard]] asio::awaitable<std::vector<input_text>> next_lines();
     [[nodiscard]] asio::awaitable<std::vector<input_text>> next_values();
     [[nodiscard]] std::vector<input_text> take_values();
-    [[noreturn]] void refuse_value(std::string_view value) const;
+    [[noreturn]] void refuse_value(std::string_view value, std::string_view mistake) const;
 
     input source_;
     payload_format format_;

@@ -70,6 +70,23 @@ TEST_F(CommandInput, JsonIsTheSameHoweverItIsBrokenIntoLines)
     }
 }
 
+TEST_F(CommandInput, ACommentOrAFenceAmongJsonIsNamed)
+{
+    for (const char* const bytes : {R"(# jobs\n{"a":1}\n)", R"({"a":1} // first\n)",
+                                    R"({\n/* why */ "a":1}\n)", R"(1 # one\n)"}) {
+        EXPECT_THAT(refusal_of(bytes, "enqueue q"),
+                    AllOf(HasSubstr("comments"), Not(HasSubstr("--text"))));
+    }
+    EXPECT_THAT(refusal_of(R"(```json\n{"a":1}\n```\n)", "enqueue q"), HasSubstr("Markdown"));
+}
+
+TEST_F(CommandInput, BlankLinesCountAgainstTheLimitOfAValue)
+{
+    const auto end = run("(echo [; yes '          ') | skein enqueue q");
+    EXPECT_EQ(end.code, 2);
+    EXPECT_THAT(end.text, HasSubstr("line 1 begins a value of more than 100 MB"));
+}
+
 TEST_F(CommandInput, ALayoutMakesNoSecondUniqueJob)
 {
     EXPECT_EQ(stored_from(R"({"n":1}\n{"n":1}\r\n{\n "n": 1\n})", "--unique-payload"),
