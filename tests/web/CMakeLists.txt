@@ -30,6 +30,8 @@ skein_test(
     web.forms.sqlite EXTENDED NEEDS python chromium PROPERTIES ENVIRONMENT ${workflow}
     COMMAND ${forms} sqlite
 )
+set(controls ${folder}/controls_test.py ${program})
+skein_test(web.controls.sqlite EXTENDED NEEDS python chromium COMMAND ${controls} sqlite)
 skein_test(
     web.proxy EXTENDED NEEDS python chromium nginx
     COMMAND ${folder}/proxy_test.py ${program} ${SKEIN_NGINX}
@@ -42,6 +44,9 @@ if(TARGET skein::postgres)
     skein_test(
         web.forms.postgres EXTENDED NEEDS python chromium postgres
         PROPERTIES ENVIRONMENT ${workflow} COMMAND ${forms} postgres
+    )
+    skein_test(
+        web.controls.postgres EXTENDED NEEDS python chromium postgres COMMAND ${controls} postgres
     )
     skein_test(
         web.backlog EXTENDED NEEDS python postgres

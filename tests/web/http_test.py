@@ -244,8 +244,9 @@ class Forms(Dashboard):
         self.enqueue("emails", "1", "2")
         page = "queue?name=emails&priority=high"
         self.assertEqual(self.get(page).status, 400)
-        task = self.post(page, {"do": "cancel", "which": "all", "sure": 1})
-        self.wait_for(task.headers["Location"], "expected a whole number, not 'high'")
+        refusal = self.post(page, {"do": "cancel", "which": "all", "sure": 1})
+        self.assertEqual(refusal.status, 400)
+        self.assertIn("expected a whole number, not 'high'", refusal.page.text)
         wrong = {"do": "priority", "to": "high", "which": "all", "sure": 1}
         self.assertEqual(self.post("queue?name=emails", wrong).status, 400)
         self.assertEqual([job["priority"] for job in self.jobs("emails")], [0, 0])

@@ -4,6 +4,7 @@
 #include "command/format/values.hpp"
 #include "command/selection.hpp"
 #include "command/subcommands.hpp"
+#include "text/leftovers.hpp"
 #include "text/workflows.hpp"
 
 #include <skein/dead_letters.hpp>
@@ -20,9 +21,6 @@
 namespace skein::command {
 
 namespace {
-
-constexpr std::string_view why_jobs_stay =
-    "is processing or has expired, or the new queue is full or has a job with its unique key";
 
 struct change_arguments {
     selection_arguments selection;
@@ -198,7 +196,7 @@ asio::awaitable<std::size_t> change_selected(skein::database db, change_argument
                                             : db.queue(job.queue).change(job.id, changes);
     };
     const std::string refusal =
-        args.new_queue ? "stays: it " + std::string(why_jobs_stay) : "no longer allows this";
+        args.new_queue ? "stays: it " + std::string(text::why_not_moved) : "no longer allows this";
     co_return co_await apply_to_each(jobs.value().named, action, refusal);
 }
 
@@ -210,7 +208,7 @@ asio::awaitable<std::optional<std::size_t>> count_stayed(skein::database db, cha
         const job_filter filter = args.conditions.filter();
         unchanged = co_await db.queue(*args.selection.queue).count(filter);
         if (unchanged != 0) {
-            print_error("a job stays if it " + std::string(why_jobs_stay));
+            print_error("a job stays if it " + std::string(text::why_not_moved));
         }
     }
     co_return args.new_queue ? std::optional(unchanged) : std::nullopt;

@@ -8,6 +8,7 @@
 #include "command/terminal/plain_text.hpp"
 #include "text/estimates.hpp"
 #include "text/excerpt.hpp"
+#include "text/leftovers.hpp"
 #include "text/losses.hpp"
 
 #include <skein/dead_letters.hpp>
@@ -165,7 +166,7 @@ asio::awaitable<exit_code> redrive(session ctx, dead_arguments args)
         const std::size_t count = co_await dead_jobs.redrive_many(filter);
         if (count < matches) {
             print_error("skipped " + counted(matches - count, "dead letter") +
-                        " whose unique key another job holds while it runs");
+                        ". One stays if it " + std::string(text::why_not_redriven));
         }
         co_return ctx.out.print_count(count, "redriven");
     }

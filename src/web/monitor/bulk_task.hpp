@@ -47,6 +47,8 @@ struct bulk_task {
     std::string queue; ///< its name
     std::string back;  ///< the address of the page that it was started from
     audit_entry audit;
+    std::size_t total = 0; ///< the jobs that it is about
+    std::string rest;      ///< see `job_command::describe_rest`
 
     phase state = phase::working;
     std::size_t changed = 0;

@@ -2,6 +2,7 @@
 
 #include "text/excerpt.hpp"
 #include "text/format.hpp"
+#include "text/leftovers.hpp"
 #include "text/percent_codes.hpp"
 #include "text/states.hpp"
 #include "text/workflows.hpp"
@@ -126,7 +127,9 @@ job_filter live_jobs(const form& query, const counted_ids& among)
     filter.concurrency_key = query.find("limited");
     filter.min_priority = query.number("priority");
     filter.created_before = time_before(query, "age");
-    filter.created_since = time_before(query, "within");
+    if (!among) { // those that were counted grow older while the question is open
+        filter.created_since = time_before(query, "within");
+    }
     filter.is_retrying = query.find("retrying").has_value();
     filter.all = !filter.state && !filter.is_retrying && !filter.kind && !filter.payload_contains &&
                  !filter.unique_key && !filter.concurrency_key && !filter.min_priority &&
@@ -212,6 +215,15 @@ std::string job_command::describe(const std::string& jobs, const form& fields) c
     return std::string(phrase).replace(phrase.find('%'), 1, jobs) +
            (change.priority ? std::to_string(*change.priority) : "") +
            std::string(change.queue ? fields["queue"] : "");
+}
+
+std::string job_command::describe_rest() const
+{
+    if (name != "move" && name != "redrive") {
+        return "had changed meanwhile";
+    }
+    return "stayed. A job stays if it " +
+           std::string(name == "move" ? text::why_not_moved : text::why_not_redriven);
 }
 
 std::vector<job_command> commands_for(std::string_view state)

@@ -23,6 +23,9 @@ struct job_command {
     /// `state`: the name of a state, or empty for the list of all live jobs.
     [[nodiscard]] bool applies_to(std::string_view state) const;
 
+    /// Says what has become of the jobs that it has not changed: "had changed meanwhile".
+    [[nodiscard]] std::string describe_rest() const;
+
     /// Says what it does with the values of a form: "Set the priority of 3 jobs to 5".
     [[nodiscard]] std::string describe(const std::string& jobs, const form& fields) const;
 };

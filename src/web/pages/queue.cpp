@@ -265,6 +265,8 @@ reply begin_task(const context_ptr& ctx, const job_command& command, const count
     task->title = command.text;
     task->queue = ctx->request.query["name"];
     task->back = ctx->address();
+    task->total = among->size();
+    task->rest = command.describe_rest();
     task->audit = describe_change(*ctx, command.name, selection_of(*ctx));
     const auto find = [ctx, among](const list_options& options) {
         return find_jobs(ctx, options, dead_letter_order::oldest_first, among);
@@ -280,9 +282,6 @@ asio::awaitable<reply> change_all_jobs(context_ptr ctx, const job_command* comma
 {
     require_known_conditions(*ctx);
     const std::string_view answer = ctx->request.body["sure"];
-    if (answer == plain_yes) {
-        co_return begin_task(ctx, *command, nullptr);
-    }
     const counted_ids among = ctx->monitor->take_question(answer.substr(answer.rfind(',') + 1));
     if (among) {
         const removal_effects effects = co_await effects_of(command, ctx->monitor->db, *among);
@@ -291,6 +290,10 @@ asio::awaitable<reply> change_all_jobs(context_ptr ctx, const job_command* comma
         }
     }
     std::vector<std::int64_t> ids = co_await find_job_ids(ctx);
+    if (answer == plain_yes) { // from a script, which wants no question
+        co_return begin_task(ctx, *command,
+                             std::make_shared<const std::vector<std::int64_t>>(std::move(ids)));
+    }
     const std::size_t count = ids.size();
     if (count == 0) {
         co_return back(*ctx, "Nothing was done: no job matches.");
@@ -340,8 +343,8 @@ asio::awaitable<reply> change_picked_jobs(context_ptr ctx, const job_command* co
         throw;
     }
     log_change(*ctx, command->name, selection_of(*ctx), changed);
-    const char* const rest = command->name == "move" ? "could not move" : "had changed meanwhile";
-    co_return back(*ctx, done_text(changed, ids.size(), "job", command->done, rest));
+    co_return back(*ctx,
+                   done_text(changed, ids.size(), "job", command->done, command->describe_rest()));
 }
 
 /// Checks the form of a list of jobs, and returns the command of its button.

@@ -15,6 +15,9 @@ std::string progress_text(const bulk_task& task)
     case bulk_task::phase::working:
         return done + " so far.";
     case bulk_task::phase::done:
+        if (task.changed < task.total) {
+            done += "; " + grouped(task.total - task.changed) + ' ' + task.rest;
+        }
         return "Finished: " + done + ".";
     case bulk_task::phase::stopped:
         return "Stopped after " + done + ".";

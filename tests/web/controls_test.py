@@ -1,0 +1,54 @@
+#!/usr/bin/env python3
+"""Controls do exactly what they say, by keyboard too: controls_test.py <skein> <engine>"""
+
+import contextlib
+import json
+import sqlite3
+import time
+
+import engines
+from engines import OnEitherEngine
+
+
+class Controls(OnEitherEngine):
+    expected_lines = ("time=", "skein: warning: ")
+
+    def settings(self, *options):
+        return json.loads(self.skein("configure", "q", "--json", *options).splitlines()[0])
+
+    def answer(self, page, question, **fields):
+        """Sends a form that must lead to this question. Returns the form that answers it."""
+        asked = self.post(page, fields).page
+        self.assertIn(question, asked.text)
+        return asked.hidden
+
+    def finish(self, page, answer, result):
+        self.wait_for(self.post(page, answer).headers["Location"], result)
+
+    def test_the_counted_jobs_are_cancelled_although_they_have_left_the_window(self):
+        page = "queue?name=q&within=600"
+        self.enqueue("q", *"123")
+        answer = self.answer(page, "Cancel 3 jobs?", do="cancel", which="all")
+        self.update("_honker_live", "skein_jobs", "created_at = created_at - 900")
+        self.enqueue("q", "4")
+        self.finish(page, answer, "Finished: 3 jobs.")
+        self.assertEqual([job["payload"] for job in self.jobs("q")], [4])
+
+    def test_a_result_says_how_many_jobs_have_stayed_and_why(self):
+        page = "queue?name=q"
+        self.enqueue("q", *"12345")
+        self.skein("configure", "small", "--max-jobs=2")
+        answer = self.answer(page, "Move 5 jobs", do="move", queue="small", which="all")
+        self.finish(page, answer, "Finished: 2 jobs; 3 stayed. A job stays if it is processing")
+        self.assertRegex(self.do(page, do="move", queue="small", id=5), "1 stayed.*queue is full")
+
+        self.skein("enqueue", "d", "1", "--unique-key=k", "--while-processing", "--attempts=1")
+        self.fail_all("d")
+        self.skein("enqueue", "d", "2", "--unique-key=k", "--while-processing")
+        page = "queue?name=d&state=dead"
+        answer = self.answer(page, "Redrive 1 job?", do="redrive", which="all")
+        self.finish(page, answer, "0 jobs; 1 stayed. A job stays if it is no longer dead, or")
+
+
+if __name__ == "__main__":
+    engines.main()
