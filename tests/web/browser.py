@@ -92,6 +92,16 @@ class Browser:
         self.run(f"document.querySelector({json.dumps(selector)}).click()")
         self.wait_for_page()
 
+    def press(self, selector, key, typed=""):
+        """Gives an element the focus, types a text, and presses Enter or the space bar."""
+        self.run(f"document.querySelector({json.dumps(selector)}).focus()")
+        if typed:
+            self.call("Input.insertText", text=typed)
+        text = {"Enter": "\r", " ": " "}[key]
+        for kind in "keyDown", "keyUp":
+            self.call("Input.dispatchKeyEvent", type=kind, key=key, text=text,
+                      windowsVirtualKeyCode=ord(text))
+
     def double_click(self, selector, pause):
         """Clicks twice at the place of an element, as a mouse does, whatever is there by the second time."""
         box = self.run(f"document.querySelector({json.dumps(selector)}).getBoundingClientRect().toJSON()")

@@ -49,6 +49,23 @@ class Controls(OnEitherEngine):
         answer = self.answer(page, "Redrive 1 job?", do="redrive", which="all")
         self.finish(page, answer, "0 jobs; 1 stayed. A job stays if it is no longer dead, or")
 
+    def test_enter_does_what_its_field_is_for_or_nothing(self):
+        self.enqueue("dead", "1", attempts=1)
+        self.fail_all("dead")
+        self.enqueue("q", "1", priority=7)
+        self.skein("schedule", "add", "daily", "reports", "@every 24h")
+        for page in "queue?name=dead&state=dead", "schedules", "queue?name=q":
+            self.open(page)
+            self.browser.run("addEventListener('submit', e => window.pressed = e.submitter.value)")
+            self.browser.press("td.pick input", " ")
+            self.browser.press("td.pick input", "Enter")
+            self.assertEqual(self.browser.run("window.pressed"), "", page)
+        self.browser.press("input[name=queue]", "Enter", typed="other")
+        self.browser.wait_for_text("1 job moved.", ".notice")
+        self.assertEqual(self.jobs("other")[0]["priority"], 7)
+        self.assertEqual(self.browser.problems, [])
+        self.assertEqual(len([line for line in self.stop() if "action=" in line]), 1)
+
 
 if __name__ == "__main__":
     engines.main()

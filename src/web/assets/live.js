@@ -55,6 +55,14 @@ function countPicked() {
     }
 }
 
+// A field beside a button belongs to that button.
+function pressOwnButton(event) {
+    if (event.key === "Enter" && !event.isComposing && event.target.matches(".with input")) {
+        event.preventDefault();
+        event.target.previousElementSibling.click();
+    }
+}
+
 // On a phone, the tabs are wider than the page.
 function showTab() {
     const tab = document.querySelector(".tabs [aria-current]");
@@ -253,7 +261,10 @@ function listen() {
 document.addEventListener("pointermove", showValues);
 document.addEventListener("change", event => event.target.closest("td.pick") && countPicked());
 document.addEventListener("click", searchOn);
-document.addEventListener("submit", () => submittedAt = performance.now());
+document.addEventListener("keydown", pressOwnButton);
+document.addEventListener("submit", event => {
+    submittedAt = event.submitter?.hidden ? submittedAt : performance.now();
+});
 document.addEventListener("visibilitychange", listen);
 document.getElementById("pause").addEventListener("click", togglePause);
 setInterval(() => isPaused || showTimes(document), 5000);

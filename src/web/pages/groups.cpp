@@ -93,7 +93,7 @@ markup group_table(const page_context& ctx, const list_page<transport_group>& gr
                                {"Key", "wide"},
                                {"Action", "do"}},
                               rows);
-    return post_form(ctx, ctx.address(), html("{}{}", bar, list));
+    return selection_form(ctx, bar, list);
 }
 
 markup transport_links(const page_context& ctx, const std::string& current)

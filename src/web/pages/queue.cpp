@@ -170,8 +170,7 @@ markup job_table(const page_context& ctx, const list_page<job_info>& jobs)
     if (!ctx.may_change() || commands_for(ctx.request.query["state"]).empty()) {
         return content;
     }
-    return post_form(ctx, ctx.address(), html("{}{}", command_bar(ctx), content),
-                     html(R"( class="jobs")"));
+    return selection_form(ctx, command_bar(ctx), content, html(R"( class="jobs")"));
 }
 
 /// Returns whether the filter has to scan jobs, which is too slow for live updates.

@@ -156,7 +156,7 @@ markup schedule_table(const page_context& ctx, const list_page<schedule>& schedu
                                {"Last job"},
                                {"Action", "do"}},
                               rows);
-    return post_form(ctx, ctx.address(), html("{}{}", bar, list));
+    return selection_form(ctx, bar, list);
 }
 
 /// Returns links to the queues that would drop older jobs to make room for those of "Run now".

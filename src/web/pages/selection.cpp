@@ -20,6 +20,16 @@ markup pick_cell(const page_context& ctx, std::string_view field, std::string_vi
                             : html(R"(<td class="pick"></td>)");
 }
 
+markup selection_form(const page_context& ctx, const markup& bar, const markup& table,
+                      const markup& attributes)
+{
+    // Browsers press the first button for Enter. Outside a dialog, this one does nothing. They
+    // would pass over a disabled one when a checkbox has the focus.
+    return post_form(ctx, ctx.address(),
+                     html(R"(<button formmethod="dialog" hidden></button>{}{})", bar, table),
+                     attributes);
+}
+
 markup row_button(std::string_view command, std::string_view name, std::string_view text)
 {
     return button(std::string(command) + '*', text::percent_encoded(name), text);

@@ -18,6 +18,11 @@ namespace skein::web {
 [[nodiscard]] markup pick_cell(const page_context& ctx, std::string_view field,
                                std::string_view value, std::string_view label);
 
+/// Returns the form around a table whose rows can be selected. Enter presses none of its buttons,
+/// unless that button or its own field has the focus.
+[[nodiscard]] markup selection_form(const page_context& ctx, const markup& bar, const markup& table,
+                                    const markup& attributes = {});
+
 /// A button for one row of a table, and those for all selected rows. Both kinds stand in one form
 /// whose cells have the field `picked_names`.
 [[nodiscard]] markup row_button(std::string_view command, std::string_view name,
