@@ -1,28 +1,26 @@
 #pragma once
 
-#include <skein/clock.hpp>
+#include "text/durations.hpp"
+
 #include <skein/rate_limit.hpp>
 
-#include <locale>
-#include <sstream>
 #include <string>
 
 namespace skein::text {
 
-/// Returns a length in seconds, without a unit: "60", "0.25".
-[[nodiscard]] inline std::string in_seconds(duration length)
+/// Returns a rate as `parse_rate` reads it: "100/s", "1/250ms".
+[[nodiscard]] inline std::string rate_text(const paced& rate)
 {
-    std::ostringstream digits;
-    digits.imbue(std::locale::classic());
-    digits.precision(15);
-    digits << length.count();
-    return digits.str();
+    const std::string period = duration_text(rate.per);
+    const bool is_one_unit =
+        period.starts_with('1') && period.find_first_not_of("0123456789.") == 1;
+    return std::to_string(rate.permits) + '/' + period.substr(is_one_unit ? 1 : 0);
 }
 
-/// Returns "1 in 0.25 s", or "100 in 1 s, with a burst of 10".
+/// Returns "1/250ms", or "100/s, with a burst of 10".
 [[nodiscard]] inline std::string rate_in_words(const paced& rate)
 {
-    return std::to_string(rate.permits) + " in " + in_seconds(rate.per) + " s" +
+    return rate_text(rate) +
            (rate.burst == 1 ? "" : ", with a burst of " + std::to_string(rate.burst));
 }
 

@@ -23,7 +23,7 @@ TEST_F(CommandConfigure, ChangesOnlyTheSettingsThatAreGiven)
     EXPECT_EQ(output_of("skein configure q --concurrency none"),
               "concurrency:     none\n"
               "key concurrency: 2\n"
-              "rate:            5 in 120 s, with a burst of 10\n");
+              "rate:            5/2min, with a burst of 10\n");
     EXPECT_EQ(run("skein configure q --concurrency-key a --rate 1/s").code, 2);
     EXPECT_EQ(output_of("skein configure q --concurrency-key a --concurrency none --json"),
               "{\"queue\":\"q\",\"concurrency_key\":\"a\"}\n");
@@ -38,7 +38,7 @@ TEST_F(CommandConfigure, KeepsFinishedJobsForEveryProcess)
                 ::testing::AllOf(HasSubstr("2 finished"), ::testing::Not(HasSubstr("limited"))));
     EXPECT_EQ(output_of("skein configure q --concurrency 1 --json"),
               "{\"queue\":\"q\",\"concurrency\":1,\"keep_finished_s\":3600.0}\n");
-    EXPECT_THAT(output_of("skein configure q"), HasSubstr("keep finished:   3600 s\n"));
+    EXPECT_THAT(output_of("skein configure q"), HasSubstr("keep finished:   1h\n"));
     EXPECT_EQ(output_of("skein configure q --keep-finished none --json"),
               "{\"queue\":\"q\",\"concurrency\":1}\n");
     EXPECT_EQ(run("skein configure q --keep-finished 0").code, 2);

@@ -66,6 +66,20 @@ class Controls(OnEitherEngine):
         self.assertEqual(self.browser.problems, [])
         self.assertEqual(len([line for line in self.stop() if "action=" in line]), 1)
 
+    def test_settings_are_shown_as_the_command_prints_and_reads_them(self):
+        page = "settings?name=q"
+        for rate, retention in ("1/100ms", "forever"), ("5/2min", "7d"):
+            printed = self.skein("configure", "q", "--rate", rate, "--keep-finished", retention)
+            self.assertRegex(printed, f"(?s) {rate}\n.* {retention}\n")
+            shown = self.get(page).page
+            self.assertRegex(shown.text, f"Rate{rate}.*jobs{retention}")
+            form = shown.forms["configure"]
+            self.assertEqual((form["rate"], form["keep_finished"]), (rate, retention))
+            self.wait_for("locks", rate)
+        self.do(page, **form | {name: "None " for name in form
+                                if "shown_" + name in form and name != "when_full"})
+        self.assertEqual(self.settings(), {"queue": "q"})
+
 
 if __name__ == "__main__":
     engines.main()

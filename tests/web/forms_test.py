@@ -131,7 +131,7 @@ class Forms(OnEitherEngine):
         self.browser.click("button[value=configure]")
         settings = json.loads(self.skein("--json", "configure", "q"))
         self.assertEqual((settings["max_bytes"], settings["rate"]["permits"]), (1.5e9, 100))
-        self.assertIn("100 in 1 s", self.get("locks").page.text)
+        self.assertIn("100/s", self.get("locks").page.text)
 
     def test_updates_and_a_declined_question_keep_the_input(self):
         self.enqueue("q", "1")

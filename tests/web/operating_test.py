@@ -146,13 +146,13 @@ class Operator(Dashboard):
         self.enqueue("q", "1")
         self.settings("--max-jobs=100", "--when-full=drop-oldest", "--rate=5/250ms", "--keep-finished=1h")
         shown, key_form = self.form(page, "configure"), self.form(page, "configure key")
-        self.assertEqual((shown["rate"], shown["keep_finished"]), ("5/0.25s", "3600s"))
+        self.assertEqual((shown["rate"], shown["keep_finished"]), ("5/250ms", "1h"))
         theirs = self.settings("--max-jobs=10000", "--when-full=refuse", "--rate=9/min", "--burst=3", "--max-bytes=5000",
                                "--key-concurrency=2", "--max-dead-letters=5", "--keep-finished=2h")
         self.do(page, **shown | {"concurrency": 8})
         self.assertEqual(self.settings(), theirs | {"concurrency": 8})
         self.assertRegex(self.do(page, **shown | {"rate": "2/s", "keep_finished": "1d", "on_death": "deaths"}),
-                         "2 in 1 s, with a burst of 3.*10,000 jobs and 5,000 bytes.*86400 s.*deaths")
+                         "2/s, with a burst of 3.*10,000 jobs and 5,000 bytes.*jobs1d.*deaths")
         self.assertEqual(self.settings()["on_death"], "deaths")
         shown = self.form(page, "configure")
         self.do(page, **shown | {name: "" for name in shown if "shown_" + name in shown and name != "when_full"})

@@ -6,7 +6,7 @@
 #include "command/terminal/plain_text.hpp"
 #include "text/capacity.hpp"
 #include "text/durations.hpp"
-#include "text/rates.hpp"
+#include "text/settings.hpp"
 
 #include <skein/queue_settings.hpp>
 
@@ -23,6 +23,8 @@
 namespace skein::command {
 
 namespace {
+
+using text::setting_text;
 
 /// What the command line says about one setting.
 template <class Value>
@@ -131,7 +133,7 @@ CLI::Option& add_setting(CLI::App& command, const std::string& name, const std::
 {
     const auto read = [&argument, parse](const std::string& value) {
         argument.is_given = true;
-        if (text::keyword(value) != "none") {
+        if (!text::lifts_setting(value)) {
             argument.value = parse(value);
         }
     };
@@ -164,16 +166,6 @@ void apply_capacity(const configure_arguments& args, queue_settings& settings)
             exit_code::misuse,
             "--when-full: the queue has no capacity; give --max-jobs or --max-bytes, too");
     }
-}
-
-std::string setting_text(const std::optional<std::int64_t>& limit)
-{
-    return limit ? std::to_string(*limit) : "none";
-}
-
-std::string setting_text(const std::optional<paced>& rate)
-{
-    return rate ? text::rate_in_words(*rate) : "none";
 }
 
 std::optional<nlohmann::ordered_json> rate_object(const std::optional<paced>& rate)
@@ -226,7 +218,7 @@ void print_settings(const output& out, const std::string& queue, const queue_set
     out.print("key concurrency: " + setting_text(settings.key_concurrency));
     out.print("rate:            " + setting_text(settings.rate));
     if (settings.keep_finished) {
-        out.print("keep finished:   " + text::in_seconds(*settings.keep_finished) + " s");
+        out.print("keep finished:   " + setting_text(settings.keep_finished));
     }
     if (settings.on_death) {
         out.print("on death:        " + without_controls(*settings.on_death));

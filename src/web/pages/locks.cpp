@@ -1,7 +1,6 @@
+#include "text/rates.hpp"
 #include "web/html/values.hpp"
 #include "web/pages/page.hpp"
-
-#include <cmath>
 
 namespace skein::web {
 
@@ -22,13 +21,6 @@ markup locks(const inventory& snapshot)
     return table("Locks", {{"Lock"}, {"Holder"}, {"Lease ends"}, {"Fence", "n"}}, rows);
 }
 
-std::string allowance(const std::optional<paced>& pace)
-{
-    return pace ? grouped(static_cast<std::size_t>(pace->permits)) + " in " +
-                      grouped(static_cast<std::size_t>(std::ceil(pace->per.count()))) + " s"
-                : "";
-}
-
 markup limits(const inventory& snapshot)
 {
     markup rows;
@@ -36,14 +28,15 @@ markup limits(const inventory& snapshot)
         rows += html(R"(<tr><th scope="row">{}</th><td>{}</td><td>{}</td><td class="n">{}</td>)"
                      R"(<td>{}</td></tr>)",
                      preview(rate_limit.name), rate_limit.pace ? "paced" : "window",
-                     allowance(rate_limit.pace), rate_limit.taken, time_element(rate_limit.window));
+                     rate_limit.pace ? text::rate_in_words(*rate_limit.pace) : "", rate_limit.taken,
+                     time_element(rate_limit.window));
     }
     for (const auto& [queue, settings] : snapshot.configured_queues) {
         if (settings.rate) {
             rows +=
                 html(R"(<tr><th scope="row">{}</th><td>queue</td><td>{}</td><td class="n"></td>)"
                      "<td></td></tr>",
-                     queue_link(queue), allowance(settings.rate));
+                     queue_link(queue), text::rate_in_words(*settings.rate));
         }
     }
     if (rows.empty()) {

@@ -1,9 +1,9 @@
 // The tab of a queue with its stored settings, and those of its concurrency keys.
 
+#include "text/settings.hpp"
 #include "text/capacity.hpp"
 #include "text/durations.hpp"
 #include "text/percent_codes.hpp"
-#include "text/rates.hpp"
 #include "web/html/values.hpp"
 #include "web/pages/fields.hpp"
 #include "web/pages/selection.hpp"
@@ -23,19 +23,12 @@ namespace {
 constexpr std::size_t keys_on_a_page = 50;
 constexpr std::size_t largest_keys_on_a_page = 20;
 
-std::string setting_text(const std::optional<std::int64_t>& limit)
-{
-    return limit ? std::to_string(*limit) : "none";
-}
+using text::setting_text;
 
-std::string setting_text(const std::optional<paced>& rate)
+/// Whether a field is empty, or says that there is no such setting.
+bool is_lifted(const form& fields, std::string_view name)
 {
-    return rate ? text::rate_in_words(*rate) : "none";
-}
-
-std::string setting_text(const std::optional<duration>& length)
-{
-    return length ? text::in_seconds(*length) + " s" : "none";
+    return text::trimmed(fields[name]).empty() || text::lifts_setting(fields[name]);
 }
 
 std::string key_limit_text(const key_settings& settings)
@@ -52,7 +45,7 @@ markup limit_field(const form& sent, std::string_view name, std::string_view lab
 void edit_limit(const form& fields, std::string_view name, std::optional<std::int64_t>& limit)
 {
     if (is_edited(fields, name)) {
-        limit = fields.number(name);
+        limit = is_lifted(fields, name) ? std::nullopt : fields.number(name);
     }
 }
 
@@ -60,7 +53,7 @@ void edit_size(const form& fields, std::string_view name, std::optional<std::int
 {
     if (is_edited(fields, name)) {
         size = text::parse_size(fields[name]);
-        if (!size && fields.find(name)) {
+        if (!size && !is_lifted(fields, name)) {
             throw error(errc::invalid_argument,
                         std::string(name) + ": give a size, such as 4096, 500kB or 64MiB");
         }
@@ -69,8 +62,7 @@ void edit_size(const form& fields, std::string_view name, std::optional<std::int
 
 markup rate_fields(const form& sent, const std::optional<paced>& rate)
 {
-    const std::string shown =
-        rate ? std::to_string(rate->permits) + '/' + text::in_seconds(rate->per) + 's' : "";
+    const std::string shown = rate ? text::rate_text(*rate) : "";
     return html("{}{}", edit_field(sent, "rate", "Rate", shown, "e.g. 5/min"),
                 edit_field(sent, "burst", "Burst", rate ? std::to_string(rate->burst) : ""));
 }
@@ -82,7 +74,7 @@ void edit_rate(const form& fields, std::optional<paced>& rate)
     edit_limit(fields, "burst", burst);
     if (is_edited(fields, "rate")) {
         rate = text::parse_rate(fields["rate"]);
-        if (!rate && fields.find("rate")) {
+        if (!rate && !is_lifted(fields, "rate")) {
             throw error(errc::invalid_argument,
                         "rate: give jobs per time, such as 100/s or 5/10min");
         }
@@ -97,7 +89,7 @@ void edit_rate(const form& fields, std::optional<paced>& rate)
 markup settings_form(const page_context& ctx, const markup& fields, const markup& save)
 {
     return html(R"({}<p class="remark">Only the fields that you edit are saved. )"
-                "To lift a setting, clear its field.</p>",
+                "To lift a setting, clear its field, or type none.</p>",
                 edit_form(ctx, fields, save));
 }
 
@@ -146,10 +138,12 @@ queue_settings with_edits(queue_settings settings, const form& fields)
     edit_size(fields, "max_bytes", settings.max_bytes);
     edit_limit(fields, "max_dead_letters", settings.max_dead_letters);
     if (is_edited(fields, "keep_finished")) {
-        settings.keep_finished = duration_in(fields, "keep_finished");
+        settings.keep_finished = is_lifted(fields, "keep_finished")
+                                     ? std::nullopt
+                                     : duration_in(fields, "keep_finished");
     }
     if (is_edited(fields, "on_death")) {
-        settings.on_death = fields.find("on_death");
+        settings.on_death = is_lifted(fields, "on_death") ? std::nullopt : fields.find("on_death");
     }
     if (is_edited(fields, "when_full")) {
         const std::optional<overflow_policy> policy =
@@ -196,8 +190,7 @@ markup queue_section(const page_context& ctx, const queue_settings& settings,
         fields += capacity_fields(sent, settings);
         fields += edit_field(
             sent, "keep_finished", "Keep finished",
-            settings.keep_finished ? text::in_seconds(*settings.keep_finished) + 's' : "",
-            "e.g. 7d");
+            settings.keep_finished ? text::duration_text(*settings.keep_finished) : "", "e.g. 7d");
         fields +=
             edit_field(sent, "on_death", "On death", settings.on_death.value_or(""), "a queue");
         section += settings_form(ctx, fields, button("do", "configure", "Save"));

@@ -266,7 +266,7 @@ TEST_F(Thresholds, LowerTheSeverityOfABacklogCausedByASetting)
     db_.pass(11s, 1s);
     EXPECT_THAT(check({.max_job_age = 1s}),
                 ElementsAre(HasSubstr("warning: the queue \"q\" has a backlog of 1 job behind its "
-                                      "rate of 1 in 3600 s")));
+                                      "rate of 1/h")));
     gate_.open();
     stop(run);
 }
