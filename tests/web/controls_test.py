@@ -80,6 +80,26 @@ class Controls(OnEitherEngine):
                                 if "shown_" + name in form and name != "when_full"})
         self.assertEqual(self.settings(), {"queue": "q"})
 
+    def test_a_typed_name_loses_its_spaces_unless_a_stored_one_has_them(self):
+        self.skein("enqueue", "q", "1", "--concurrency-key=acme", "--unique-key=u")
+        self.skein("enqueue", "q", "2", "--concurrency-key=odd ")
+        self.skein("publish", "ann", "1")
+        self.skein("stream", "publish", "t", "1", "--key=k")
+        for key in " acme ", "odd ":
+            self.do("settings?name=q", do="configure key", key=key, concurrency=3)
+        self.do("settings?name=q", do="configure", on_death="deaths ")
+        lines = self.skein("configure", "q", "--json").splitlines()
+        self.assertEqual([json.loads(line)["concurrency_key"] for line in lines[1:]],
+                         ["acme", "odd "])
+        self.assertEqual(self.settings()["on_death"], "deaths")
+        for condition, job in ("limited=acme+", 1), ("unique=+u", 1), ("limited=odd+", 2):
+            self.assertIn(f"job?id={job}", self.get(f"queue?name=q&{condition}").page.links)
+        for page in "groups?prefix=ann+", "stream?topic=t&key=k+":
+            self.assertNotIn("There are no such", self.get(page).page.text)
+        self.do("queue?name=q", do="move", queue="other ", id=1)
+        self.do("job?id=2", do="change", queue=" other")
+        self.assertEqual(len(self.jobs("other")), 2)
+
 
 if __name__ == "__main__":
     engines.main()

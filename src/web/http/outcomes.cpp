@@ -3,6 +3,7 @@
 #include "text/partial_work.hpp"
 #include "web/html/values.hpp"
 #include "web/pages/fields.hpp"
+#include "web/pages/typed_names.hpp"
 
 #include <skein/error.hpp>
 
@@ -47,7 +48,8 @@ asio::awaitable<std::optional<reply>> try_handler(context_ptr ctx, page_maker ma
     try {
         co_await ctx->monitor->ready();
         ctx->request.query.refuse_repeats();
-        co_return co_await make(ctx);
+        const context_ptr trimmed = co_await with_trimmed_names(ctx);
+        co_return co_await make(trimmed);
     } catch (const outdated_form& refusal) {
         *failure = {409, "Nothing was done", refusal.what()};
     } catch (const error& thrown) {

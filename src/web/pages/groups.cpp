@@ -18,19 +18,6 @@ namespace {
 
 constexpr std::array<std::string_view, 3> state_names{"free", "in flight", "parked"};
 
-std::string transport_of(const page_context& ctx)
-{
-    if (const std::optional<std::string_view> requested = ctx.request.query.find("transport")) {
-        return std::string(*requested);
-    }
-    for (const auto& [prefix, counts] : ctx.latest().transports) {
-        if (!text::is_unused_default(ctx.latest(), prefix)) {
-            return prefix;
-        }
-    }
-    return std::string(text::default_transport);
-}
-
 group_filter group_filter_of(const form& query)
 {
     group_filter filter;
@@ -230,6 +217,19 @@ asio::awaitable<reply> purge_group(context_ptr ctx, std::int64_t from_seq)
 }
 
 } // namespace
+
+std::string transport_of(const page_context& ctx)
+{
+    if (const std::optional<std::string_view> requested = ctx.request.query.find("transport")) {
+        return std::string(*requested);
+    }
+    for (const auto& [prefix, counts] : ctx.latest().transports) {
+        if (!text::is_unused_default(ctx.latest(), prefix)) {
+            return prefix;
+        }
+    }
+    return std::string(text::default_transport);
+}
 
 asio::awaitable<reply> show_groups(context_ptr ctx)
 {

@@ -64,6 +64,9 @@ show_payload(context_ptr ctx); ///< as it is stored, for download
 [[nodiscard]] asio::awaitable<reply> change_schedules(context_ptr ctx);
 [[nodiscard]] asio::awaitable<reply> change_task(context_ptr ctx);
 
+/// Returns the prefix of the transport that a page of groups is about.
+[[nodiscard]] std::string transport_of(const page_context& ctx);
+
 /// Puts the content of a page into its frame.
 ///
 /// `head`: additional elements for the document's head.
