@@ -100,6 +100,28 @@ class Controls(OnEitherEngine):
         self.do("job?id=2", do="change", queue=" other")
         self.assertEqual(len(self.jobs("other")), 2)
 
+    def test_every_page_knows_of_a_locked_file_and_blames_no_worker(self):
+        if engines.ON_SERVER:
+            self.skipTest("it is about a file")
+        self.skein("schedule", "add", "daily", "q", "@every 24h")
+        self.enqueue("q", "1")
+        self.skein("work", "q", "--", "sh", "-c", "kill -9 $PPID", code=-9)
+        self.enqueue("q", "2")
+        self.update("_skein_workers", "", "heartbeat_at = heartbeat_at - 200")
+        self.update("_honker_scheduler_tasks", "", "next_fire_at = next_fire_at - 90000")
+        blames = {"workers": "dead", "schedules": "no scheduler", "job?id=2": "No live worker"}
+        for page, blame in blames.items():
+            self.assertIn(blame, self.get(page).page.text)
+        self.open("workers")
+        with contextlib.closing(sqlite3.connect(self.database(), isolation_level=None)) as file:
+            file.execute("BEGIN IMMEDIATE")
+            self.browser.wait_for_text("The file is locked", "#trouble")
+            for page, blame in blames.items():
+                text = self.get(page).page.text
+                self.assertIn("The file is locked", text)
+                self.assertNotIn(blame, text)
+        self.browser.wait_for_text("dead", "#workers")
+
 
 if __name__ == "__main__":
     engines.main()

@@ -72,11 +72,6 @@ void keep_newest(std::map<std::int64_t, Value>& entries)
     }
 }
 
-bool reports_lock(const std::vector<finding>& findings)
-{
-    return std::ranges::count(findings, finding_kind::locked, &finding::kind) != 0;
-}
-
 asio::awaitable<void> work_on_all(std::shared_ptr<monitor> state, std::shared_ptr<bulk_task> task,
                                   bulk_task_actions actions)
 {
@@ -184,9 +179,9 @@ asio::awaitable<void> monitor::check_loop(pointer self)
                 return problem.subject != finding_subject::database &&
                        problem.kind != finding_kind::missing_jobs;
             });
-            // Most of such a check is a wait, and the end of the lock should show soon.
-            begin = reports_lock(found) ? steady::now() : begin;
             self->storage_findings = std::move(found);
+            // Most of such a check is a wait, and the end of the lock should show soon.
+            begin = self->lock() != nullptr ? steady::now() : begin;
             self->is_checked = true;
             self->updates.notify();
         } catch (const error& thrown) {
@@ -212,11 +207,17 @@ asio::awaitable<void> monitor::ready()
 std::vector<finding> monitor::findings() const
 {
     std::vector<finding> all = storage_findings;
-    const bool is_locked = reports_lock(all);
+    const bool is_locked = lock() != nullptr;
     std::ranges::copy_if(work_findings, std::back_inserter(all), [&](const finding& problem) {
         return !is_locked || !text::may_be_due_to_lock(problem);
     });
     return all;
+}
+
+const finding* monitor::lock() const
+{
+    const auto match = std::ranges::find(storage_findings, finding_kind::locked, &finding::kind);
+    return match == storage_findings.end() ? nullptr : &*match;
 }
 
 std::int64_t monitor::begin(std::unique_ptr<bulk_task> task, bulk_task_actions actions)

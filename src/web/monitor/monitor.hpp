@@ -70,6 +70,10 @@ public:
     /// Returns all that `database::check` would find, in no particular order.
     [[nodiscard]] std::vector<finding> findings() const;
 
+    /// Returns the finding that the file is locked, or null. Workers can then neither work nor
+    /// report, so pages must not blame them.
+    [[nodiscard]] const finding* lock() const;
+
     /// Starts a bulk task. Returns its id.
     std::int64_t begin(std::unique_ptr<bulk_task> task, bulk_task_actions actions);
 

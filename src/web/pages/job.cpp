@@ -8,15 +8,29 @@
 #include <optional>
 #include <ranges>
 #include <utility>
+#include <vector>
 
 namespace skein::web {
 
 namespace {
 
-markup reason_list(const job_explanation& explanation)
+/// Whether a reason may blame a worker for what a locked file has caused.
+bool may_blame_worker(const job_reason& reason)
 {
+    using enum reason_kind;
+    return reason.kind == no_worker || reason.kind == lease_lapsed ||
+           reason.kind == crash_suspect || reason.kind == key_full || reason.kind == queued;
+}
+
+markup reason_list(const page_context& ctx, const job_explanation& explanation)
+{
+    std::vector<job_reason> reasons = explanation.reasons;
+    if (ctx.monitor->lock() != nullptr && std::erase_if(reasons, may_blame_worker) != 0) {
+        reasons.push_back({reason_kind::unavailable,
+                           "no worker can claim it, or renew its lease, while the file is locked"});
+    }
     markup items;
-    for (const job_reason& reason : explanation.reasons) {
+    for (const job_reason& reason : reasons) {
         markup links;
         for (const std::int64_t id : reason.blocking_jobs) {
             links += html("{}{}", links.empty() ? " Open job " : ", ", job_link(id));
@@ -150,7 +164,7 @@ asio::awaitable<reply> show_job(context_ptr ctx)
     if (!explanation.job) {
         co_return in_frame(*ctx, title,
                            html(R"(<div id="job" data-live><h1>{}</h1>{}{}</div>)", title,
-                                reason_list(explanation), result),
+                                reason_list(*ctx, explanation), result),
                            explanation.reasons.front().kind == reason_kind::unknown ? 404 : 200);
     }
     const job_info& job = *explanation.job;
@@ -162,7 +176,7 @@ asio::awaitable<reply> show_job(context_ptr ctx)
     co_return in_frame(
         *ctx, title,
         html(R"(<div id="job" data-live>{}</div>{})",
-             description(*ctx, job, workflow, parent, reason_list(explanation), result),
+             description(*ctx, job, workflow, parent, reason_list(*ctx, explanation), result),
              change_form(*ctx, job, workflow)));
 }
 

@@ -72,6 +72,12 @@ markup storage_text(const page_context& ctx)
 /// Says what has happened to the database. The script puts its own news there.
 markup trouble_text(const page_context& ctx)
 {
+    const finding* const lock = ctx.monitor->lock();
+    if (lock != nullptr && ctx.rights != access::none) {
+        return html(R"(<p id="trouble" role="status">{} Workers and schedulers can neither work )"
+                    "nor report meanwhile.</p>",
+                    sentence(lock->what));
+    }
     const std::optional<clock::wall_time>& reopened = ctx.monitor->reopened_at;
     const bool is_news = ctx.rights != access::none && reopened &&
                          -text::from_now(*reopened) < std::chrono::minutes(10);

@@ -116,9 +116,10 @@ markup next_occurrence(const page_context& ctx, const schedule& entry)
     }
     const bool is_late = -text::from_now(*entry.next_at) >
                          ctx.monitor->guard.options().thresholds.max_schedule_delay;
+    const char* const cause =
+        ctx.monitor->lock() != nullptr ? "the file is locked" : "no scheduler is running";
     return html("{}{}", time_element(entry.next_at),
-                is_late ? html(R"( <span class="badge warning">no scheduler is running</span>)")
-                        : markup());
+                is_late ? html(R"( <span class="badge warning">{}</span>)", cause) : markup());
 }
 
 markup schedule_row(const page_context& ctx, const schedule& entry)

@@ -38,31 +38,32 @@ markup jobs_of(const worker_info& worker)
     return links;
 }
 
-markup worker_row(const worker_info& worker)
+markup worker_row(const page_context& ctx, const worker_info& worker)
 {
+    const std::string_view state =
+        !worker.is_alive && ctx.monitor->lock() != nullptr ? "unknown" : text::state_of(worker);
     const markup outage =
         worker.outage ? html(R"(<span class="badge warning">outage</span> {})", *worker.outage)
                       : markup();
     return html(R"(<tr><th scope="row">{}<span class="later">{}, pid {}, skein {}</span>{}</th>)"
                 R"(<td><span class="badge {}">{}</span></td><td>{}</td><td class="n">{} of {}</td>)"
                 R"(<td>{}</td>{}{}<td class="wide">{}</td><td>{}</td></tr>)",
-                preview(worker.name), worker.host, worker.pid, worker.version, outage,
-                text::state_of(worker), text::state_of(worker), sources_of(worker),
-                worker.busy_slots, worker.slots, jobs_of(worker),
+                preview(worker.name), worker.host, worker.pid, worker.version, outage, state, state,
+                sources_of(worker), worker.busy_slots, worker.slots, jobs_of(worker),
                 number_cell(static_cast<std::size_t>(worker.finished), "wide"),
                 number_cell(static_cast<std::size_t>(worker.failed), "wide failed"),
                 time_element(worker.started_at), time_element(worker.last_heartbeat));
 }
 
-markup worker_table(const std::vector<worker_info>& workers)
+markup worker_table(const page_context& ctx, const std::vector<worker_info>& workers)
 {
     markup rows;
     for (const worker_info& worker : workers) {
-        rows += worker_row(worker);
+        rows += worker_row(ctx, worker);
     }
     if (rows.empty()) {
-        return nothing("No worker is registered. Programs that claim jobs without skein::run or "
-                       "`skein work` are not listed.");
+        return nothing(
+            "No worker is registered. Programs that claim in SQL are listed only if they report.");
     }
     return table("Workers",
                  {{"Worker"},
@@ -82,9 +83,9 @@ markup worker_table(const std::vector<worker_info>& workers)
 asio::awaitable<reply> show_workers(context_ptr ctx)
 {
     const std::vector<worker_info> workers = co_await ctx->monitor->db.workers();
-    co_return in_frame(
-        *ctx, "Workers",
-        html(R"(<h1>Workers</h1><div id="workers" data-live>{}</div>)", worker_table(workers)));
+    co_return in_frame(*ctx, "Workers",
+                       html(R"(<h1>Workers</h1><div id="workers" data-live>{}</div>)",
+                            worker_table(*ctx, workers)));
 }
 
 } // namespace skein::web
