@@ -122,6 +122,68 @@ class Controls(OnEitherEngine):
                 self.assertNotIn(blame, text)
         self.browser.wait_for_text("dead", "#workers")
 
+    def test_a_topic_shows_its_last_events_among_those_of_others(self):
+        def offsets(page):
+            self.open(page)
+            return self.browser.run("[...document.querySelectorAll('#events tbody th')]"
+                                    ".map(cell => Number(cell.innerText))")
+
+        for topic, count in ("few", 15), ("many", 200), ("few", 1), ("many", 10):
+            self.skein("stream", "publish", topic, stdin="1\n" * count)
+        self.assertEqual(offsets("stream?topic=few"), [*range(1, 16), 216])
+        self.assertEqual(offsets("stream?topic=many"), [*range(176, 216), *range(217, 227)])
+        self.assertNotIn("Next page", self.text())
+        self.assertEqual(len(offsets("stream?topic=many&after=0")), 50)
+        self.assertIn("Next page", self.text())
+
+    def test_tabs_keys_and_forms_follow_the_database(self):
+        self.open("groups")
+        self.skein("publish", "ann", "1", "--transport=chat")
+        self.browser.wait_for_text("chat", "#transports")
+
+        self.open("settings?name=q")
+        self.skein("enqueue", "q", "1", "--concurrency-key=acme", "--attempts=1")
+        self.settings("--concurrency-key=other", "--concurrency=4")
+        self.settings("--concurrency=5")
+        self.browser.wait_for_text("acme", "#largest")
+        self.browser.wait_for_text("other", "#keys")
+        self.browser.wait_until("document.querySelector('[name=concurrency]').value === '5'")
+        self.settings("--concurrency=6")
+        self.browser.press("[name=rate]", "Enter", typed="9/s")
+        self.browser.wait_for_text("are saved", ".notice")
+        self.assertEqual(self.settings()["concurrency"], 6)
+
+        self.open("job?id=1")
+        self.fail_all("q")
+        self.browser.wait_for_text("Correct the payload", "#forms")
+        self.browser.click("button[form=redrive]")
+        self.browser.wait_for_text("Change", "#forms")
+        self.browser.run("document.querySelector('details').open = true")
+        self.browser.press("[name=payload]", " ", typed="2")
+        self.skein("claim", "q")
+        self.browser.wait_for_text("processing", "h1")
+        self.assertIn("2 ", self.browser.run("document.querySelector('[name=payload]').value"))
+        self.assertEqual(self.browser.problems, [])
+
+    def test_links_keep_the_filter_and_lead_to_their_form(self):
+        self.skein("enqueue", "q", "1", "--concurrency-key=acme")
+        links = self.get("queue?name=q&limited=acme&priority=0").page.links
+        for link in ("limited=acme&priority=0&state=held", "limited=acme&state=dead",
+                     "state=finished"):
+            self.assertIn("queue?name=q&" + link, links)
+        self.browser.look(height=400)
+        self.open("settings?name=q")
+        self.browser.click("#largest .do a")
+        self.assertLess(self.browser.run(
+            "document.querySelector('#key button').getBoundingClientRect().bottom"), 400)
+
+    def test_a_search_goes_on_until_it_finds_something(self):
+        self.skein("stream", "publish", "t", stdin="1\n" * 3500)
+        self.skein("stream", "publish", "t", '"needle"', "--key=k")
+        self.open("stream?topic=t&key=k")
+        self.browser.press("#extent a", "Enter")
+        self.browser.wait_for_text("needle", "#events")
+
 
 if __name__ == "__main__":
     engines.main()

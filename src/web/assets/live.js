@@ -151,7 +151,7 @@ function showPage(fresh) {
     showState(events?.readyState === EventSource.OPEN ? "live" : "not connected");
     handleTicket(fresh);
     // Between the clicks of a double click, a form must keep its place and its stamp.
-    if (isPaused || performance.now() < submittedAt + 5000) {
+    if (isPaused || search || performance.now() < submittedAt + 5000) {
         return;
     }
     for (const part of document.querySelectorAll("#trouble, [data-live]")) {
@@ -180,7 +180,7 @@ async function searchOn(event) {
         do {
             onward().textContent = "Stop";
             const fresh = await readPage(await fetch(onward().href, { signal: search.signal }));
-            if (fresh.querySelector("#matches table") || !fresh.getElementById("extent")) {
+            if (fresh.querySelector(":is(#matches, #jobs, #events) table") || !fresh.getElementById("extent")) {
                 location.assign(onward().href); // to the matches, or to the error
                 break;
             }

@@ -24,6 +24,24 @@ function isInUse(node) {
         Boolean(node.querySelector?.("td.pick input:checked"));
 }
 
+function isEdited(form) {
+    return form.matches(".returned") || [...form.querySelectorAll("input, textarea, option")].some(
+        field => field.matches("option") ? field.selected !== field.defaultSelected
+            : field.value !== field.defaultValue);
+}
+
+function digestsOf(form) {
+    return [...form.querySelectorAll("[name^=shown_]")].map(field => field.value).join();
+}
+
+// Fields and their digests change together or not at all. Otherwise the form would write values back
+// that the viewer has not typed.
+function patchEditForm(form, next) {
+    if (!isEdited(form) && !isInUse(form) && digestsOf(form) !== digestsOf(next)) {
+        form.replaceChildren(...next.childNodes);
+    }
+}
+
 // A form that has come back has its input in its attributes, which an update must not reset.
 function isViewersOwn(element, attribute) {
     return ["open", "checked", "selected"].includes(attribute) ||
@@ -45,7 +63,7 @@ function patchAttributes(element, next) {
 }
 
 // Returns the old child for each new one that has one, and removes the other old children. A row that
-// is in use stays, and is marked as having left the list.
+// is in use stays, and is marked as having left the list. So does an edited form of a job.
 function matchChildren(parent, next) {
     const byKey = new Map();
     for (const child of parent.childNodes) {
@@ -57,7 +75,7 @@ function matchChildren(parent, next) {
         if (child.nodeName === "TR" && isInUse(child)) {
             child.classList.add("left");
             child.title = "No longer in this list";
-        } else {
+        } else if (![...child.querySelectorAll?.("details form.change") ?? []].some(isEdited)) {
             child.remove();
         }
     }
@@ -86,6 +104,8 @@ function patch(node, next) {
         if (node.nodeValue !== next.nodeValue && !isSelected(node)) {
             node.nodeValue = next.nodeValue;
         }
+    } else if (node.matches("form.change") && digestsOf(node)) {
+        patchEditForm(node, next);
     } else if (!node.isEqualNode(next)) {
         patchAttributes(node, next);
         if (!node.matches("th.pick, textarea")) { // their content is the script's, or the viewer's

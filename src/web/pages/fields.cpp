@@ -59,7 +59,8 @@ markup edit_form(const page_context& ctx, const markup& fields, const markup& bu
 {
     // Otherwise a browser may restore old input beside new digests when it reloads the page.
     return post_form(ctx, ctx.address(), html("{}<p>{}</p>", fields, buttons),
-                     html(R"( class="change" autocomplete="off"{})", attributes));
+                     html(R"( class="change{}" autocomplete="off"{})",
+                          ctx.request.method == "POST" ? " returned" : "", attributes));
 }
 
 markup repeated_fields(const form& fields)

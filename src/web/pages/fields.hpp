@@ -36,8 +36,8 @@ void expect_fields(const form& fields, std::initializer_list<std::string_view> n
 [[nodiscard]] markup post_form(const page_context& ctx, const std::string& address,
                                const markup& content, const markup& attributes = {});
 
-/// Returns a form with inputs that is posted to this page. If it has digests, it must stand outside
-/// the live parts of the page, since an update would replace them.
+/// Returns a form with inputs that is posted to this page. If it has digests, an update
+/// replaces it as a whole, and only while the viewer has not touched it.
 [[nodiscard]] markup edit_form(const page_context& ctx, const markup& fields, const markup& buttons,
                                const markup& attributes = {});
 

@@ -160,11 +160,7 @@ markup message_table(const page_context& ctx, const list_page<message_info>& mes
             ctx.may_change() ? button("purge", std::to_string(stored.seq), "Remove from here", true)
                              : markup());
     }
-    const markup next =
-        messages.next
-            ? html(R"(<p class="pages">{}</p>)",
-                   link(url("group", ctx.request.query.with("after", *messages.next)), "Next page"))
-            : markup();
+    const markup next = next_page_link(ctx, messages.next);
     const std::vector<column> columns{
         {"Message", "n"}, {"Published"}, {"Payload"}, {"Action", "do"}};
     return rows.empty()
@@ -239,16 +235,12 @@ asio::awaitable<reply> show_groups(context_ptr ctx)
         .limit = 100, .after = std::optional<std::string>(ctx->request.query.find("after"))};
     const list_page<transport_group> groups =
         co_await transport.groups(group_filter_of(ctx->request.query), options);
-    const markup next =
-        groups.next
-            ? html(R"(<p class="pages">{}</p>)",
-                   link(url("groups", ctx->request.query.with("after", *groups.next)), "Next page"))
-            : markup();
     const markup content = html("<h1>Groups</h1><p>Messages of a group are handled one after the "
                                 "other; groups take turns.</p>"
-                                "{}{}<div id=\"groups\" data-live>{}</div>{}",
+                                R"(<div id="transports" data-live>{}</div>{})"
+                                R"(<div id="groups" data-live>{}{}</div>)",
                                 transport_links(*ctx, prefix), group_filter_form(*ctx, prefix),
-                                group_table(*ctx, groups), next);
+                                group_table(*ctx, groups), next_page_link(*ctx, groups.next));
     co_return in_frame(*ctx, "Groups", content);
 }
 

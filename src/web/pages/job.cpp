@@ -163,8 +163,9 @@ asio::awaitable<reply> show_job(context_ptr ctx)
     const std::string title = "Job " + std::to_string(requested_job_id(*ctx));
     if (!explanation.job) {
         co_return in_frame(*ctx, title,
-                           html(R"(<div id="job" data-live><h1>{}</h1>{}{}</div>)", title,
-                                reason_list(*ctx, explanation), result),
+                           html(R"(<div id="job" data-live><h1>{}</h1>{}{}</div>)"
+                                R"(<div id="forms" data-live></div>)",
+                                title, reason_list(*ctx, explanation), result),
                            explanation.reasons.front().kind == reason_kind::unknown ? 404 : 200);
     }
     const job_info& job = *explanation.job;
@@ -175,7 +176,7 @@ asio::awaitable<reply> show_job(context_ptr ctx)
     }
     co_return in_frame(
         *ctx, title,
-        html(R"(<div id="job" data-live>{}</div>{})",
+        html(R"(<div id="job" data-live>{}</div><div id="forms" data-live>{}</div>)",
              description(*ctx, job, workflow, parent, reason_list(*ctx, explanation), result),
              change_form(*ctx, job, workflow)));
 }

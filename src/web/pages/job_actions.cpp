@@ -416,6 +416,19 @@ asio::awaitable<markup> list_conditions(context_ptr ctx)
                             : html("<ul>{}</ul>", items);
 }
 
+form filter_for_state(const page_context& ctx, std::string_view state)
+{
+    form query{{"name", ctx.request.query["name"]}};
+    for (const job_condition& condition : job_conditions) {
+        const bool applies = state == "dead" ? condition.is_for_dead : condition.is_for_live;
+        if (ctx.request.page == "queue" && state != "finished" && applies &&
+            condition.name != "retrying") {
+            query = query.with(condition.name, ctx.request.query[condition.name]);
+        }
+    }
+    return query.with("state", state);
+}
+
 markup filter_form(const page_context& ctx)
 {
     const std::string_view state = ctx.request.query["state"];

@@ -90,6 +90,9 @@ void require_known_conditions(const page_context& ctx);
 /// Lists the conditions that are set, for the confirmation of "all that match".
 [[nodiscard]] asio::awaitable<markup> list_conditions(context_ptr ctx);
 
+/// Returns the query for a queue's tab. It keeps the filters of this page that apply to that state.
+[[nodiscard]] form filter_for_state(const page_context& ctx, std::string_view state);
+
 /// Returns the form with the filters of a queue's page.
 [[nodiscard]] markup filter_form(const page_context& ctx);
 

@@ -358,19 +358,16 @@ markup change_form(const page_context& ctx, const job_info& job, const workflow_
     }
     const bool is_dead = job.state == job_state::dead;
     const form& sent = sent_by(ctx, is_dead ? "redrive" : "change");
-    const markup redrive_id = html(R"( id="redrive")");
-    // A job may die while its page is open, and the button that then appears needs its form.
-    markup spare = is_dead ? markup() : post_form(ctx, ctx.address(), job_field(job), redrive_id);
     if (!is_dead && sent.fields().empty() &&
         !find_command("priority")->applies_to(to_string(job.state))) {
-        return spare;
+        return {};
     }
     const markup fields =
         html("{}{}{}", job_field(job), is_dead ? markup() : detail_fields(sent, job),
              payload_field(sent, job));
     const markup inputs =
         is_dead ? edit_form(ctx, fields, button("do", "redrive", "Redrive with this payload"),
-                            redrive_id)
+                            html(R"( id="redrive")"))
                 : edit_form(ctx, fields, button("do", "change", "Change"));
     const markup remark =
         workflow.steps.empty()
@@ -378,9 +375,9 @@ markup change_form(const page_context& ctx, const job_info& job, const workflow_
             : html("The job keeps its steps and its wait. To repeat its steps, use "
                    "<code>skein change {} --start-over</code>.",
                    job.id);
-    return html(R"(<details{}><summary>{}</summary>{}<p class="remark">{}</p></details>{})",
-                sent.fields().empty() ? "" : " open", is_dead ? "Correct the payload" : "Change",
-                inputs, remark, spare);
+    return html(R"(<details id="{}"{}><summary>{}</summary>{}<p class="remark">{}</p></details>)",
+                is_dead ? "correction" : "change", sent.fields().empty() ? "" : " open",
+                is_dead ? "Correct the payload" : "Change", inputs, remark);
 }
 
 asio::awaitable<reply> change_job(context_ptr ctx)

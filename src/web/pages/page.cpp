@@ -180,6 +180,19 @@ markup job_link(std::int64_t id)
     return link(url("job", {{"id", number}}), number);
 }
 
+markup next_page_link(const page_context& ctx, const std::optional<std::string>& next,
+                      bool is_search)
+{
+    if (!next) {
+        return {};
+    }
+    const std::string address =
+        url(ctx.request.page, ctx.request.query.with("notice", "").with("after", *next));
+    return is_search
+               ? html(R"(<p id="extent" class="pages">{}</p>)", link(address, "Continue searching"))
+               : html(R"(<p class="pages">{}</p>)", link(address, "Next page"));
+}
+
 markup table(std::string_view label, const std::vector<column>& columns, const markup& rows)
 {
     markup heads;

@@ -7,6 +7,7 @@
 #include <asio/awaitable.hpp>
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -98,6 +99,13 @@ void log_change(const page_context& ctx, std::string_view action, std::string ta
 [[nodiscard]] markup queue_link(std::string_view name);
 [[nodiscard]] markup job_link(std::int64_t id);
 [[nodiscard]] markup link(const std::string& address, std::string_view text);
+
+/// Returns the link to the page of a list that follows the cursor `next`; empty without one.
+///
+/// `is_search`: whether the page is not full because its search has paused. The script then goes on
+/// until it finds something.
+[[nodiscard]] markup next_page_link(const page_context& ctx, const std::optional<std::string>& next,
+                                    bool is_search = false);
 
 /// A column of a table. Styles: "n" for numbers, "wide" for what a phone has no room for.
 struct column {

@@ -40,7 +40,7 @@ markup state_links(const page_context& ctx, const queue_counts& counts)
                       is_current ? html(R"( aria-current="true")") : markup(), label);
     };
     const auto add_state = [&](const std::string& state, const std::string& count) {
-        add(url("queue", queue.with("state", state)),
+        add(url("queue", filter_for_state(ctx, state)),
             page == "queue" && !shows_retries && state == ctx.request.query["state"],
             html("{} <b>{}</b>", state.empty() ? "All live" : capitalized(state), count));
     };
@@ -51,7 +51,8 @@ markup state_links(const page_context& ctx, const queue_counts& counts)
                       (entry.state == job_state::finished ? finished_remark(ctx, counts) : ""));
     }
     add(url("errors", queue), page == "errors", html("Dead by error"));
-    add(url("queue", queue.with("retrying", "1")), shows_retries, html("Retrying"));
+    add(url("queue", filter_for_state(ctx, "").with("retrying", "1")), shows_retries,
+        html("Retrying"));
     add(url("history", queue), page == "history", html("History"));
     add(url("settings", queue), page == "settings", html("Settings"));
     return html(R"(<ul class="tabs" aria-label="States">{}</ul>)", links);
@@ -183,16 +184,13 @@ bool searches_text(const page_context& ctx)
 
 markup page_links(const page_context& ctx, const list_page<job_info>& jobs)
 {
-    markup links;
+    markup links =
+        next_page_link(ctx, jobs.next, searches_text(ctx) && jobs.size() < rows_on_a_page);
     if (ctx.request.query.find("after")) {
-        links += link(url("queue", ctx.request.query.with("after", "")), "First page");
+        links += html(R"(<p class="pages">{}</p>)",
+                      link(url("queue", ctx.request.query.with("after", "")), "First page"));
     }
-    if (jobs.next) {
-        links += link(url("queue", ctx.request.query.with("after", *jobs.next)),
-                      searches_text(ctx) && jobs.size() < rows_on_a_page ? "Continue searching"
-                                                                         : "Next page");
-    }
-    return links.empty() ? links : html(R"(<p class="pages">{}</p>)", links);
+    return links;
 }
 
 /// Fills a page of jobs. A filtered list may return few matches per call, so this keeps reading for

@@ -218,15 +218,9 @@ asio::awaitable<reply> show_schedules(context_ptr ctx)
         .limit = 100, .after = std::optional<std::string>(ctx->request.query.find("after"))};
     const schedule_filter no_filter;
     const list_page<schedule> schedules = co_await handle.list(no_filter, options);
-    const markup next =
-        schedules.next
-            ? html(R"(<p class="pages">{}</p>)",
-                   link(url("schedules", ctx->request.query.with("after", *schedules.next)),
-                        "Next page"))
-            : markup();
     co_return in_frame(*ctx, "Schedules",
-                       html(R"(<h1>Schedules</h1><div id="schedules" data-live>{}</div>{})",
-                            schedule_table(*ctx, schedules), next));
+                       html(R"(<h1>Schedules</h1><div id="schedules" data-live>{}{}</div>)",
+                            schedule_table(*ctx, schedules), next_page_link(*ctx, schedules.next)));
 }
 
 asio::awaitable<reply> change_schedules(context_ptr ctx)

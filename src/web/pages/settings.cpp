@@ -172,7 +172,7 @@ markup queue_section(const page_context& ctx, const queue_settings& settings,
                      const queue_usage& usage)
 {
     markup section =
-        html(R"(<dl id="stored" class="facts" data-live>)"
+        html(R"(<dl id="stored" class="facts">)"
              R"(<div><dt>Concurrency</dt><dd>{}</dd></div>)"
              R"(<div><dt>Concurrency of each key</dt><dd>{}</dd></div>)"
              R"(<div><dt>Rate</dt><dd>{}</dd></div>{})"
@@ -203,21 +203,18 @@ markup key_table(const page_context& ctx, const list_page<configured_key>& keys)
     if (keys.empty()) {
         return nothing("No key has settings of its own.");
     }
-    const form query = ctx.request.query.with("notice", "");
+    const form& query = ctx.request.query;
     markup rows;
     for (const auto& [key, settings] : keys) {
         const form change{{"name", query["name"]}, {"after", query["after"]}, {"key", key}};
-        rows += html(R"(<tr><th scope="row">{}</th><td class="n">{}</td>)"
-                     R"(<td class="do">{}</td></tr>)",
-                     preview(key), key_limit_text(settings),
-                     ctx.may_change() ? link(url("settings", change), "Change") : markup());
+        rows +=
+            html(R"(<tr><th scope="row">{}</th><td class="n">{}</td>)"
+                 R"(<td class="do">{}</td></tr>)",
+                 preview(key), key_limit_text(settings),
+                 ctx.may_change() ? link(url("settings", change) + "#key", "Change") : markup());
     }
-    markup content = table("Keys", {{"Key"}, {"Concurrency", "n"}, {"Change", "do"}}, rows);
-    if (keys.next) {
-        content += html(R"(<p class="pages">{}</p>)",
-                        link(url("settings", query.with("after", *keys.next)), "Next page"));
-    }
-    return content;
+    return html("{}{}", table("Keys", {{"Key"}, {"Concurrency", "n"}, {"Change", "do"}}, rows),
+                next_page_link(ctx, keys.next));
 }
 
 markup largest_keys(const page_context& ctx, const std::vector<key_count>& keys)
@@ -225,7 +222,7 @@ markup largest_keys(const page_context& ctx, const std::vector<key_count>& keys)
     const std::string_view queue = ctx.request.query["name"];
     markup rows;
     for (const key_count& entry : keys) {
-        const std::string change = url("settings", {{"name", queue}, {"key", entry.key}});
+        const std::string change = url("settings", {{"name", queue}, {"key", entry.key}}) + "#key";
         rows += html(R"(<tr><th scope="row">{}</th>{}{}<td class="n">{}</td>)"
                      R"(<td class="do">{}</td></tr>)",
                      link(url("queue", {{"name", queue}, {"limited", entry.key}}),
@@ -319,11 +316,13 @@ asio::awaitable<reply> show_settings(context_ptr ctx)
         const key_settings stored = co_await queue.settings(query["key"]);
         chosen = configured_key{std::string(query["key"]), stored};
     }
-    co_return in_queue_frame(*ctx,
-                             html("{}{}<h2>Keys</h2>{}{}", queue_section(*ctx, settings, usage),
-                                  largest_keys(*ctx, largest), key_table(*ctx, keys),
-                                  key_form(*ctx, chosen)),
-                             true);
+    co_return in_queue_frame(
+        *ctx,
+        html(R"(<div id="settings" data-live>{}<div id="largest">{}</div><h2>Keys</h2>)"
+             R"(<div id="keys">{}</div><div id="key">{}</div></div>)",
+             queue_section(*ctx, settings, usage), largest_keys(*ctx, largest),
+             key_table(*ctx, keys), key_form(*ctx, chosen)),
+        true);
 }
 
 asio::awaitable<reply> change_settings(context_ptr ctx)

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <map>
+#include <numeric>
 #include <optional>
 
 namespace skein::web {
@@ -22,17 +23,23 @@ markup topic_link(std::string_view topic)
 
 constexpr std::int64_t max_events = 50;
 
-/// Without an offset, a search begins with the first event. Otherwise the page shows the end: as
-/// many numbers back as it has rows.
-std::int64_t first_shown(const page_context& ctx)
+/// Returns the offset that the last page of a topic follows. All topics share their offsets, so it
+/// has to be searched for.
+asio::awaitable<std::int64_t> find_last_page(skein::stream stream, std::int64_t last)
 {
-    if (ctx.request.query.find("key")) {
-        return ctx.request.query.number("after").value_or(0);
+    const std::int64_t first = co_await stream.first_offset();
+    std::int64_t too_early = first - 2;
+    std::int64_t fitting = std::max(last, first) - 1;
+    // The first guess is right for a topic that is alone.
+    for (std::int64_t guess = std::max(last - max_events, first - 1); fitting - too_early > 1;
+         guess = std::midpoint(too_early, fitting)) {
+        const auto events = co_await stream.read_since(guess, max_events + 1);
+        (events.next ? too_early : fitting) = guess;
+        if (!events.next && std::ssize(events) == max_events) {
+            break;
+        }
     }
-    const auto& streams = ctx.latest().streams;
-    const auto entry = streams.find(std::string(ctx.request.query["topic"]));
-    const std::int64_t last = entry == streams.end() ? 0 : entry->second.last_offset;
-    return ctx.request.query.number("after").value_or(std::max<std::int64_t>(0, last - max_events));
+    co_return fitting;
 }
 
 asio::awaitable<markup> consumer_rows(skein::stream stream)
@@ -154,17 +161,23 @@ asio::awaitable<reply> show_stream(context_ptr ctx)
     const markup consumers = co_await consumer_rows(stream);
     event_filter filter;
     filter.key = ctx->request.query.find("key");
-    const list_page<stream_event, std::int64_t> events =
-        co_await stream.read_since(first_shown(*ctx), max_events, filter);
-    const markup next =
-        events.next ? html(R"(<p class="pages">{}</p>)",
-                           link(url("stream",
-                                    ctx->request.query.with("after", std::to_string(*events.next))),
-                                "Next page"))
-                    : markup();
+    const std::int64_t last = co_await stream.last_offset();
+    // Without an offset, a search begins with the first event. Otherwise the page shows the end.
+    std::optional<std::int64_t> after = ctx->request.query.number("after");
+    if (!after && !filter.key) {
+        after = co_await find_last_page(stream, last);
+    }
+    list_page<stream_event, std::int64_t> events =
+        co_await stream.read_since(after.value_or(0), max_events, filter);
+    if (events.next >= last) {
+        events.next.reset();
+    }
+    const markup next = next_page_link(
+        *ctx, events.next.transform([](auto offset) { return std::to_string(offset); }),
+        filter.key && std::ssize(events) < max_events);
     const markup content =
         html("<h1>{}</h1><section id=\"consumers\" data-live><h2>Consumers</h2>{}</section>"
-             "<h2>Events</h2>{}<div id=\"events\" data-live>{}</div>{}",
+             "<h2>Events</h2>{}<div id=\"events\" data-live>{}{}</div>",
              preview(ctx->request.query["topic"]), consumers_table(consumers),
              event_filter_form(*ctx), events_table(*ctx, events), next);
     co_return in_frame(*ctx, beginning(ctx->request.query["topic"], 100), content);
