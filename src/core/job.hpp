@@ -238,6 +238,7 @@ struct job_standing {
     /// What a full disk keeps the database from doing, in words. Empty if it has room.
     std::string disk_shortage = {};
     std::optional<std::string> former_key_rates = {}; ///< see `inventory::former_key_rates`
+    bool is_stop_requested = false;                   ///< in its latest attempt
 };
 
 /// Selects dead letters of one queue that meet every given condition.

@@ -107,7 +107,7 @@ class Controls(OnEitherEngine):
         self.enqueue("q", "1")
         self.skein("work", "q", "--", "sh", "-c", "kill -9 $PPID", code=-9)
         self.enqueue("q", "2")
-        self.update("_skein_workers", "", "heartbeat_at = heartbeat_at - 200")
+        self.update("_skein_workers", "", "reported_at = reported_at - 200")
         self.update("_honker_scheduler_tasks", "", "next_fire_at = next_fire_at - 90000")
         blames = {"workers": "dead", "schedules": "no scheduler", "job?id=2": "No live worker"}
         for page, blame in blames.items():
@@ -183,6 +183,44 @@ class Controls(OnEitherEngine):
         self.open("stream?topic=t&key=k")
         self.browser.press("#extent a", "Enter")
         self.browser.wait_for_text("needle", "#events")
+
+    def test_pages_say_what_they_know(self):
+        self.skein("publish", "ann", "first")
+        self.skein("publish", "ann", "x" * 3000 + "the end", "--header=trace=abc")
+        [link] = [link for link in self.get("group?name=ann").page.links if "message=2" in link]
+        self.assertRegex(self.get(link.split("#")[0]).page.text, "the end.*\\n?traceabc")
+
+        self.skein("enqueue", "q", "1", "2", "--concurrency-key=acme")
+        self.skein("claim", "q")
+        self.assertNotIn("asked to stop", self.get("job?id=1").page.text)
+        self.skein("stop", "1")
+        self.assertIn("it has been asked to stop", self.get("job?id=1").page.text)
+        self.assertIn("it has been asked to stop", self.skein("why", "1"))
+
+        self.assertIn("as its latest job says", self.get("settings?name=q").page.text)
+        self.settings("--key-concurrency=3")
+        self.assertIn("3 (the queue's)", self.get("settings?name=q").page.text)
+
+        self.skein("schedule", "add", "yearly", "q", "@yearly", "--zone=UTC")
+        self.assertIn(f"{time.gmtime().tm_year + 1}-01-01", self.get("schedules").page.text)
+        self.skein("schedule", "rm", "yearly")
+        self.assertIn("0 jobs enqueued. 1 schedule had been removed.",
+                      self.do("schedules", run="yearly"))
+
+        job = self.skein("enqueue", "words", "1").strip()
+        self.skein("work", "words", "--until-empty", "--result", "--", "printf", "plain words")
+        self.assertIn("Resultplain words", self.get(f"job?id={job}").page.text)
+
+    def test_a_move_asks_before_it_lets_a_paused_key_run(self):
+        page, warning = "queue?name=q", "its jobs will run there"
+        self.skein("enqueue", "q", "1", "--concurrency-key=acme")
+        self.enqueue("q", "2")
+        self.settings("--concurrency-key=acme", "--concurrency=0")
+        self.assertIn("1 job moved", self.do(page, do="move", queue="other", id=2))
+        self.answer(page, warning, do="move", queue="other", which="all")
+        self.answer("job?id=1", warning, do="change", queue="other")
+        answer = self.answer(page, warning, do="move", queue="other", id=1)
+        self.assertIn("1 job moved", self.do(page, **answer))
 
 
 if __name__ == "__main__":

@@ -431,6 +431,18 @@ asio::awaitable<job_surroundings> read_surroundings(std::shared_ptr<const backen
     co_return facts;
 }
 
+/// `job` and `reason` must outlive the coroutine.
+asio::awaitable<void> mention_stop_request(std::shared_ptr<const backend::driver> driver,
+                                           const job_info* job, job_reason* reason)
+{
+    const auto queue = driver->make_queue(job->queue, {});
+    const auto request = queue->standing(job->id);
+    const core::job_standing standing = co_await runtime::await_request(driver->engine(), request);
+    if (standing.is_stop_requested) {
+        reason->what += "; it has been asked to stop";
+    }
+}
+
 asio::awaitable<job_explanation> explain(std::shared_ptr<const backend::driver> driver,
                                          std::int64_t id)
 {
@@ -457,6 +469,8 @@ asio::awaitable<job_explanation> explain(std::shared_ptr<const backend::driver> 
     if (std::optional<job_reason> reason = reason_for_state(job, workflow, workers, now)) {
         if (reason->kind == reason_kind::dead) {
             co_await advise_on_redrive(driver, &job, &workflow, &*reason);
+        } else if (reason->kind == reason_kind::running) {
+            co_await mention_stop_request(driver, &job, &*reason);
         }
         mention_dependents(*reason, workflow);
         explanation.reasons.push_back(*std::move(reason));

@@ -18,7 +18,8 @@ function distance(at) {
 function showTimes(page) {
     for (const time of page.querySelectorAll("time")) {
         const at = new Date(time.dateTime);
-        const text = distance(at);
+        const text = time.matches(".date")
+            ? at.toLocaleString(undefined, { dateStyle: "medium", timeStyle: "long" }) : distance(at);
         if (time.textContent !== text && !isSelected(time)) {
             time.textContent = text;
         }

@@ -118,6 +118,12 @@ markup time_element(const std::optional<clock::wall_time>& time)
     return time ? time_element(*time) : markup();
 }
 
+markup date_element(clock::wall_time time)
+{
+    return html(R"(<time class="later date" datetime="{}">{}</time>)", text::utc(time),
+                text::utc(time, "%Y-%m-%d %H:%M:%S UTC"));
+}
+
 markup shortened(std::string_view text, std::size_t limit)
 {
     const std::string_view first = beginning(text, limit);

@@ -36,6 +36,9 @@ using text::size_in_words;
 [[nodiscard]] markup time_element(clock::wall_time time);
 [[nodiscard]] markup time_element(const std::optional<clock::wall_time>& time);
 
+/// Returns a date with its time of day, on a line of its own. The script converts it, too.
+[[nodiscard]] markup date_element(clock::wall_time time);
+
 /// Returns the first bytes of a text, with an ellipsis if it is cut.
 [[nodiscard]] markup shortened(std::string_view text, std::size_t limit);
 

@@ -8,6 +8,7 @@
 
 #include <skein/error.hpp>
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <optional>
@@ -142,23 +143,35 @@ markup group_details(const page_context& ctx, const transport_group& group,
     const markup error =
         first.last_error ? html(R"(<p class="last error">{}</p>)", *first.last_error) : markup();
     return html(R"(<div class="head"><h1>{} <span class="badge {}">{}</span></h1>{}</div>)"
-                "<p>This group has {}.{}{}{}</p>{}{}",
+                "<p>This group has {}.{}{}{}</p>{}",
                 shortened(group.name, 200), state, state, buttons,
                 text::at_least(group.has_more_messages) + counted(group.messages, "message"), age,
-                retry, routing, error,
-                payload_section(ctx, "Message " + std::to_string(first.seq), first.payload));
+                retry, routing, error);
+}
+
+/// Shows the message whose link was followed, or else the first one.
+markup message_section(const page_context& ctx, const message_info& first,
+                       const list_page<message_info>& messages)
+{
+    const std::int64_t seq = ctx.request.query.number("message").value_or(first.seq);
+    const auto chosen = std::ranges::find(messages, seq, &message_info::seq);
+    const message_info& shown = chosen == messages.end() ? first : *chosen;
+    return html(R"(<div id="message">{}{}</div>)",
+                payload_section(ctx, "Message " + std::to_string(shown.seq), shown.payload),
+                header_section(ctx, shown.headers));
 }
 
 markup message_table(const page_context& ctx, const list_page<message_info>& messages)
 {
     markup rows;
     for (const message_info& stored : messages) {
-        rows += html(
-            R"(<tr><th scope="row" class="n">{}</th><td>{}</td><td class="rest">{}</td>)"
-            R"(<td class="do">{}</td></tr>)",
-            stored.seq, time_element(stored.published_at), payload_line(ctx, stored.payload),
-            ctx.may_change() ? button("purge", std::to_string(stored.seq), "Remove from here", true)
-                             : markup());
+        const std::string seq = std::to_string(stored.seq);
+        const form query = ctx.request.query.with("notice", "").with("message", seq);
+        rows += html(R"(<tr><th scope="row" class="n">{}</th><td>{}</td><td class="rest">{}</td>)"
+                     R"(<td class="do">{}</td></tr>)",
+                     link(url("group", query) + "#message", seq), time_element(stored.published_at),
+                     payload_line(ctx, stored.payload),
+                     ctx.may_change() ? button("purge", seq, "Remove from here", true) : markup());
     }
     const markup next = next_page_link(ctx, messages.next);
     const std::vector<column> columns{
@@ -277,7 +290,8 @@ asio::awaitable<reply> show_group(context_ptr ctx)
     const list_page<message_info> messages = co_await transport.messages(name, options);
     const markup content =
         first && !groups.empty() && groups.front().name == name
-            ? group_details(*ctx, groups.front(), *first)
+            ? html("{}{}", group_details(*ctx, groups.front(), *first),
+                   message_section(*ctx, *first, messages))
             : html("<h1>{}</h1>{}", shortened(name, 200), nothing("This group has no messages."));
     co_return in_frame(
         *ctx, beginning(name, 100),

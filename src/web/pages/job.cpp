@@ -119,17 +119,17 @@ markup errors_of(const job_info& job)
                 table("Errors", {{"Attempt", "n"}, {"Time"}, {"Error"}}, rows));
 }
 
-markup headers_of(const job_info& job)
+/// Shows a string as its handler has returned it. Other bytes stay in base64.
+markup result_section(const page_context& ctx, const std::optional<std::string>& stored)
 {
-    markup rows;
-    for (const auto& [name, value] : job.headers) {
-        rows +=
-            html(R"(<tr><th scope="row">{}</th><td class="rest text">{}</td></tr>)", name, value);
+    if (!stored) {
+        return {};
     }
-    if (rows.empty()) {
-        return rows;
-    }
-    return html("<h2>Headers</h2>{}", table("Headers", {{"Header"}, {"Value"}}, rows));
+    job_end end;
+    end.outcome = job_outcome::finished;
+    end.result = stored;
+    const bool is_text = stored->starts_with(R"({"skein_text":)");
+    return payload_section(ctx, "Result", is_text ? end.value<std::string>() : *stored);
 }
 
 markup description(const page_context& ctx, const job_info& job, const workflow_info& workflow,
@@ -148,7 +148,7 @@ markup description(const page_context& ctx, const job_info& job, const workflow_
                 job.id, state_badge(job), job_buttons(ctx, job, workflow), queue_link(job.queue),
                 reasons, error, progress_of(job), facts(ctx, job, workflow, parent),
                 signal_form(ctx, job, workflow), workflow_sections(ctx, workflow), payload, result,
-                errors_of(job), ctx.sees_payloads() ? headers_of(job) : markup());
+                errors_of(job), header_section(ctx, job.headers));
 }
 
 } // namespace
@@ -159,7 +159,7 @@ asio::awaitable<reply> show_job(context_ptr ctx)
     const job_explanation explanation =
         co_await ctx->monitor->db.explain_job(requested_job_id(*ctx));
     const std::optional<std::string> stored = co_await results.get(requested_job_id(*ctx));
-    const markup result = stored ? payload_section(*ctx, "Result", *stored) : markup();
+    const markup result = result_section(*ctx, stored);
     const std::string title = "Job " + std::to_string(requested_job_id(*ctx));
     if (!explanation.job) {
         co_return in_frame(*ctx, title,

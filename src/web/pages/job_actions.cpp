@@ -15,6 +15,8 @@
 #include <array>
 #include <chrono>
 #include <optional>
+#include <ranges>
+#include <vector>
 
 namespace skein::web {
 
@@ -296,6 +298,37 @@ asio::awaitable<removal_effects> effects_of(const job_command* command, skein::d
         effects = co_await db.preview_removal(ids);
     }
     co_return effects;
+}
+
+asio::awaitable<markup> lifted_pause_warning(context_ptr ctx, skein::queue source,
+                                             std::span<const std::int64_t> ids)
+{
+    const form& fields = ctx->request.body;
+    if ((fields["do"] != "move" && fields["do"] != "change") || !fields.find("queue")) {
+        co_return markup();
+    }
+    const skein::queue target = ctx->monitor->db.queue(fields["queue"]);
+    job_filter moved;
+    moved.ids = std::ranges::to<std::vector>(ids);
+    list_options options{.limit = 1000};
+    do {
+        const list_page<configured_key> keys = co_await source.configured_keys(options);
+        for (const auto& [key, settings] : keys) {
+            if (settings.concurrency != 0) {
+                continue;
+            }
+            moved.concurrency_key = key;
+            const std::size_t count = co_await source.count(moved);
+            const key_settings there = co_await target.settings(key);
+            if (count != 0 && there.concurrency != 0) {
+                co_return html("<p>The key <q>{}</q> is paused here, but not in the queue {}, so "
+                               "its jobs will run there.</p>",
+                               shortened(key, 200), queue_link(target.name()));
+            }
+        }
+        options.after = keys.next;
+    } while (options.after);
+    co_return markup();
 }
 
 markup error_line(const job_info& job)

@@ -54,6 +54,11 @@ struct job_command {
 [[nodiscard]] asio::awaitable<removal_effects>
 effects_of(const job_command* command, skein::database db, std::span<const std::int64_t> ids);
 
+/// Returns a warning if the form moves jobs out of a paused key, into a queue where they will run.
+/// Otherwise it is empty. `ids` must outlive the operation.
+[[nodiscard]] asio::awaitable<markup> lifted_pause_warning(context_ptr ctx, skein::queue source,
+                                                           std::span<const std::int64_t> ids);
+
 /// Names a job in a form. Its id is not enough, because a restored database may issue that again.
 [[nodiscard]] std::string identity_of(const job_info& job);
 

@@ -148,6 +148,10 @@ asio::awaitable<reply> change_details(context_ptr ctx, job_info job)
     if (change.due && job.wait) {
         throw outdated_form("the job is suspended, and a due time does not end its wait");
     }
+    const markup warning = co_await lifted_pause_warning(ctx, queue, std::span(&job.id, 1));
+    if (!warning.empty() && ctx->request.body["sure"] != plain_yes) {
+        co_return confirmation(*ctx, "Move job " + std::to_string(job.id), warning, false);
+    }
     const std::int64_t growth =
         change.payload && !change.queue ? std::ssize(payload) - std::ssize(job.payload) : 0;
     const std::size_t displaced = co_await count_displaced(queue, growth);

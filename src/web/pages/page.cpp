@@ -160,6 +160,19 @@ markup payload_section(const page_context& ctx, std::string_view heading, std::s
                 ctx.sees_payloads() ? payload_block(payload) : nothing("Hidden from readers."));
 }
 
+markup header_section(const page_context& ctx, const skein::headers& headers)
+{
+    if (headers.empty() || !ctx.sees_payloads()) {
+        return {};
+    }
+    markup rows;
+    for (const auto& [name, value] : headers) {
+        rows +=
+            html(R"(<tr><th scope="row">{}</th><td class="rest text">{}</td></tr>)", name, value);
+    }
+    return html("<h2>Headers</h2>{}", table("Headers", {{"Header"}, {"Value"}}, rows));
+}
+
 markup link(const std::string& address, std::string_view text)
 {
     constexpr std::size_t longest_address = 16'000;

@@ -95,6 +95,9 @@ void log_change(const page_context& ctx, std::string_view action, std::string ta
 [[nodiscard]] markup payload_section(const page_context& ctx, std::string_view heading,
                                      std::string_view payload);
 
+/// Returns the headers of a job or a message, unless there are none or they are hidden.
+[[nodiscard]] markup header_section(const page_context& ctx, const skein::headers& headers);
+
 /// A link to the page of a queue or of a job. A name that is too long for a URL stays a text.
 [[nodiscard]] markup queue_link(std::string_view name);
 [[nodiscard]] markup job_link(std::int64_t id);

@@ -296,8 +296,10 @@ asio::awaitable<reply> change_all_jobs(context_ptr ctx, const job_command* comma
         co_return back(*ctx, "Nothing was done: no job matches.");
     }
     const removal_effects effects = co_await effects_of(command, ctx->monitor->db, ids);
-    const markup conditions = co_await list_conditions(ctx);
-    co_return question(*ctx, *command, count, conditions, effects,
+    const skein::queue queue = ctx->monitor->db.queue(ctx->request.query["name"]);
+    markup details = co_await lifted_pause_warning(ctx, queue, ids);
+    details += co_await list_conditions(ctx);
+    co_return question(*ctx, *command, count, details, effects,
                        ctx->monitor->keep_question(std::move(ids)));
 }
 
@@ -325,10 +327,11 @@ asio::awaitable<reply> change_picked_jobs(context_ptr ctx, const job_command* co
     }
     const markup picked = co_await list_picked_jobs(ctx);
     const removal_effects effects = co_await effects_of(command, ctx->monitor->db, ids);
-    if (command->is_destructive && !accepts_removal(*ctx, effects)) {
-        co_return question(*ctx, *command, ids.size(), picked, effects);
-    }
     const skein::queue queue = ctx->monitor->db.queue(ctx->request.query["name"]);
+    const markup warning = co_await lifted_pause_warning(ctx, queue, ids);
+    if ((command->is_destructive || !warning.empty()) && !accepts_removal(*ctx, effects)) {
+        co_return question(*ctx, *command, ids.size(), html("{}{}", warning, picked), effects);
+    }
     job_action act = action_of(*command, queue, fields);
     std::size_t changed = 0;
     try {

@@ -118,8 +118,9 @@ markup next_occurrence(const page_context& ctx, const schedule& entry)
                          ctx.monitor->guard.options().thresholds.max_schedule_delay;
     const char* const cause =
         ctx.monitor->lock() != nullptr ? "the file is locked" : "no scheduler is running";
-    return html("{}{}", time_element(entry.next_at),
-                is_late ? html(R"( <span class="badge warning">{}</span>)", cause) : markup());
+    return html("{}{}{}", time_element(entry.next_at),
+                is_late ? html(R"( <span class="badge warning">{}</span>)", cause) : markup(),
+                date_element(*entry.next_at));
 }
 
 markup schedule_row(const page_context& ctx, const schedule& entry)
@@ -196,14 +197,21 @@ asio::awaitable<std::string> do_with_schedules(context_ptr ctx)
     for (const schedule_command& command : schedule_commands) {
         const std::vector<std::string> names = names_for(command.name, ctx->request.body);
         std::size_t changed = 0;
+        std::size_t missing = 0;
         for (const std::string& name : names) {
+            const std::optional<schedule> entry =
+                co_await text::after_items(changed, schedules.find(name));
+            missing += entry ? 0 : 1;
             const bool has_changed =
                 co_await text::after_items(changed, command.act(schedules, name));
             log_change(*ctx, command.name, "schedule " + name, has_changed ? 1 : 0);
             changed += has_changed ? 1 : 0;
         }
         if (!names.empty()) {
-            co_return done_text(changed, names.size(), command.noun, command.done, command.rest);
+            const std::string gone = ' ' + counted(missing, "schedule") + " had been removed.";
+            co_return done_text(changed, names.size() - missing, command.noun, command.done,
+                                command.rest) +
+                (missing == 0 ? "" : gone);
         }
     }
     co_return "Nothing was selected.";

@@ -31,9 +31,13 @@ bool is_lifted(const form& fields, std::string_view name)
     return text::trimmed(fields[name]).empty() || text::lifts_setting(fields[name]);
 }
 
-std::string key_limit_text(const key_settings& settings)
+/// `fallback`: the queue's limit for each key.
+std::string key_limit_text(const key_settings& settings, std::optional<std::int64_t> fallback = {})
 {
-    return setting_text(settings.concurrency) + (settings.concurrency == 0 ? " (paused)" : "");
+    if (settings.concurrency) {
+        return setting_text(settings.concurrency) + (settings.concurrency == 0 ? " (paused)" : "");
+    }
+    return fallback ? setting_text(fallback) + " (the queue's)" : "as its latest job says";
 }
 
 markup limit_field(const form& sent, std::string_view name, std::string_view label,
@@ -217,7 +221,8 @@ markup key_table(const page_context& ctx, const list_page<configured_key>& keys)
                 next_page_link(ctx, keys.next));
 }
 
-markup largest_keys(const page_context& ctx, const std::vector<key_count>& keys)
+markup largest_keys(const page_context& ctx, const queue_settings& settings,
+                    const std::vector<key_count>& keys)
 {
     const std::string_view queue = ctx.request.query["name"];
     markup rows;
@@ -228,7 +233,7 @@ markup largest_keys(const page_context& ctx, const std::vector<key_count>& keys)
                      link(url("queue", {{"name", queue}, {"limited", entry.key}}),
                           entry.key.empty() ? "(no name)" : entry.key),
                      estimate_cell(entry.live, entry.is_estimated), number_cell(entry.processing),
-                     key_limit_text(entry.settings),
+                     key_limit_text(entry.settings, settings.key_concurrency),
                      ctx.may_change() ? link(change, "Limit or pause") : markup());
     }
     const std::vector<column> columns{
@@ -320,7 +325,7 @@ asio::awaitable<reply> show_settings(context_ptr ctx)
         *ctx,
         html(R"(<div id="settings" data-live>{}<div id="largest">{}</div><h2>Keys</h2>)"
              R"(<div id="keys">{}</div><div id="key">{}</div></div>)",
-             queue_section(*ctx, settings, usage), largest_keys(*ctx, largest),
+             queue_section(*ctx, settings, usage), largest_keys(*ctx, settings, largest),
              key_table(*ctx, keys), key_form(*ctx, chosen)),
         true);
 }

@@ -181,7 +181,8 @@ core::job_standing to_standing(const std::vector<sql::queue::counts::standing_ro
                                 .has_been_claimed = first.has_been_claimed,
                                 .may_have_more_ahead = first.may_have_more_ahead,
                                 .claimed_of_queue = first.claimed_of_queue,
-                                .former_key_rates = first.former_key_rates};
+                                .former_key_rates = first.former_key_rates,
+                                .is_stop_requested = first.is_stop_requested};
     for (const auto& row : found) {
         if (row.key_holder) {
             standing.key_holders.push_back(*row.key_holder);

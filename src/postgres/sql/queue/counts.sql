@@ -50,7 +50,7 @@ SELECT c.*, {{exact_times}} FROM (
 
 -- fragment: subject
 -- The job that was asked about. `place` sorts in the order of claims.
-SELECT j.queue, j.state, j.limit_key, j.attempts,
+SELECT j.queue, j.state, j.limit_key, j.attempts, j.stopping_attempt,
     j.queue IN (SELECT queue FROM skein_paused_queues) AS is_paused,
     CASE WHEN j.state = _skein_pending() THEN _skein_ready_position(j)
         ELSE _skein_key_position(j) END AS place
@@ -91,7 +91,7 @@ SELECT count(*) FROM skein_jobs j WHERE j.queue = s.queue
 -- name: standing(id: int, clock: real?, limit: int, holders: int)
 --     -> many (slots: int?, limit_key: text?, jobs_ahead: int, may_have_more_ahead: bool,
 --     claimed_of_key: int, claimed_of_queue: int, is_delayed: bool, has_been_claimed: bool,
---     key_holder: int?, former_key_rates: text?)
+--     key_holder: int?, former_key_rates: text?, is_stop_requested: bool)
 -- There is a row for each holder of the job's concurrency key, and at least one.
 SELECT {{slots_of_key}} AS slots, s.limit_key,
     least(pending.ahead + due.ahead, :limit::bigint) AS jobs_ahead,
@@ -104,7 +104,8 @@ SELECT {{slots_of_key}} AS slots, s.limit_key,
     s.state = _skein_scheduled() AS is_delayed, s.attempts > 0 AS has_been_claimed,
     holder.id AS key_holder,
     (SELECT p.former_key_rates FROM skein_paused_queues p WHERE p.queue = s.queue)
-        AS former_key_rates
+        AS former_key_rates,
+    (s.stopping_attempt = s.attempts) IS TRUE AS is_stop_requested
 FROM ({{subject}}) AS s, LATERAL ({{pending_ahead}}) AS pending, LATERAL ({{due_ahead}}) AS due
     LEFT JOIN LATERAL ({{key_holders}}) AS holder ON true
 ORDER BY holder.is_pending, holder.id LIMIT :holders;

@@ -1,5 +1,6 @@
 #include "sqlite/store/queue/inspect.hpp"
 
+#include "sqlite/sql/queue/control.hpp"
 #include "sqlite/sql/queue/held_jobs.hpp"
 #include "sqlite/sql/queue/inspect.hpp"
 #include "sqlite/sql/queue/settings.hpp"
@@ -158,6 +159,8 @@ core::job_standing find_job_standing(session& db, std::int64_t id, std::int64_t 
         result.is_delayed = job->held_run_at ? inspect_sql::is_paused_with_delay(db, {.id = id})
                                              : job->state == "scheduled";
         result.has_been_claimed = job->attempts > 0;
+        result.is_stop_requested =
+            sql::queue::control::is_stop_requested(db, {.id = id, .attempt = job->attempts});
         result.former_key_rates =
             sql::queue::held_jobs::find_former_key_rates(db, {.queue = job->queue});
         if (auto limit = inspect_sql::find_concurrency_key(db, {.id = id})) {
