@@ -4,6 +4,7 @@
 import contextlib
 import json
 import sqlite3
+import subprocess
 import time
 
 import engines
@@ -12,6 +13,7 @@ from engines import OnEitherEngine
 
 class Controls(OnEitherEngine):
     expected_lines = ("time=", "skein: warning: ")
+    starts_browser = False
 
     def settings(self, *options):
         return json.loads(self.skein("configure", "q", "--json", *options).splitlines()[0])
@@ -68,6 +70,7 @@ class Controls(OnEitherEngine):
 
     def test_settings_are_shown_as_the_command_prints_and_reads_them(self):
         page = "settings?name=q"
+        self.enqueue("q", "1")
         for rate, retention in ("1/100ms", "forever"), ("5/2min", "7d"):
             printed = self.skein("configure", "q", "--rate", rate, "--keep-finished", retention)
             self.assertRegex(printed, f"(?s) {rate}\n.* {retention}\n")
@@ -84,7 +87,7 @@ class Controls(OnEitherEngine):
         self.skein("enqueue", "q", "1", "--concurrency-key=acme", "--unique-key=u")
         self.skein("enqueue", "q", "2", "--concurrency-key=odd ")
         self.skein("publish", "ann", "1")
-        self.skein("stream", "publish", "t", "1", "--key=k")
+        self.skein("stream", "publish", "t", "1", "--event-key=k")
         for key in " acme ", "odd ":
             self.do("settings?name=q", do="configure key", key=key, concurrency=3)
         self.do("settings?name=q", do="configure", on_death="deaths ")
@@ -104,12 +107,16 @@ class Controls(OnEitherEngine):
         if engines.ON_SERVER:
             self.skipTest("it is about a file")
         self.skein("schedule", "add", "daily", "q", "@every 24h")
+        with subprocess.Popen([self.program, "work", "q", "--", "true"], env=self.environment,
+                              stderr=subprocess.DEVNULL) as worker:
+            try:
+                self.wait_for("workers", "idle")
+            finally:
+                worker.kill()
         self.enqueue("q", "1")
-        self.skein("work", "q", "--", "sh", "-c", "kill -9 $PPID", code=-9)
-        self.enqueue("q", "2")
         self.update("_skein_workers", "", "reported_at = reported_at - 200")
         self.update("_honker_scheduler_tasks", "", "next_fire_at = next_fire_at - 90000")
-        blames = {"workers": "dead", "schedules": "no scheduler", "job?id=2": "No live worker"}
+        blames = {"workers": "dead", "schedules": "no scheduler", "job?id=1": "No live worker"}
         for page, blame in blames.items():
             self.assertIn(blame, self.get(page).page.text)
         self.open("workers")
@@ -171,15 +178,15 @@ class Controls(OnEitherEngine):
         for link in ("limited=acme&priority=0&state=held", "limited=acme&state=dead",
                      "state=finished"):
             self.assertIn("queue?name=q&" + link, links)
-        self.browser.look(height=400)
         self.open("settings?name=q")
+        self.browser.look(height=400)
         self.browser.click("#largest .do a")
         self.assertLess(self.browser.run(
             "document.querySelector('#key button').getBoundingClientRect().bottom"), 400)
 
     def test_a_search_goes_on_until_it_finds_something(self):
         self.skein("stream", "publish", "t", stdin="1\n" * 3500)
-        self.skein("stream", "publish", "t", '"needle"', "--key=k")
+        self.skein("stream", "publish", "t", '"needle"', "--event-key=k")
         self.open("stream?topic=t&key=k")
         self.browser.press("#extent a", "Enter")
         self.browser.wait_for_text("needle", "#events")
@@ -208,7 +215,8 @@ class Controls(OnEitherEngine):
                       self.do("schedules", run="yearly"))
 
         job = self.skein("enqueue", "words", "1").strip()
-        self.skein("work", "words", "--until-empty", "--result", "--", "printf", "plain words")
+        self.skein("work", "words", "--until-empty", "--result", "--",
+                   "printf", '{"skein_text":"plain words"}')
         self.assertIn("Resultplain words", self.get(f"job?id={job}").page.text)
 
     def test_a_move_asks_before_it_lets_a_paused_key_run(self):

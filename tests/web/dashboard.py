@@ -208,8 +208,15 @@ class Dashboard(unittest.TestCase):
 
 
 class InABrowser(Dashboard):
+    browser = None
+    starts_browser = True  # otherwise the first call of `open` does
+
     def setUp(self):
         super().setUp()
+        if self.starts_browser:
+            self.start_browser()
+
+    def start_browser(self):
         self.browser = self.enterContext(Browser())
         self.browser.open(self.links["url"])
         for _ in ("its folder", "the first page"):  # it goes on by itself
@@ -217,6 +224,8 @@ class InABrowser(Dashboard):
         self.home = self.browser.run("location.href")
 
     def open(self, page):
+        if not self.browser:
+            self.start_browser()
         self.browser.open(self.home + page)
 
     def text(self):
