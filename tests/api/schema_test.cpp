@@ -86,7 +86,7 @@ protected:
         job stepping = database.run(later.claim());
         database.run(stepping.sleep("not at all", std::chrono::seconds{0}));
         EXPECT_TRUE(database.run(stepping.ack()));
-        database.run(later.replace_settings({.max_jobs = 10}));
+        database.run(later.replace_settings({.max_jobs = 10, .on_death = "deaths"}));
     }
 
     support::temporary_directory directory_;
@@ -196,9 +196,9 @@ TEST_F(Schema, PlainWorkInstallsNoOptionalTriggers)
     database.run(database.database().stream("s").publish("1"));
     database.run(database.database().channel("c").notify("1"));
     EXPECT_THAT(skeins_.sql("SELECT name FROM _skein_meta ORDER BY name"),
-                ElementsAre("main", "notifications", "revision of job_ends", "revision of queues",
-                            "revision of side_rows", "revision of steps", "revision of versions",
-                            "revision of workers"));
+                ElementsAre("main", "notifications", "revision of capacities",
+                            "revision of job_ends", "revision of queues", "revision of side_rows",
+                            "revision of steps", "revision of versions", "revision of workers"));
 
     const std::string of_keys = "type = 'trigger' AND tbl_name = '_honker_live'";
     EXPECT_THAT(definitions(skeins_, of_keys), IsEmpty());

@@ -1,6 +1,7 @@
 #include "support/manual_database.hpp"
 #include "support/platform/system.hpp"
 #include "support/refusal.hpp"
+#include "support/refused_verbs.hpp"
 
 #include <skein/skein.hpp>
 
@@ -144,12 +145,17 @@ TEST_F(LongTexts, AreRefusedByNameInSchedulers)
 
 TEST_F(LongTexts, AreRefusedByNameInTransactions)
 {
-    const auto write = [&](transaction& tx) {
-        expect_refused("group", [&] { database_.transport().publish(tx, long_, "1"); });
-        expect_refused("group", [&] { drop(database_.transport().unpark(tx, long_)); });
-        expect_refused("name", [&] { database_.scheduler().remove(tx, long_); });
-    };
-    db_.run(database_.transaction(write));
+    support::expect_refused_in(
+        db_, "group: " + std::to_string(size) + " bytes",
+        {
+            [&](transaction& tx) { database_.transport().publish(tx, long_, "1"); },
+            [&](transaction& tx) { drop(database_.transport().unpark(tx, long_)); },
+        });
+    support::expect_refused_in(
+        db_, "name: " + std::to_string(size) + " bytes",
+        {
+            [&](transaction& tx) { database_.scheduler().remove(tx, long_); },
+        });
 }
 
 TEST_F(LongTexts, AreRefusedByNameInOutboxes)

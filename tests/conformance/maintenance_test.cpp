@@ -75,7 +75,6 @@ TEST_F(Maintenance, DefaultsRemoveExpiredRowsButNoDeadLettersOrEvents)
     EXPECT_EQ(once(), maintenance_report());
 
     db_.advance(33 * 24h);
-    EXPECT_TRUE(db_.run(limit.try_take()));
     db_.run(db_.database().channel("c").notify("2"));
     maintenance_report expected;
     expected.results = 1;
@@ -84,6 +83,7 @@ TEST_F(Maintenance, DefaultsRemoveExpiredRowsButNoDeadLettersOrEvents)
     expected.notifications = 1;
     expected.rate_limits = 1;
     EXPECT_EQ(once(), expected);
+    EXPECT_TRUE(db_.run(limit.try_take()));
     EXPECT_EQ(once(), maintenance_report());
     EXPECT_THAT(letters(queue_), ElementsAre("1")) << "they are data";
     EXPECT_THAT(events(topic), ElementsAre("1"));

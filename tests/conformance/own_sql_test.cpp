@@ -2,6 +2,7 @@
 
 #include "support/manual_fixture.hpp"
 #include "support/refusal.hpp"
+#include "support/refused_verbs.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -48,15 +49,15 @@ protected:
         return db_.run(db_.database().read(look));
     }
 
-    /// Expects a refusal after which the transaction goes on, and the same refusal in a read.
+    /// Expects a refusal that fails the transaction, and the same refusal in a read.
     void expect_misuse(const char* said, const std::string& text,
                        const std::vector<sql_value>& values = {})
     {
         SCOPED_TRACE(text);
-        in_transaction([&](transaction& tx) {
-            support::expect_refused(said, [&] { tx.execute(text, values); });
-            EXPECT_TRUE(tx.execute("SELECT id FROM orders").empty());
-        });
+        support::expect_refused_in(db_, said,
+                                   {
+                                       [&](transaction& tx) { tx.execute(text, values); },
+                                   });
         support::expect_refused(said, [&] { read(text, values); });
     }
 

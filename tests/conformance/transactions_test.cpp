@@ -1,5 +1,6 @@
 #include "support/manual_fixture.hpp"
 #include "support/refusal.hpp"
+#include "support/refused_verbs.hpp"
 
 #include <skein/transaction.hpp>
 
@@ -227,7 +228,6 @@ TEST_F(Transactions, ChangeSchedules)
         EXPECT_TRUE(scheduler_.pause(tx, "s"));
         EXPECT_TRUE(scheduler_.resume(tx, "s"));
         EXPECT_TRUE(scheduler_.run_now(tx, "s"));
-        expect_refused("", [&] { scheduler_.add(tx, "s", "q", "every full moon", "1"); });
     });
     EXPECT_EQ(pending(), 1U);
     EXPECT_EQ(db_.run(scheduler_.find("s"))->runs_left, 5);
@@ -295,16 +295,6 @@ TEST_F(Transactions, TakePermitsIfAndWhenTheyCommit)
     EXPECT_FALSE(db_.run(limit.try_take()));
 }
 
-TEST_F(Transactions, GoOnAfterARefusedVerb)
-{
-    commit([&](transaction& tx) {
-        EXPECT_EQ(code_of([&] { transport_.publish(tx, "g", "1", {.priority = 5}); }),
-                  errc::invalid_argument);
-        transport_.publish(tx, "g", "2");
-    });
-    EXPECT_EQ(db_.run(transport_.claim()).payload(), "2");
-}
-
 TEST_F(Transactions, RefuseNonTransactionalOperationsInTheCallback)
 {
     commit([&](transaction&) {
@@ -343,11 +333,11 @@ TEST_F(Transactions, TransactionOfAnotherDatabaseIsRefused)
 {
     support::manual_database other;
     job work_item = claim_job();
-    const auto work = [&](transaction& tx) {
-        EXPECT_EQ(code_of([&] { work_item.ack(tx); }), errc::invalid_argument);
-        EXPECT_EQ(code_of([&] { return queue_.enqueue(tx, "1"); }), errc::invalid_argument);
-    };
-    other.run(other.database().transaction(work));
+    support::expect_refused_in(other, "tx:",
+                               {
+                                   [&](transaction& tx) { work_item.ack(tx); },
+                                   [&](transaction& tx) { queue_.enqueue(tx, "1"); },
+                               });
     EXPECT_TRUE(db_.run(work_item.ack()));
 }
 
@@ -377,13 +367,13 @@ TEST_F(Transactions, AreRefusedByAnotherDatabaseOnTheSameStorage)
 {
     message claimed = claim_message();
     support::manual_database second = db_.beside();
-    const auto work = [&](transaction& tx) {
-        EXPECT_EQ(code_of([&] { transport_.publish(tx, "g", "m"); }), errc::invalid_argument);
-        EXPECT_EQ(code_of([&] { claimed.ack(tx); }), errc::invalid_argument);
-        EXPECT_EQ(code_of([&] { claimed.nack(tx); }), errc::invalid_argument);
-        EXPECT_EQ(code_of([&] { claimed.extend(tx, 1s); }), errc::invalid_argument);
-    };
-    second.run(second.database().transaction(work));
+    support::expect_refused_in(second, "tx:",
+                               {
+                                   [&](transaction& tx) { transport_.publish(tx, "g", "m"); },
+                                   [&](transaction& tx) { claimed.ack(tx); },
+                                   [&](transaction& tx) { claimed.nack(tx); },
+                                   [&](transaction& tx) { claimed.extend(tx, 1s); },
+                               });
     EXPECT_EQ(db_.run(transport_.counts()).messages, 1U);
     EXPECT_TRUE(db_.run(claimed.ack()));
 }
@@ -432,7 +422,7 @@ TEST_F(Transactions, CannotCommitAfterAnyCallHasThrown)
     db_.run(full.enqueue("1"));
     job work_item = claim_job();
     message letter = claim_message();
-    const std::string too_long(2000, 'x');
+    const std::string too_long(3000, 'x');
     const std::vector<std::function<void(transaction&)>> refused_calls{
         [&](transaction& tx) { queue_.enqueue(tx, "no JSON"); },
         [&](transaction& tx) { queue_.enqueue(tx, "1", {.max_attempts = 0}); },

@@ -401,14 +401,15 @@ int ending_of(asio::awaitable<void> run)
     return SQLITE_OK;
 }
 
-TEST_F(HostileFile, LetsAWorkerFinishItsJobIfOnlyResultsAreCorrupt)
+TEST_F(HostileFile, KeepsAJobWhoseResultCannotBeStored)
 {
     const skein::database db = open_with_destroyed("_honker_results");
     const skein::queue jobs = db.queue("with results");
     const std::int64_t id = sync_wait(jobs.enqueue("1")).id;
     const auto answer = [](std::string_view) -> asio::awaitable<std::string> { co_return "42"; };
-    EXPECT_EQ(ending_of(skein::run(jobs, answer)), SQLITE_CORRUPT);
-    EXPECT_FALSE(sync_wait(jobs.find(id)));
+    EXPECT_EQ(ending_of(skein::run(jobs, answer, {.soft_deadline = 1s, .hard_deadline = 2s})),
+              SQLITE_CORRUPT);
+    EXPECT_TRUE(sync_wait(jobs.find(id)));
 }
 
 TEST_F(HostileFile, EndsARunAndCostsNoAttemptIfAHandlerMeetsTheDamage)

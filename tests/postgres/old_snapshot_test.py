@@ -168,7 +168,7 @@ FEATURES = {
                                   work_twice("NULL", visibility_s=0)], growth=100),
     "one unique key": Feature([enqueue(1, unique_key="'k'"), enqueue(2), WORK], growth=10),
     "waiting lists": Feature([enqueue(), work_twice(THROTTLE)], growth=310),
-    "schedules": Feature(["PERFORM _skein_fire_schedule(NULL, name, version, '{0}', n) FROM skein_schedules",
+    "schedules": Feature(["PERFORM _skein_fire_schedule(NULL, name, version, '{0}', '{0}', n) FROM skein_schedules",
                           enqueue(2), WORK], "SELECT skein_scheduler_add('s', 'q', '* * * * *', '1')", growth=200),
     "one group": Feature(["PERFORM skein_publish_message('g', '1')", PASS_MESSAGES], growth=700),
     "one lock": Feature(["PERFORM skein_lock_acquire('l', 'w', 9)", "PERFORM skein_lock_release('l', 'w')"],

@@ -14,4 +14,5 @@ LOST_FACTS = [
     r"an insert into _skein_((event|notification)_headers|removed_(events|notifications)) ",
     r"(unique_jobs|stop_requests|job_notes|due_times|event_headers|notification_headers) has version ",
     r"function skein_settings_of_key\(|column [123] of skein_settings_of_key ",  # a key has no rate
+    r"function skein_settings\(",  # its result has one more column, on_death
 ]

@@ -44,6 +44,7 @@ class Names(dict):
         super().__init__(
             q=f"queue {scenario}", name=f"name {scenario}", now=int(time.time()), _=Matcher(lambda _: True),
             between=lambda low, high: Matcher(lambda value: low <= value <= high),
+            like=lambda pattern: Matcher(lambda value: bool(re.fullmatch(pattern, value))),
             refused=lambda words: Matcher(lambda value: isinstance(value, Refusal) and bool(re.search(words, value))))
 
     def __missing__(self, name):

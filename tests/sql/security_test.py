@@ -188,7 +188,7 @@ class DefaultPrivileges(Roles):
         subprocess.check_output([SKEIN, "--db", self.file, "enqueue", "q", "1"])
         subprocess.check_output([SKEIN, "--db", self.file, "move", self.address[0]])
         self.expect_a_trigger_to_be_safe()
-        self.skein("move", self.file + ".back")
+        self.skein("move", self.file + ".back", "--yes")
         self.assertEqual(self.functions_of("public"), CONSTRUCTORS)
 
     def test_after_an_upgrade_a_trigger_is_safe(self):

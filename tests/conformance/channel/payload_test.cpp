@@ -1,6 +1,7 @@
 #include "conformance/channel/listener_fixtures.hpp"
 #include "support/platform/system.hpp"
 #include "support/refusal.hpp"
+#include "support/refused_verbs.hpp"
 
 #include <skein/json.hpp>
 
@@ -96,12 +97,15 @@ TEST_F(NotificationPayload, InvalidJsonIsRefused)
 
 TEST_F(NotificationPayload, InvalidJsonIsRefusedInATransaction)
 {
-    auto work = [&](transaction& tx) {
-        orders_.notify(tx, "1");
-        expect_refused(errc::invalid_payload, "", [&] { orders_.notify(tx, "\"\\ud800\""); });
-    };
-    db_.run(db_.database().transaction(work));
-    EXPECT_EQ(count(), 1U);
+    support::expect_refused_in(db_, "surrogate",
+                               {
+                                   [&](transaction& tx) {
+                                       orders_.notify(tx, "1");
+                                       orders_.notify(tx, "\"\\ud800\"");
+                                   },
+                               },
+                               errc::invalid_payload);
+    EXPECT_EQ(count(), 0U);
 }
 
 TEST_F(NotificationPayload, UnencodableValueIsRefused)

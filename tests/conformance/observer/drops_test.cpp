@@ -85,10 +85,14 @@ TEST_F(ObservedDrops, FollowSchedules)
     const scheduler schedules = db_.database().scheduler();
     db_.run(schedules.add("beat", "q", "@every 10s", "null"));
     db_.run(schedules.run_now("beat"));
-    EXPECT_THAT(take_deeds(), ElementsAre("enqueued q#3 by schedule", first_dropped));
+    EXPECT_THAT(take_deeds(),
+                ElementsAre("enqueued q#3 by schedule with skein-occurrence=1970-01-01T00:01:40Z",
+                            first_dropped));
     const auto running = db_.launch(schedules.run());
     db_.advance(10s);
-    EXPECT_THAT(take_deeds(), ElementsAre("enqueued q#4 by schedule", "dropped q#2"));
+    EXPECT_THAT(take_deeds(),
+                ElementsAre("enqueued q#4 by schedule with skein-occurrence=1970-01-01T00:01:50Z",
+                            "dropped q#2"));
 }
 
 } // namespace

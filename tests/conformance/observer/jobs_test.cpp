@@ -260,7 +260,8 @@ TEST_F(ObservedJobs, AreReportedWhenTheyComeFromSchedules)
     static_cast<void>(take());
     const auto running = db_.launch(schedules.run());
     db_.advance(10s);
-    EXPECT_THAT(take_deeds(), ElementsAre("enqueued q#1 by schedule"));
+    EXPECT_THAT(take_deeds(),
+                ElementsAre("enqueued q#1 by schedule with skein-occurrence=1970-01-01T00:01:50Z"));
 }
 
 TEST_F(ObservedJobs, AreNotReportedWhenTheirTransactionFails)

@@ -1,5 +1,6 @@
 #include "conformance/queue/job_fixtures.hpp"
 #include "support/refusal.hpp"
+#include "support/refused_verbs.hpp"
 
 #include <skein/error.hpp>
 #include <skein/json.hpp>
@@ -90,11 +91,12 @@ TEST_F(QueueCancel, RefusesATransactionOfAnotherDatabase)
 {
     const std::int64_t id = enqueue();
     support::manual_database foreign;
-    auto work = [&](transaction& tx) {
-        EXPECT_THROW(static_cast<void>(queue_.cancel(tx, id)), error);
-        expect_refused("", [&] { return queue_.dead_letters().redrive(tx, id); });
-    };
-    foreign.run(foreign.database().transaction(work));
+    support::expect_refused_in(
+        foreign, "tx:",
+        {
+            [&](transaction& tx) { static_cast<void>(queue_.cancel(tx, id)); },
+            [&](transaction& tx) { static_cast<void>(queue_.dead_letters().redrive(tx, id)); },
+        });
     EXPECT_EQ(state_of(id), "pending");
 }
 

@@ -222,9 +222,11 @@ TEST_F(ObservedKind, IsInTheJobsOfSchedules)
     const auto running = db_.launch(schedules.run());
     db_.advance(10s);
     EXPECT_TRUE(db_.run(schedules.run_now("second")));
-    EXPECT_THAT(take_deeds(),
-                ElementsAre("enqueued q#1<mail> by schedule", "enqueued q#2<bill> by schedule",
-                            "enqueued q#3<bill> by schedule"));
+    EXPECT_THAT(
+        take_deeds(),
+        ElementsAre("enqueued q#1<mail> by schedule with skein-occurrence=1970-01-01T00:01:50Z",
+                    "enqueued q#2<bill> by schedule with skein-occurrence=1970-01-01T00:01:50Z",
+                    "enqueued q#3<bill> by schedule with skein-occurrence=1970-01-01T00:01:50Z"));
 }
 
 } // namespace

@@ -115,7 +115,8 @@ TEST_F(ScheduledKeys, CanBeCombinedWithHeaders)
     db_.advance(10s);
     const std::optional<job> claimed = db_.run(queue_.try_claim());
     ASSERT_TRUE(claimed);
-    EXPECT_EQ(claimed->headers(), about);
+    EXPECT_EQ(claimed->headers(),
+              (headers{{"skein-occurrence", "1970-01-01T00:01:50Z"}, {"tenant", "7"}}));
     const headers none;
     EXPECT_TRUE(db_.run(scheduler_.change("s", {.headers = none})));
     EXPECT_TRUE(find("s").headers.empty());

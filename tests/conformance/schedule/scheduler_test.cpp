@@ -1,6 +1,7 @@
 #include "conformance/schedule/schedule_fixture.hpp"
 #include "support/outcome_text.hpp"
 #include "support/refusal.hpp"
+#include "support/refused_verbs.hpp"
 
 #include <stdexcept>
 #include <string_view>
@@ -388,11 +389,10 @@ TEST_F(Scheduler, EnqueuesNothingByHandInTheTransactionOfAnotherDatabase)
 {
     support::manual_database another;
     const scheduler other_scheduler = another.database().scheduler();
-    const auto mix = [&](transaction& tx) {
-        EXPECT_THAT(support::refusal_of([&] { other_scheduler.run_now(tx, "s"); }),
-                    HasSubstr("tx:"));
-    };
-    db_.run(db_.database().transaction(mix));
+    support::expect_refused_in(db_, "tx:",
+                               {
+                                   [&](transaction& tx) { other_scheduler.run_now(tx, "s"); },
+                               });
 }
 
 TEST_F(Scheduler, ManualRunThatIsCancelledEarlyEnqueuesNothing)

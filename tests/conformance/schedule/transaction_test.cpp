@@ -1,5 +1,6 @@
 #include "conformance/schedule/schedule_fixture.hpp"
 #include "support/refusal.hpp"
+#include "support/refused_verbs.hpp"
 
 #include <stdexcept>
 
@@ -47,14 +48,16 @@ TEST_F(SchedulesInATransaction, AreAsBeforeWhenItIsRolledBack)
     EXPECT_EQ(find("s").next_at, at(110));
 }
 
-TEST_F(SchedulesInATransaction, RefusedAddChangesNothingThoughTheTransactionCommits)
+TEST_F(SchedulesInATransaction, RefusedAddChangesNothing)
 {
     add("s", "@every 10s");
-    transact([&](transaction& tx) {
-        const std::string text = refusal_of(
-            [&] { scheduler_.add(tx, "s", "q", "CRON_TZ=Middle/Earth @daily", "null"); });
-        EXPECT_THAT(text, HasSubstr("Middle/Earth"));
-    });
+    support::expect_refused_in(db_, "Middle/Earth",
+                               {
+                                   [&](transaction& tx) {
+                                       scheduler_.add(tx, "s", "q", "CRON_TZ=Middle/Earth @daily",
+                                                      "null");
+                                   },
+                               });
     EXPECT_EQ(find("s").expression, "@every 10s");
 }
 
@@ -70,11 +73,12 @@ TEST_F(SchedulesInATransaction, TransactionOfAnotherDatabaseIsRefused)
 {
     support::manual_database another;
     const scheduler other_scheduler = another.database().scheduler();
-    transact([&](transaction& tx) {
-        EXPECT_THAT(refusal_of([&] { other_scheduler.remove(tx, "s"); }), HasSubstr("tx:"));
-        EXPECT_THAT(refusal_of([&] { other_scheduler.add(tx, "s", "q", "@every 1d", "null"); }),
-                    HasSubstr("tx:"));
-    });
+    support::expect_refused_in(
+        db_, "tx:",
+        {
+            [&](transaction& tx) { other_scheduler.remove(tx, "s"); },
+            [&](transaction& tx) { other_scheduler.add(tx, "s", "q", "@every 1d", "null"); },
+        });
 }
 
 } // namespace

@@ -1,4 +1,5 @@
 #include "support/refusal.hpp"
+#include "support/refused_verbs.hpp"
 #include "support/topic_fixture.hpp"
 
 #include <chrono>
@@ -155,12 +156,13 @@ TEST_F(StreamFilter, RefusesAnInvalidCountAndATransactionOfAnotherDatabase)
                   errc::invalid_argument);
     }
     support::manual_database other;
-    const auto look = [&](transaction& tx) {
-        EXPECT_EQ(
-            code_of([&] { static_cast<void>(stream_.read_since(tx, 0, 100, {.key = "ann"})); }),
-            errc::invalid_argument);
-    };
-    other.run(other.database().transaction(look));
+    support::expect_refused_in(other, "tx:",
+                               {
+                                   [&](transaction& tx) {
+                                       static_cast<void>(
+                                           stream_.read_since(tx, 0, 100, {.key = "ann"}));
+                                   },
+                               });
 }
 
 } // namespace

@@ -1,4 +1,5 @@
 #include "support/refusal.hpp"
+#include "support/refused_verbs.hpp"
 #include "support/topic_fixture.hpp"
 
 #include <skein/json.hpp>
@@ -180,14 +181,14 @@ TEST_F(StreamPublishing, RefusesTransactionsOfAnotherDatabase)
 {
     manual_database other;
     consumer reader = consume();
-    const auto misuse = [&](transaction& tx) {
-        EXPECT_EQ(code_of([&] { stream_.publish(tx, "1"); }), errc::invalid_argument);
-        EXPECT_EQ(code_of([&] { static_cast<void>(stream_.read_since(tx, 0)); }),
-                  errc::invalid_argument);
-        EXPECT_EQ(code_of([&] { reader.save(tx, 1); }), errc::invalid_argument);
-        EXPECT_EQ(code_of([&] { reader.save(tx); }), errc::invalid_argument);
-    };
-    other.run(other.database().transaction(misuse));
+    support::expect_refused_in(
+        other, "tx:",
+        {
+            [&](transaction& tx) { stream_.publish(tx, "1"); },
+            [&](transaction& tx) { static_cast<void>(stream_.read_since(tx, 0)); },
+            [&](transaction& tx) { reader.save(tx, 1); },
+            [&](transaction& tx) { reader.save(tx); },
+        });
     EXPECT_EQ(saved(), 0);
 }
 

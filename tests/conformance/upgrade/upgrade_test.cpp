@@ -364,7 +364,9 @@ TEST_P(StoredDatabase, FiresItsSchedules)
     EXPECT_EQ(serve("ticks").size(), 3U);
     EXPECT_THAT(serve("paused ticks"), IsEmpty());
     const job last = claim("keyed ticks");
-    EXPECT_EQ(last.headers(), tenant_);
+    headers given = last.headers();
+    EXPECT_EQ(given.erase("skein-occurrence"), 1U);
+    EXPECT_EQ(given, tenant_);
     const schedule keyed = db_.run(schedules.find("keyed")).value();
     EXPECT_EQ(keyed.last_job_id, last.id());
     EXPECT_EQ(keyed.runs_left, 0);

@@ -24,7 +24,8 @@ class DatedWaiting : public skein::conformance::dated_waiting_fixture {
 protected:
     static std::size_t looks(const statement_counter& statements)
     {
-        return statements.count("FROM _honker_rate_limits");
+        return statements.count("FROM _honker_rate_limits") -
+               statements.count("DELETE FROM _honker_rate_limits"); // a new window cleans up
     }
 };
 

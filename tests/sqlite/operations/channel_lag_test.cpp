@@ -160,8 +160,10 @@ TEST_F(NotificationPruning, WorksInSlicesWhateverTheGaps)
         leave(1200, "50");
         const statement_counter statements(db_.handle());
         EXPECT_EQ(prune(limits), 1200U);
-        // `keep` looks for its bound in a transaction of its own.
-        EXPECT_EQ(statements.count("COMMIT"), limits.keep ? 4U : 3U);
+        // `keep` looks for its bound in a transaction of its own. Without an age, another one
+        // stops the cleanups of writes.
+        EXPECT_EQ(statements.count("COMMIT"),
+                  3U + (limits.keep ? 1 : 0) + (limits.older_than ? 0 : 1));
         EXPECT_THAT(left(), IsEmpty());
     }
 }

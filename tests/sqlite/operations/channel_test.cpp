@@ -78,7 +78,10 @@ TEST_F(Channels, AreNotAffectedByAFloodInAnother)
     auto next = db_.launch(flooded.next());
     const statement_counter statements(db_.handle());
     notify_all(1, 300, "flood");
-    EXPECT_EQ(statements.count("FROM _honker_notifications"), 1U) << "the one who waits there";
+    EXPECT_EQ(statements.count("FROM _honker_notifications") -
+                  statements.count("DELETE FROM _honker_notifications"),
+              1U)
+        << "the one who waits there";
     EXPECT_EQ(next.result().payload, "1");
     EXPECT_EQ(drain(flooded).size(), 299U);
     for (const auto& wait : waits_) {

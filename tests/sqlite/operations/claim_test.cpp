@@ -135,7 +135,7 @@ TEST_F(QueueFinish, FailureInsideATransactionLeavesNoPartialWrite)
     other_.sql("CREATE TRIGGER refuse BEFORE DELETE ON _honker_live"
                " BEGIN SELECT RAISE(ABORT, 'no'); END");
     const auto go_on = [&](transaction& tx) { EXPECT_ANY_THROW(claimed.fail(tx, "x")); };
-    db_.run(db_.database().transaction(go_on));
+    EXPECT_THROW(db_.run(db_.database().transaction(go_on)), error);
     EXPECT_EQ(state_of(id), "processing");
     EXPECT_EQ(value("SELECT count(*) FROM _honker_dead"), "0");
 }

@@ -76,8 +76,8 @@ TEST_F(QueueEnqueue, FailureInsideATransactionLeavesNoPartialWrite)
         const std::vector<new_job> jobs{{"1"}, {"2"}};
         EXPECT_ANY_THROW(queue_.enqueue_many(tx, jobs));
     };
-    db_.run(db_.database().transaction(go_on));
-    EXPECT_EQ(value("SELECT group_concat(payload) FROM _honker_live"), "0");
+    EXPECT_THROW(db_.run(db_.database().transaction(go_on)), error);
+    EXPECT_EQ(value("SELECT count(*) FROM _honker_live"), "0");
 }
 
 class QueueJson : public on_file::queue_fixture {};

@@ -84,7 +84,7 @@ TEST_P(PermitClock, SetBackCostsFewStatementsForAThousandWaiters)
     const statement_counter statements(db_.handle());
     pass(1s);
     const std::size_t for_the_step = statements.count("_rate_limits");
-    EXPECT_LE(for_the_step, 6U);
+    EXPECT_LE(for_the_step, 7U);
     pass(8s);
     EXPECT_EQ(statements.count("_rate_limits"), for_the_step) << "nothing else was due yet";
 }
@@ -125,7 +125,8 @@ TEST_F(FixedWindow, LargeWindowServesItsWaitersInOneTransaction)
     const support::statement_counter statements(db_.handle());
     db_.advance(10s);
     EXPECT_EQ(done(waiting), 1000);
-    EXPECT_EQ(statements.count("INSERT INTO _honker_rate_limits"), 1001U) << "the last in vain";
+    EXPECT_EQ(statements.count("UPDATE _honker_rate_limits"), 1001U) << "the last in vain";
+    EXPECT_EQ(statements.count("DELETE FROM _honker_rate_limits"), 1U) << "for the new window";
     EXPECT_LE(statements.count("COMMIT"), 2U);
 }
 

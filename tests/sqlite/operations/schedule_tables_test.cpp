@@ -158,8 +158,9 @@ TEST_F(ScheduledKeys, WorkWithoutCreateSchemaOnceTheTablesExist)
     EXPECT_TRUE(owned.run(other_scheduler.run_now("t"))->is_created());
 }
 
-TEST_F(ScheduledKeys, InstallNoTriggersUnlessAScheduleHasThem)
+TEST_F(ScheduledKeys, InstallNoTriggersButThoseForHeadersUnlessAScheduleHasThem)
 {
+    db_.run(db_.database().queue("other").enqueue("1", {.headers = {{"a", "b"}}}));
     add("s", "@every 10s", {.runs = 5});
     const std::string before = value("PRAGMA schema_version");
     EXPECT_TRUE(db_.run(scheduler_.run_now("s"))->is_created());

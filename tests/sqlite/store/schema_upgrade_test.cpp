@@ -42,8 +42,9 @@ TEST_P(EachSchema, IsCurrentOnlyAfterUpgrade)
     std::vector<std::string> records{target_.record.name, file_version().name,
                                      "revision of versions", "revision of workers"};
     if (GetParam().empty()) {
-        records.insert(records.end(), {"revision of job_ends", "revision of queues",
-                                       "revision of side_rows", "revision of steps"});
+        records.insert(records.end(),
+                       {"revision of capacities", "revision of job_ends", "revision of queues",
+                        "revision of side_rows", "revision of steps"});
     }
     EXPECT_THAT(file_.sql("SELECT name FROM _skein_meta"),
                 ::testing::UnorderedElementsAreArray(records));
