@@ -3,16 +3,37 @@
 #include <skein/skein.hpp>
 #include <skein/testing/drain.hpp>
 
+#include <chrono>
 #include <cstdint>
 #include <iostream>
 #include <optional>
+#include <stdexcept>
 #include <string>
 
 asio::awaitable<void> order_export(skein::database db)
 {
     co_await db.transaction([&](skein::transaction& tx) {
-        const std::int64_t id = db.queue("exports").enqueue(tx, "{}").id;
-        tx.execute("INSERT INTO exports (job_id, status) VALUES ($1, 'running')", id);
+        const std::int64_t id = db.queue("exports").enqueue(tx, "{}", {.max_attempts = 1}).id;
+        tx.execute("INSERT INTO exports (job_id, status) VALUES ($1, 'queued')", id);
+    });
+}
+
+asio::awaitable<void> write_export(std::string /*order*/)
+{
+    throw std::runtime_error("the customer no longer exists");
+    co_return;
+}
+
+asio::awaitable<void> run_export(skein::database db, skein::job& job)
+{
+    co_await db.transaction([&](skein::transaction& tx) {
+        job.extend(tx, std::chrono::seconds{30}); // throws if the job has died meanwhile
+        tx.execute("UPDATE exports SET status = 'running' WHERE job_id = $1", job.id());
+    });
+    co_await write_export(std::string(job.payload()));
+    co_await db.transaction([&](skein::transaction& tx) {
+        job.ack(tx);
+        tx.execute("UPDATE exports SET status = 'done' WHERE job_id = $1", job.id());
     });
 }
 
@@ -25,7 +46,8 @@ asio::awaitable<void> record_death(skein::database db, skein::job& job)
     }
     co_await db.transaction([&](skein::transaction& tx) {
         job.ack(tx);
-        tx.execute("UPDATE exports SET status = 'failed' WHERE job_id = $1 AND status <> 'done'",
+        tx.execute("UPDATE exports SET status = 'failed' "
+                   "WHERE job_id = $1 AND status IN ('queued', 'running')",
                    death.id);
     });
 }
@@ -38,13 +60,13 @@ asio::awaitable<void> show(skein::database db)
     co_await db.queue("exports").replace_settings({.on_death = "export-deaths"});
     co_await order_export(db);
 
-    skein::job failing = co_await db.queue("exports").claim();
-    co_await failing.fail("the customer no longer exists");
+    const auto on_export = [db](skein::job& job) { return run_export(db, job); };
+    co_await skein::testing::drain(db.queue("exports"), on_export);
     const auto on_death = [db](skein::job& job) { return record_death(db, job); };
     co_await skein::testing::drain(db.queue("export-deaths"), on_death); // a service calls run
 
-    const std::string status = co_await db.read([&](skein::read_transaction& tx) {
-        const auto rows = tx.execute("SELECT status FROM exports WHERE job_id = $1", failing.id());
+    const std::string status = co_await db.read([](skein::read_transaction& tx) {
+        const auto rows = tx.execute("SELECT status FROM exports ORDER BY job_id DESC LIMIT 1");
         return rows.one().get<std::string>("status");
     });
     std::cout << "the export has " << status << '\n';
