@@ -82,7 +82,7 @@ inline std::optional<double> take_decimal(std::string_view& rest)
     const double number = take_decimal(rest).value_or(0);
     const std::string unit = keyword(rest);
     std::optional<std::int64_t> bytes;
-    if (unit.empty() || unit == "b") {
+    if (unit.empty() || unit == "b" || unit == "byte" || unit == "bytes") {
         bytes = parse_integer(size.substr(0, size.size() - rest.size()));
     }
     for (const auto& [name, factor] : factors) {

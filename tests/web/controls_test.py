@@ -51,6 +51,27 @@ class Controls(OnEitherEngine):
         answer = self.answer(page, "Redrive 1 job?", do="redrive", which="all")
         self.finish(page, answer, "0 jobs; 1 stayed. A job stays if it is no longer dead, or")
 
+    def test_questions_and_results_count_truly(self):
+        page = "queue?name=q"
+        self.enqueue("q", *"123456")
+        self.skein("claim", "q")
+        self.assertIn("1 job changed; 1 stayed. A job stays if it is processing",
+                      self.do(page, do="priority", to=4, id=[1, 2]))
+        self.skein("change", "2", "--set-queue=other")
+        self.answer(page, "Cancel 1 job?", do="cancel", id=[2, 3])
+        self.skein("configure", "q", "--max-jobs=3", "--max-bytes=40 bytes",
+                   "--when-full=drop-oldest", "--yes")
+        self.skein("schedule", "add", "daily", "q", "@every 24h")
+        self.answer("schedules", "about 3 jobs of q", run="daily")
+
+    def test_a_list_keeps_what_was_typed_while_it_is_empty(self):
+        self.enqueue("q", "1")
+        self.open("queue?name=q")
+        self.browser.press("input[name=queue]", " ", typed="half")
+        self.skein("cancel", "1")
+        self.browser.wait_for_text("There are no such jobs", "#jobs")
+        self.assertEqual(self.browser.run("document.activeElement.value"), "half ")
+
     def test_enter_does_what_its_field_is_for_or_nothing(self):
         self.enqueue("dead", "1", attempts=1)
         self.fail_all("dead")
@@ -127,7 +148,8 @@ class Controls(OnEitherEngine):
                 text = self.get(page).page.text
                 self.assertIn("The file is locked", text)
                 self.assertNotIn(blame, text)
-        self.browser.wait_for_text("dead", "#workers")
+        self.browser.wait_until("document.getElementById('trouble').textContent === ''")
+        self.assertIn("unknown", self.text())  # workers report again only after a while
 
     def test_a_topic_shows_its_last_events_among_those_of_others(self):
         def offsets(page):

@@ -179,6 +179,7 @@ asio::awaitable<void> monitor::check_loop(pointer self)
                 return problem.subject != finding_subject::database &&
                        problem.kind != finding_kind::missing_jobs;
             });
+            self->unlocked_at_ = self->lock() != nullptr ? steady::now() : self->unlocked_at_;
             self->storage_findings = std::move(found);
             // Most of such a check is a wait, and the end of the lock should show soon.
             begin = self->lock() != nullptr ? steady::now() : begin;
@@ -207,7 +208,7 @@ asio::awaitable<void> monitor::ready()
 std::vector<finding> monitor::findings() const
 {
     std::vector<finding> all = storage_findings;
-    const bool is_locked = lock() != nullptr;
+    const bool is_locked = may_miss_reports();
     std::ranges::copy_if(work_findings, std::back_inserter(all), [&](const finding& problem) {
         return !is_locked || !text::may_be_due_to_lock(problem);
     });
@@ -218,6 +219,11 @@ const finding* monitor::lock() const
 {
     const auto match = std::ranges::find(storage_findings, finding_kind::locked, &finding::kind);
     return match == storage_findings.end() ? nullptr : &*match;
+}
+
+bool monitor::may_miss_reports() const
+{
+    return lock() != nullptr || (unlocked_at_ && steady::now() < *unlocked_at_ + 30s);
 }
 
 std::int64_t monitor::begin(std::unique_ptr<bulk_task> task, bulk_task_actions actions)

@@ -74,6 +74,10 @@ public:
     /// report, so pages must not blame them.
     [[nodiscard]] const finding* lock() const;
 
+    /// Returns whether the file is locked, or was until so lately that not all workers have
+    /// reported since.
+    [[nodiscard]] bool may_miss_reports() const;
+
     /// Starts a bulk task. Returns its id.
     std::int64_t begin(std::unique_ptr<bulk_task> task, bulk_task_actions actions);
 
@@ -116,6 +120,7 @@ private:
 
     asio::any_io_executor executor_;
     event_count commits_;
+    std::optional<std::chrono::steady_clock::time_point> unlocked_at_;
     bool must_reopen_ = false;
     bool is_refreshing_ = false;
     std::map<std::int64_t, std::shared_ptr<bulk_task>> tasks_;

@@ -25,9 +25,10 @@ bool may_blame_worker(const job_reason& reason)
 markup reason_list(const page_context& ctx, const job_explanation& explanation)
 {
     std::vector<job_reason> reasons = explanation.reasons;
-    if (ctx.monitor->lock() != nullptr && std::erase_if(reasons, may_blame_worker) != 0) {
-        reasons.push_back({reason_kind::unavailable,
-                           "no worker can claim it, or renew its lease, while the file is locked"});
+    if (ctx.monitor->may_miss_reports() && std::erase_if(reasons, may_blame_worker) != 0) {
+        reasons.push_back(
+            {reason_kind::unavailable,
+             "a lock on the file has kept workers from claiming it, or from renewing its lease"});
     }
     markup items;
     for (const job_reason& reason : reasons) {

@@ -221,11 +221,12 @@ std::string job_command::describe(const std::string& jobs, const form& fields) c
 
 std::string job_command::describe_rest() const
 {
-    if (name != "move" && name != "redrive") {
-        return "had changed meanwhile";
-    }
-    return "stayed. A job stays if it " +
-           std::string(name == "move" ? text::why_not_moved : text::why_not_redriven);
+    const std::string_view reason = name == "move"       ? text::why_not_moved
+                                    : name == "redrive"  ? text::why_not_redriven
+                                    : name == "priority" ? "is processing, or has left the list"
+                                                         : "";
+    return reason.empty() ? "had changed meanwhile"
+                          : "stayed. A job stays if it " + std::string(reason);
 }
 
 std::vector<job_command> commands_for(std::string_view state)

@@ -160,14 +160,20 @@ markup job_table(const page_context& ctx, const list_page<job_info>& jobs)
     for (const job_info& job : jobs) {
         rows += job_row(ctx, job);
     }
-    markup content = table("Jobs",
-                           {{"Select", "pick"},
-                            {"Job", "n"},
-                            {"State", state_column(ctx)},
-                            {"Time"},
-                            {"Attempts", "n wide"},
-                            {"Details"}},
-                           rows);
+    return table("Jobs",
+                 {{"Select", "pick"},
+                  {"Job", "n"},
+                  {"State", state_column(ctx)},
+                  {"Time"},
+                  {"Attempts", "n wide"},
+                  {"Details"}},
+                 rows);
+}
+
+/// An empty list has its form, too, so that an update keeps what was typed there.
+markup job_form(const page_context& ctx, const list_page<job_info>& jobs)
+{
+    markup content = job_table(ctx, jobs);
     if (!ctx.may_change() || commands_for(ctx.request.query["state"]).empty()) {
         return content;
     }
@@ -303,19 +309,29 @@ asio::awaitable<reply> change_all_jobs(context_ptr ctx, const job_command* comma
                        ctx->monitor->keep_question(std::move(ids)));
 }
 
+/// The selected jobs that are still in the page's queue.
+struct picked_jobs {
+    std::vector<std::int64_t> ids;
+    markup items;
+};
+
 /// Also checks that they are the jobs that the page has shown.
-asio::awaitable<markup> list_picked_jobs(context_ptr ctx)
+asio::awaitable<picked_jobs> find_picked_jobs(context_ptr ctx)
 {
     const std::vector<std::string> identities = ctx->request.body.values("id");
-    markup items;
+    picked_jobs picked;
     for (const std::string& identity : identities) {
         const std::optional<job_info> job = co_await ctx->monitor->db.find_job(id_in(identity));
         if (job) {
             require_same_job(identity, *job);
-            items += html("<li>{}{}</li>", job_link(job->id), payload_line(*ctx, job->payload));
+        }
+        if (job && job->queue == ctx->request.query["name"]) {
+            picked.ids.push_back(job->id);
+            picked.items +=
+                html("<li>{}{}</li>", job_link(job->id), payload_line(*ctx, job->payload));
         }
     }
-    co_return html("<ul>{}</ul>", items);
+    co_return picked;
 }
 
 asio::awaitable<reply> change_picked_jobs(context_ptr ctx, const job_command* command)
@@ -325,17 +341,19 @@ asio::awaitable<reply> change_picked_jobs(context_ptr ctx, const job_command* co
     if (ids.empty()) {
         co_return back(*ctx, "Nothing was selected.");
     }
-    const markup picked = co_await list_picked_jobs(ctx);
-    const removal_effects effects = co_await effects_of(command, ctx->monitor->db, ids);
+    const picked_jobs picked = co_await find_picked_jobs(ctx);
+    const removal_effects effects = co_await effects_of(command, ctx->monitor->db, picked.ids);
     const skein::queue queue = ctx->monitor->db.queue(ctx->request.query["name"]);
     const markup warning = co_await lifted_pause_warning(ctx, queue, ids);
-    if ((command->is_destructive || !warning.empty()) && !accepts_removal(*ctx, effects)) {
-        co_return question(*ctx, *command, ids.size(), html("{}{}", warning, picked), effects);
+    const bool needs_answer = !picked.ids.empty() && (command->is_destructive || !warning.empty());
+    if (needs_answer && !accepts_removal(*ctx, effects)) {
+        co_return question(*ctx, *command, picked.ids.size(),
+                           html("{}<ul>{}</ul>", warning, picked.items), effects);
     }
     job_action act = action_of(*command, queue, fields);
     std::size_t changed = 0;
     try {
-        changed = co_await act_on(ids, std::move(act));
+        changed = co_await act_on(picked.ids, std::move(act));
     } catch (const error& failure) {
         if (failure.completed() != 0) {
             log_change(*ctx, command->name, selection_of(*ctx), failure.completed());
@@ -386,9 +404,9 @@ asio::awaitable<reply> show_queue(context_ptr ctx)
 {
     const list_page<job_info> jobs = co_await fill_page(ctx);
     const bool is_live = !searches_text(*ctx);
-    const markup content = html(R"({}<div id="jobs"{}>{}{}</div>)", filter_form(*ctx),
-                                is_live ? html(" data-live") : markup(), job_table(*ctx, jobs),
-                                page_links(*ctx, jobs));
+    const markup content =
+        html(R"({}<div id="jobs"{}>{}{}</div>)", filter_form(*ctx),
+             is_live ? html(" data-live") : markup(), job_form(*ctx, jobs), page_links(*ctx, jobs));
     co_return in_queue_frame(*ctx, content, is_live);
 }
 

@@ -117,7 +117,7 @@ markup next_occurrence(const page_context& ctx, const schedule& entry)
     const bool is_late = -text::from_now(*entry.next_at) >
                          ctx.monitor->guard.options().thresholds.max_schedule_delay;
     const char* const cause =
-        ctx.monitor->lock() != nullptr ? "the file is locked" : "no scheduler is running";
+        ctx.monitor->may_miss_reports() ? "delayed by a locked file" : "no scheduler is running";
     return html("{}{}{}", time_element(entry.next_at),
                 is_late ? html(R"( <span class="badge warning">{}</span>)", cause) : markup(),
                 date_element(*entry.next_at));
@@ -161,7 +161,7 @@ markup schedule_table(const page_context& ctx, const list_page<schedule>& schedu
     return selection_form(ctx, bar, list);
 }
 
-/// Returns links to the queues that would drop older jobs to make room for those of "Run now".
+/// Lists the queues that would drop older jobs to make room for those of "Run now", and how many.
 asio::awaitable<markup> find_overflowing_queues(context_ptr ctx)
 {
     const skein::database db = ctx->monitor->db;
@@ -177,14 +177,21 @@ asio::awaitable<markup> find_overflowing_queues(context_ptr ctx)
     markup links;
     for (const auto& [name, added] : additions) {
         const skein::queue queue = db.queue(name);
-        const queue_settings limits = co_await queue.settings();
+        queue_settings limits = co_await queue.settings();
         if (limits.when_full != overflow_policy::drop_oldest) {
             continue;
         }
         const queue_usage usage = co_await queue.usage();
         if ((limits.max_jobs && usage.jobs + added.jobs > *limits.max_jobs) ||
             (limits.max_bytes && usage.bytes + added.bytes > *limits.max_bytes)) {
-            links += html("{}{}", links.empty() ? "" : ", ", queue_link(name));
+            const auto less = [](std::optional<std::int64_t> limit, std::int64_t amount) {
+                return limit ? std::optional(std::max<std::int64_t>(*limit - amount, 1)) : limit;
+            };
+            limits.max_jobs = less(limits.max_jobs, added.jobs);
+            limits.max_bytes = less(limits.max_bytes, added.bytes);
+            const queue_excess excess = co_await queue.count_excess(limits);
+            links += html("<li>about {} of {}</li>",
+                          counted(std::max<std::size_t>(excess.jobs, 1), "job"), queue_link(name));
         }
     }
     co_return links;
@@ -241,8 +248,9 @@ asio::awaitable<reply> change_schedules(context_ptr ctx)
             names.size() == 1 ? "the schedule " + names.front() : counted(names.size(), "schedule");
         co_return confirmation(
             *ctx, "Run " + what + " and drop older jobs",
-            html("<p>There is not enough room in {}, so new jobs displace the oldest ones.</p>",
-                 queues),
+            html(
+                "<p>There is not enough room, so new jobs displace the oldest ones:</p><ul>{}</ul>",
+                queues),
             true);
     }
     std::string notice = co_await do_with_schedules(ctx);

@@ -41,7 +41,7 @@ markup jobs_of(const worker_info& worker)
 markup worker_row(const page_context& ctx, const worker_info& worker)
 {
     const std::string_view state =
-        !worker.is_alive && ctx.monitor->lock() != nullptr ? "unknown" : text::state_of(worker);
+        !worker.is_alive && ctx.monitor->may_miss_reports() ? "unknown" : text::state_of(worker);
     const markup outage =
         worker.outage ? html(R"(<span class="badge warning">outage</span> {})", *worker.outage)
                       : markup();
