@@ -36,6 +36,14 @@ TEST_F(CommandSchedules, CronDescribesExpressionsInWords)
         MatchesRegex("at 03:00, in the time zone Asia/Tokyo\n.* 03:00:00 JST  (in .*|now)\n"));
 }
 
+TEST_F(CommandSchedules, ACommandLearnsTheOccurrenceOfItsJob)
+{
+    EXPECT_THAT(output_of(R"sh(
+(skein schedule add s q @yearly; skein schedule fire s; skein enqueue q 1) > /dev/null
+skein work q --until-empty -- sh -c 'echo "[$SKEIN_OCCURRENCE]"')sh"),
+                MatchesRegex("\\[20..-..-..T..:..:..Z\\]\n\\[\\]\n"));
+}
+
 TEST_F(CommandSchedules, CronRefusesWhatAddRefusesAndCountsInWhatWasTyped)
 {
     for (const auto& [expression, complaint] : {
