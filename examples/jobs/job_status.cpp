@@ -24,6 +24,8 @@ asio::awaitable<void> write_export(std::string /*order*/)
     co_return;
 }
 
+// The worker keeps each job until its handler has ended.
+// NOLINTBEGIN(cppcoreguidelines-avoid-reference-coroutine-parameters)
 asio::awaitable<void> run_export(skein::database db, skein::job& job)
 {
     co_await db.transaction([&](skein::transaction& tx) {
@@ -51,6 +53,7 @@ asio::awaitable<void> record_death(skein::database db, skein::job& job)
                    death.id);
     });
 }
+// NOLINTEND(cppcoreguidelines-avoid-reference-coroutine-parameters)
 
 asio::awaitable<void> show(skein::database db)
 {
