@@ -82,7 +82,8 @@ TEST_F(CommandInput, ACommentOrAFenceAmongJsonIsNamed)
 
 TEST_F(CommandInput, BlankLinesCountAgainstTheLimitOfAValue)
 {
-    const auto end = run("(echo [; yes '          ') | skein enqueue q");
+    const auto end = run(R"sh((echo [; yes "$(printf %999s)" | head -n 101000) > input
+                             skein enqueue q < input)sh");
     EXPECT_EQ(end.code, 2);
     EXPECT_THAT(end.text, HasSubstr("line 1 begins a value of more than 100 MB"));
 }
