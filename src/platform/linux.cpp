@@ -29,12 +29,13 @@ namespace {
 std::string fuse_type_of(const std::string& name)
 {
     const std::uint64_t device = look_up_file(name).id.value_or(file_id()).device;
-    const std::string wanted = std::to_string(major(device)) + ':' + std::to_string(minor(device));
+    const std::string device_id =
+        std::to_string(major(device)) + ':' + std::to_string(minor(device));
     std::ifstream mounts("/proc/self/mountinfo");
     for (std::string line; std::getline(mounts, line);) {
         const std::vector<std::string> fields = absl::StrSplit(line, ' ');
         const auto separator = std::ranges::find(fields, "-"); // the type follows it
-        if (fields.end() - separator > 1 && fields.size() > 2 && fields[2] == wanted) {
+        if (fields.end() - separator > 1 && fields.size() > 2 && fields[2] == device_id) {
             return separator[1];
         }
     }

@@ -320,8 +320,8 @@ asio::awaitable<markup> lifted_pause_warning(context_ptr ctx, skein::queue sourc
             }
             moved.concurrency_key = key;
             const std::size_t count = co_await source.count(moved);
-            const key_settings there = co_await target.settings(key);
-            if (count != 0 && there.concurrency != 0) {
+            const key_settings in_target = co_await target.settings(key);
+            if (count != 0 && in_target.concurrency != 0) {
                 co_return html("<p>The key <q>{}</q> is paused here, but not in the queue {}, so "
                                "its jobs will run there.</p>",
                                shortened(key, 200), queue_link(target.name()));
