@@ -64,9 +64,8 @@ struct notification_options {
 ///     }
 ///
 /// Each listener has its own read position, so busy channels and other listeners do not affect it.
-/// The position is kept in memory and ends with the program. Nothing removes notifications
-/// automatically. If `database::prune_notifications`, or another program, has removed notifications
-/// that the listener would have read, its next call throws `lagged`.
+/// The position is kept in memory and ends with the program. If notifications that the listener
+/// would have read are removed, by their age or by any program, its next call throws `lagged`.
 ///
 /// Waiting costs no query. When notifications arrive, listeners that wait at the same position of a
 /// channel share one query.
@@ -121,8 +120,8 @@ private:
 ///     const skein::channel orders = db.channel("orders");
 ///     co_await orders.notify(R"({"order":7})");
 ///
-/// Notifications are not consumed. They stay in the database until they are pruned, even if nobody
-/// listens: see `database::prune_notifications` and `database::maintain`. For readers that come
+/// Notifications are not consumed. They stay in the database for 7 days by default, even if nobody
+/// listens: see `maintenance_options` and `database::prune_notifications`. For readers that come
 /// later, or that resume where they stopped, use a `stream`.
 ///
 /// This class is a reference-counted handle, which is cheap to copy and safe to use from any thread

@@ -69,11 +69,11 @@ struct consumer_options {
 ///
 ///     skein::consumer billing = co_await orders.consumer("billing");
 ///     while (const auto event = co_await skein::until(stop, billing.next())) {
-///         auto book = [&](skein::transaction& tx) {
+///         auto apply = [&](skein::transaction& tx) {
 ///             billing.save(tx, event->offset);
 ///             tx.execute("INSERT INTO bills VALUES ($1)", event->payload);
 ///         };
-///         co_await db.transaction(book);
+///         co_await db.transaction(apply);
 ///     }
 ///
 /// **After any failure but `lagged`, make a new consumer.** A consumer never goes back, so it
@@ -85,8 +85,8 @@ struct consumer_options {
 /// removes it.
 ///
 /// If several consumers share a name, in any processes, each gets every event, but only one can
-/// book it in a transaction. Outside transactions, the highest offset that any of them saves counts
-/// for the name.
+/// apply it in a transaction. Outside transactions, the highest offset that any of them saves
+/// counts for the name.
 ///
 /// Nothing removes events automatically. If `stream::prune`, or another program, removed events
 /// that the consumer would have read, its next call throws `lagged` once, and the call after that
@@ -180,8 +180,8 @@ public:
     /// Throws: `errc::lease_lost` in two cases. The transaction then cannot commit, even if the
     /// callback catches that error, and you need a new consumer:
     /// - The saved offset is not the one that this consumer has last read or written, because
-    ///   another consumer has booked events, or the name was forgotten. After a start below the
-    ///   saved offset, call `stream::forget_consumer` to book those events again.
+    ///   another consumer has applied events, or the name was forgotten. After a start below the
+    ///   saved offset, call `stream::forget_consumer` to apply those events again.
     /// - An earlier call of `next` has returned events that this consumer has not saved. So also
     ///   save the events that you ignore. A skip within one `next_many` is not detected.
     ///

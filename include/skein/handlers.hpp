@@ -112,9 +112,7 @@ asio::awaitable<handled> call_by_kind(std::shared_ptr<const handler_table<Held>>
     if (table->are_typed[opened.kind]) {
         opened.payload = text;
     }
-    auto work = table->handlers[opened.kind](held, opened.payload);
-    handled outcome = co_await std::move(work);
-    co_return outcome;
+    co_return co_await table->handlers[opened.kind](held, opened.payload);
 }
 
 template <class... Handlers>
@@ -212,8 +210,7 @@ template <class Handler>
 
 /// Handles a queue or transport that holds jobs of several kinds, with one handler for each:
 ///
-///     co_await skein::run(work, skein::handlers(send_email, bill_invoice, skein::on("sms",
-///     text)));
+///     co_await skein::run(work, skein::handlers(send_email, skein::on("sms", send_text)));
 ///
 /// `entries`: handlers whose payload type declares a `job_kind`, which may be wrapped in `around`,
 /// and the results of `on` and `otherwise`.

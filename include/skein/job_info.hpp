@@ -117,8 +117,7 @@ struct job_info {
     /// lapsed lease counts once it is taken from its worker, for example by the next claim.
     std::int64_t lapses = 0;
     clock::wall_time created_at;
-    std::optional<clock::wall_time>
-        expires_at; ///< when it expires; not kept for finished and dead jobs
+    std::optional<clock::wall_time> expires_at; ///< not kept for finished and dead jobs
 
     std::optional<clock::wall_time> finished_at; ///< set only for finished jobs
 

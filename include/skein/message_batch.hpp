@@ -18,7 +18,7 @@ namespace skein::inline v1_0 {
 
 /// The first messages of one group, in their order; see `transport::claim_batch`. Move-only.
 ///
-///     for (const skein::message_info& entry : batch.messages()) { book(entry.payload); }
+///     for (const skein::message_info& entry : batch.messages()) { apply(entry.payload); }
 ///     batch.ack();
 ///
 /// Only the first message is leased, which keeps every other worker away from the group. The batch

@@ -48,8 +48,7 @@ asio::awaitable<handled> call_surrounded(std::shared_ptr<surrounded<Held, Middle
         rewind_steps(held, first_step);
         return note_inner(chain->inner(held, part), outcome, [&held] { leave_steps(held); });
     };
-    auto work = chain->middleware(held, next);
-    co_await std::move(work);
+    co_await chain->middleware(held, next);
     if (!outcome.is_uninterruptible) {
         require_uninterrupted(held);
     }

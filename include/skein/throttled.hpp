@@ -106,11 +106,8 @@ asio::awaitable<handled> call_throttled(std::shared_ptr<throttle<Held, Key>> sha
                                         // NOLINTNEXTLINE(*-avoid-reference-coroutine-parameters)
                                         Held& held, payload_part part)
 {
-    auto turn = await_turn(shared->limit, limit_key_of<Payload>(shared->key, held, part), held);
-    co_await std::move(turn);
-    auto work = shared->inner(held, part);
-    handled outcome = co_await std::move(work);
-    co_return outcome;
+    co_await await_turn(shared->limit, limit_key_of<Payload>(shared->key, held, part), held);
+    co_return co_await shared->inner(held, part);
 }
 
 template <class Key, class Handler>

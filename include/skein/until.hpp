@@ -47,8 +47,7 @@ template <class Result>
                                                            asio::awaitable<Result> operation)
 {
     const auto slot = std::make_shared<std::optional<Result>>();
-    auto wait = until(std::move(stop), detail::keep_result(std::move(operation), slot));
-    co_await std::move(wait);
+    co_await until(std::move(stop), detail::keep_result(std::move(operation), slot));
     co_return std::move(*slot);
 }
 

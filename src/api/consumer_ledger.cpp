@@ -63,7 +63,7 @@ std::optional<std::string> consumer_ledger::find_objection(std::optional<std::in
     }
     if (repeated_ > declared) {
         return "it has started below the saved offset " + std::to_string(saved_at_start_) +
-               "; to book those events again, call forget_consumer, and make a new consumer";
+               "; to apply those events again, call forget_consumer, and make a new consumer";
     }
     if (!is_own) {
         return core::format("the saved offset is {} instead of {}, so another consumer has used "

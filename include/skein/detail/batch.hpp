@@ -81,8 +81,7 @@ struct batch_access {
         batch<Payload> jobs(entries);
         handled outcome;
         if (jobs.size() != 0) {
-            auto work = (*handler)(jobs, std::nullopt);
-            outcome = co_await std::move(work);
+            outcome = co_await (*handler)(jobs, std::nullopt);
         }
         co_return outcome;
     }

@@ -24,12 +24,6 @@ concept result_of_bind_front =
 /// and checks that `std::bind_front` makes that very type of them. No other wrapper can match.
 template <class Type>
 struct binding_of {};
-template <template <class...> class Wrapper, class Function, class... Bound>
-    requires result_of_bind_front<Wrapper<Function, Bound...>, Function, Bound...>
-struct binding_of<Wrapper<Function, Bound...>> {
-    using type = binding<Function, Bound...>;
-};
-/// For a standard library that has one template for `std::bind_front` and `std::bind_back`.
 template <template <bool, class...> class Wrapper, bool side, class Function, class... Bound>
     requires result_of_bind_front<Wrapper<side, Function, Bound...>, Function, Bound...>
 struct binding_of<Wrapper<side, Function, Bound...>> {
