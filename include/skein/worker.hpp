@@ -89,10 +89,10 @@ template <class Handler>
 /// its last attempt, after a `permanent_failure`, or if its payload cannot be decoded, the message
 /// moves to the destination, and its group continues.
 ///
-/// Without a destination nothing is moved, and only this `run` counts the failures. A message that
-/// has failed permanently is then given back with the pause `backoff.max`, and a warning is logged:
-/// its group waits for it, and other groups continue. The same happens to a message that fails
-/// permanently in the destination group itself. To retry it sooner, see `transport::unpark`.
+/// Without a destination nothing is moved. A message that has failed permanently is then given back
+/// with the pause `backoff.max`, and a warning is logged: its group waits for it, and other groups
+/// continue. The same happens to a message that fails permanently in the destination group itself.
+/// To retry it sooner, see `transport::unpark`.
 template <class Handler>
 [[nodiscard]] asio::awaitable<void> run(const transport& from, Handler&& handler,
                                         const message_worker_options& options = {},

@@ -92,7 +92,7 @@ struct message_failure_options {
 
     /// How many attempts a message gets, across all workers, before it moves to the destination; 1
     /// or more. The database counts the attempts, so a message that kills its worker each time
-    /// moves there, too. Snoozes and stops do not count. Absent: no limit, and nothing is counted.
+    /// moves there, too. Snoozes and stops do not count. Absent: no limit.
     std::optional<std::int64_t> max_attempts = {};
 };
 
