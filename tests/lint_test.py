@@ -43,7 +43,7 @@ class Lint(unittest.TestCase):
 
     def write(self, files):
         for name, text in files.items():
-            (self.root / name).parent.mkdir(exist_ok=True)
+            (self.root / name).parent.mkdir(parents=True, exist_ok=True)
             (self.root / name).write_text(text)
 
     def lint(self, base, status):
@@ -71,6 +71,25 @@ class Lint(unittest.TestCase):
         self.commit()
         self.write({"src/name.cpp": "int WorseName = 0;\n", "src/new.cpp": '#include "name.hpp"\n'})
         self.lint("HEAD", status=0)
+
+    def test_finds_the_fault_of_each_file_of_a_module(self):
+        self.write({"src/module/old.hpp": "#pragma once\nstruct OldName {};\n"})
+        self.commit()
+        sound = {"src/module/a.cpp": '#include "old.hpp"\nint first = 0;\n',
+                 "src/module/b.cpp": '#include "old.hpp"\nint second = 0;\n',
+                 "src/module/c.hpp": "#pragma once\n"}
+        self.write(sound)
+        self.assertEqual(self.lint("HEAD", status=0), "")
+        for name, fault in [("src/module/b.cpp", "namespace inner { using ::OldName; }\n"),
+                            ("src/module/b.cpp", "int get() { int* p = nullptr; return *p; }\n"),
+                            ("src/module/c.hpp", "struct BadName {};\n")]:
+            with self.subTest(fault):
+                self.write({**sound, name: sound[name] + fault})
+                self.assertIn(name, self.lint("HEAD", status=1))
+
+    def test_says_if_sound_files_cannot_be_one_source(self):
+        self.write({f"src/module/{name}.cpp": "int twin = 0;\n" for name in "ab"})
+        self.assertIn("twin", self.lint("base", status=0))
 
     def test_asks_for_no_types_in_tests(self):
         self.write({"tests/untyped.py": UNTYPED})
