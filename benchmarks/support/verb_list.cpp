@@ -268,6 +268,11 @@ step detach_and_attach(caller* self, std::size_t /*round*/)
 
 step run_step(caller* self, std::size_t round)
 {
+    co_await self->job.value().step(std::to_string(round), [] {});
+}
+
+step run_step_in_transaction(caller* self, std::size_t round)
+{
     const std::string name = std::to_string(round);
     const auto work = [](skein::transaction& /*tx*/) {};
     co_await self->job.value().step(name, work);
@@ -321,6 +326,7 @@ constexpr auto verbs = std::to_array<timed_verb>({
     {"job::extend", [](caller* self, std::size_t ) { return await(self->job.value().extend(1h)); }, hold_job},
     {"job::save_checkpoint", [](caller* self, std::size_t round) { return await(self->job.value().save_checkpoint(std::to_string(round))); }, hold_job},
     {"job::step", run_step, hold_job},
+    {"job::step, with a transaction", run_step_in_transaction, hold_job},
     {"job::detach, and queue::attach", detach_and_attach, hold_job},
     {"a row and its job, in a transaction", write_row_and_job},
     {"claim, then a row and the ack", write_row_and_ack, enqueue},
@@ -362,6 +368,7 @@ constexpr auto verbs = std::to_array<timed_verb>({
     {"named_lock::acquire, and release", take_lock},
     {"lock_guard::renew, within a second", [](caller* self, std::size_t ) { return await(self->guard.value().renew()); }, hold_lock},
     {"rate_limit::take", [](caller* self, std::size_t ) { return await(self->limit.take()); }},
+    {"rate_limit::take, of one limit", [](caller* self, std::size_t ) { return await(self->shared_limit.take()); }},
     {"scheduler::add, and remove", add_and_remove_schedule},
     {"scheduler::pause, and resume", pause_and_resume_schedule, add_schedule},
     {"scheduler::change", change_schedule, add_schedule},

@@ -18,7 +18,9 @@ struct caller {
     caller(skein::database database, const std::string& prefix, int number)
         : db(std::move(database)), name(prefix + std::to_string(number)), jobs(db.queue(prefix)),
           messages(db.transport()), events(db.stream(prefix)), lock(db.lock(name)),
-          limit(db.rate_limit(name, skein::paced(1'000'000, std::chrono::seconds{1}, 1000)))
+          limit(db.rate_limit(name, skein::paced(1'000'000, std::chrono::seconds{1}, 1000))),
+          shared_limit(
+              db.rate_limit(prefix, skein::paced(1'000'000, std::chrono::seconds{1}, 1000)))
     {
     }
 
@@ -31,6 +33,7 @@ struct caller {
     skein::stream events;
     skein::named_lock lock;
     skein::rate_limit limit;
+    skein::rate_limit shared_limit;
     std::string payload = '"' + std::string(298, 'x') + '"';
     std::vector<std::int64_t> ids; ///< of its jobs, one for each round
     std::optional<skein::job> job;

@@ -151,6 +151,89 @@ TEST_F(PostgresSharedCalls, GiveEachFindItsOwnJob)
     EXPECT_EQ(queues, "c-ac--b");
 }
 
+TEST_F(PostgresSharedCalls, TakeThePermitsOfOneLimitThroughManyHandlesInOneCommit)
+{
+    const rate_limit_options options = fixed_window(4, std::chrono::hours{1});
+    finish(support::operation(io_, hosted_.rate_limit("l", options).take()));
+    other_.sql("CREATE TABLE writes (number INT); CREATE RULE note AS ON UPDATE"
+               " TO skein_rate_windows DO ALSO INSERT INTO writes VALUES (1)");
+    std::vector<support::operation<permit_outcome>> takes;
+    for (int count = 0; count != 5; ++count) {
+        takes.emplace_back(io_, hosted_.rate_limit("l", options).try_take());
+    }
+    std::string answers;
+    for (auto& take : takes) {
+        finish(take);
+        answers += take.result().is_taken ? '+' : '-';
+    }
+    EXPECT_EQ(answers, "+++--");
+    EXPECT_EQ(other_.sql("SELECT count(*) FROM writes"), "1");
+}
+
+TEST_F(PostgresSharedCalls, CancelJobsOfSeveralQueuesInOneCommit)
+{
+    std::vector<support::operation<bool>> cancels;
+    for (const auto& [name, id] :
+         {std::pair("c", 3), {"a", 2}, {"a", 99}, {"b", 2}, {"c", 3}, {"a", 1}}) {
+        cancels.emplace_back(io_, hosted_.queue(name).cancel(id));
+    }
+    std::string answers;
+    for (auto& cancel : cancels) {
+        finish(cancel);
+        answers += cancel.result() ? '+' : '-';
+    }
+    EXPECT_EQ(answers, "+--+-+");
+    EXPECT_EQ(
+        other_.sql("SELECT count(DISTINCT xmin::text) || ' ' || count(*) FROM skein_job_ends"),
+        "1 3");
+}
+
+TEST_F(PostgresSharedCalls, CancelTheOtherJobsWhileOneIsLocked)
+{
+    other_.sql("BEGIN; SELECT FROM skein_jobs WHERE id = 2 FOR UPDATE");
+    support::operation first(io_, hosted_.queue("a").cancel(1));
+    support::operation locked(io_, hosted_.queue("b").cancel(2));
+    support::operation last(io_, hosted_.queue("c").cancel(3));
+    finish(first);
+    finish(last);
+    EXPECT_TRUE(first.result());
+    EXPECT_TRUE(last.result());
+    EXPECT_FALSE(locked.is_done());
+    other_.sql("COMMIT");
+    finish(locked);
+    EXPECT_TRUE(locked.result());
+}
+
+TEST_F(PostgresSharedCalls, SaveResultsInOneCommitAndKeepTheLastOfEachJob)
+{
+    std::vector<support::operation<void>> saves;
+    for (const auto& [id, text] : {std::pair(2, "20"), {1, "10"}, {2, "21"}, {3, "30"}}) {
+        saves.emplace_back(io_, hosted_.results().save(id, text));
+    }
+    std::ranges::for_each(saves, [this](const auto& save) { finish(save); });
+    EXPECT_EQ(other_.sql("SELECT count(DISTINCT xmin::text) || ' ' ||"
+                         " string_agg(result, ' ' ORDER BY id) FROM skein_job_results"),
+              "1 10 21 30");
+}
+
+TEST_F(PostgresSharedCalls, SendSignalsInOneCommitAndKeepTheFirstOfEachName)
+{
+    finish(support::operation(io_, hosted_.signal("b", "0")));
+    std::vector<support::operation<bool>> signals;
+    for (const auto& [name, value] : {std::pair("c", "1"), {"b", "2"}, {"a", "3"}, {"c", "4"}}) {
+        signals.emplace_back(io_, hosted_.signal(name, value));
+    }
+    std::string answers;
+    for (auto& signal : signals) {
+        finish(signal);
+        answers += signal.result() ? '+' : '-';
+    }
+    EXPECT_EQ(answers, "+-+-");
+    EXPECT_EQ(other_.sql("SELECT count(DISTINCT xmin::text) || ' ' ||"
+                         " string_agg(value, ' ' ORDER BY name) FROM skein_signals"),
+              "2 3 0 1");
+}
+
 TEST_F(PostgresSharedCalls, IncludeAQueueWithAConcurrencyLimit)
 {
     sync_wait(db_.queue("b").replace_settings({.concurrency = 5}));

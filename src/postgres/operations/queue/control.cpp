@@ -116,31 +116,57 @@ backend::slice_result to_changed_slice(const std::vector<Row>& jobs)
     return slice;
 }
 
+/// Cancels one job, in a call that all such operations share, whatever their queues are.
+class job_cancel final : public command {
+public:
+    job_cancel(std::shared_ptr<const server_queue> queue, std::int64_t id)
+        : command(queue_schema()), queue_(std::move(queue)), id_(id)
+    {
+    }
+
+    const void* kind() const noexcept override { return &sql::queue::control::cancel; }
+    std::size_t size() const noexcept override { return 1; }
+
+    call encode(std::span<const std::shared_ptr<command>> commands) const override
+    {
+        sql::queue::control::cancel_parameters arguments{};
+        arguments.clock = queue_->clock_argument();
+        arguments.is_observed = queue_->engine()->has_observer();
+        for (const std::shared_ptr<command>& member : commands) {
+            const auto& cancel = static_cast<const job_cancel&>(*member);
+            arguments.queues.add(cancel.queue_->name());
+            arguments.ids.add(cancel.id_);
+        }
+        return sql::queue::control::cancel(arguments);
+    }
+
+    void decode(rows answer) override
+    {
+        auto row = sql::queue::control::cancel.read(std::move(answer));
+        result = row.has_value();
+        payload_ = row ? std::move(row->payload).value_or("") : "";
+    }
+
+    void report(runtime::event_sink& sink) const override
+    {
+        if (result) {
+            backend::emit_cancelled(sink, {queue_->name(), id_, payload_});
+        }
+    }
+
+    bool result = false;
+
+private:
+    const std::shared_ptr<const server_queue> queue_;
+    const std::int64_t id_;
+    std::string payload_; ///< empty without an observer
+};
+
 } // namespace
 
 runtime::request<bool> server_queue::cancel(std::int64_t id) const
 {
-    struct cancelled_job {
-        bool is_cancelled = false;
-        std::string payload = {}; ///< empty without an observer
-    };
-    const auto to_job = [](std::optional<sql::queue::control::cancel_row> row) {
-        return row ? cancelled_job{true, std::move(row->payload).value_or("")} : cancelled_job{};
-    };
-    const auto cancellation =
-        make_query(queue_schema(),
-                   sql::queue::control::cancel({.queue = name_,
-                                                .id = id,
-                                                .clock = clock_argument(),
-                                                .is_observed = engine()->has_observer()}),
-                   to_job);
-    cancellation->on_report = [queue = self(), id](runtime::event_sink& sink,
-                                                   const cancelled_job& job) {
-        if (job.is_cancelled) {
-            backend::emit_cancelled(sink, {queue->name(), id, job.payload});
-        }
-    };
-    return {cancellation, cancellation->result.is_cancelled};
+    return std::make_shared<job_cancel>(self(), id);
 }
 
 backend::bulk_operation server_queue::cancel_many(core::job_filter filter) const

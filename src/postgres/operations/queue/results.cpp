@@ -89,6 +89,42 @@ private:
     std::string queue_; ///< empty until the first result
 };
 
+/// Saves a result, in a call that all such operations share.
+class result_save final : public command {
+public:
+    result_save(const server_engine& engine, std::int64_t job_id, std::string text,
+                std::int64_t ttl)
+        : command(queue_schema()), engine_(engine), job_id_(job_id), text_(std::move(text)),
+          ttl_(ttl)
+    {
+    }
+
+    const void* kind() const noexcept override { return &sql::queue::results::save; }
+    std::size_t size() const noexcept override { return 1; }
+    std::size_t bytes() const noexcept override { return text_.size(); }
+
+    call encode(std::span<const std::shared_ptr<command>> commands) const override
+    {
+        sql::queue::results::save_parameters arguments{};
+        arguments.clock = engine_.clock_argument();
+        for (const std::shared_ptr<command>& member : commands) {
+            const auto& save = static_cast<const result_save&>(*member);
+            arguments.ids.add(save.job_id_);
+            arguments.results.add(save.text_);
+            arguments.ttls.add(save.ttl_);
+        }
+        return sql::queue::results::save(arguments);
+    }
+
+    void decode(rows /*none*/) override {}
+
+private:
+    const server_engine& engine_; ///< used only by `encode`, which the engine itself calls
+    const std::int64_t job_id_;
+    const std::string text_;
+    const std::int64_t ttl_;
+};
+
 } // namespace
 
 job_outcome state_of_outcome(std::int64_t outcome)
@@ -112,10 +148,7 @@ job_outcome state_of_outcome(std::int64_t outcome)
 runtime::request<void> server_results::save(std::int64_t job_id, std::string text,
                                             std::int64_t ttl) const
 {
-    return make_query(
-        queue_schema(),
-        sql::queue::results::save(
-            {.clock = server()->clock_argument(), .id = job_id, .result = text, .ttl = ttl}));
+    return std::make_shared<result_save>(*server(), job_id, std::move(text), ttl);
 }
 
 runtime::request<std::optional<std::string>> server_results::get(std::int64_t job_id) const

@@ -282,6 +282,43 @@ private:
     core::finished_step step_;
 };
 
+/// Sends a signal, in a call that all such operations share.
+class signal_send final : public command {
+public:
+    signal_send(const server_engine& engine, core::new_signal sent)
+        : command(queue_schema()), engine_(engine), sent_(std::move(sent))
+    {
+    }
+
+    const void* kind() const noexcept override { return &workflow_sql::send_signals; }
+    std::size_t size() const noexcept override { return 1; }
+    std::size_t bytes() const noexcept override { return sent_.value.size(); }
+
+    call encode(std::span<const std::shared_ptr<command>> commands) const override
+    {
+        workflow_sql::send_signals_parameters arguments{};
+        arguments.clock = engine_.clock_argument();
+        for (const std::shared_ptr<command>& member : commands) {
+            const core::new_signal& sent = static_cast<const signal_send&>(*member).sent_;
+            arguments.names.add(sent.name);
+            arguments.new_values.add(sent.value);
+            arguments.ttls.add(sent.ttl);
+        }
+        return workflow_sql::send_signals(arguments);
+    }
+
+    void decode(rows answer) override
+    {
+        result = workflow_sql::send_signals.read(std::move(answer));
+    }
+
+    bool result = false;
+
+private:
+    const server_engine& engine_; ///< used only by `encode`, which the engine itself calls
+    const core::new_signal sent_;
+};
+
 class server_workflows final : public backend::workflows {
 public:
     explicit server_workflows(std::shared_ptr<server_engine> engine) : engine_(std::move(engine)) {}
@@ -376,15 +413,14 @@ public:
 
     runtime::request<bool> signal(core::new_signal sent) const override
     {
-        const auto call_of = [&](const auto& query) {
-            return query({.clock = engine_->clock_argument(),
-                          .name = sent.name,
-                          .value = sent.value,
-                          .ttl = sent.ttl});
-        };
+        if (!sent.replaces) {
+            return std::make_shared<signal_send>(*engine_, std::move(sent));
+        }
         return make_query(queue_schema(),
-                          sent.replaces ? call_of(workflow_sql::replace_signal)
-                                        : call_of(workflow_sql::send_signal),
+                          workflow_sql::replace_signal({.clock = engine_->clock_argument(),
+                                                        .name = sent.name,
+                                                        .value = sent.value,
+                                                        .ttl = sent.ttl}),
                           to_flag);
     }
 

@@ -11,6 +11,8 @@ BEGIN
         -- The job of a schedule gets its occurrence.
         DROP FUNCTION IF EXISTS _skein_enqueue_scheduled, _skein_enqueue_if_room,
             _skein_fire_schedule;
+        -- Signals share calls.
+        DROP FUNCTION IF EXISTS _skein_announce_signal;
         -- A queue can have notices of its deaths.
         DROP FUNCTION IF EXISTS _skein_set_queue_settings, skein_settings;
         ALTER TABLE IF EXISTS skein_queue_settings ADD on_death TEXT;

@@ -7,9 +7,16 @@
 CASE WHEN :is_observed::bool THEN (SELECT old.payload FROM skein_jobs old WHERE old.id = c.id) END
     AS payload
 
--- name: cancel(queue: text, id: int, clock: real?, is_observed: bool) -> one (payload: text?)
-SELECT {{cancelled_payload}}
-FROM _skein_cancel(:queue, ARRAY[:id::bigint], _skein_instant(:clock)) AS c (id);
+-- name: cancel(queues: text[], ids: int[], clock: real?, is_observed: bool)
+--     -> one (number: int, payload: text?)
+-- Of several requests for one job, the first one gets the row.
+SELECT q.numbers[array_position(q.ids, c.id)] AS number, {{cancelled_payload}}
+FROM (SELECT r.queue, array_agg(r.id ORDER BY r.number) AS ids,
+        array_agg(r.number ORDER BY r.number) AS numbers
+    FROM unnest(:queues::text[], :ids::bigint[]) WITH ORDINALITY AS r (queue, id, number)
+    GROUP BY r.queue ORDER BY r.queue) AS q,
+    _skein_cancel(q.queue, q.ids, _skein_instant(:clock)) AS c (id)
+ORDER BY 1;
 
 -- fragment: keeps_due_time
 -- The due time of a job in a wait belongs to that wait.

@@ -1,9 +1,13 @@
 -- Saves, reads and prunes the results of jobs. `:clock` is the user's time in epoch seconds, or
 -- NULL for the server's.
 
--- name: save(clock: real?, id: int, result: text, ttl: int) -> exists
-SELECT _skein_save_results(_skein_now(:clock), ARRAY[:id::bigint], ARRAY[:result::text],
-    ARRAY[:ttl::bigint]), _skein_pass_on_result(:id, :result), _skein_wake('results');
+-- name: save(clock: real?, ids: int[], results: text[], ttls: int[]) -> exists
+-- Of several results of one job, the last one counts.
+SELECT count(_skein_pass_on_result(r.id, r.result)),
+    _skein_save_results(_skein_now(:clock), array_agg(r.id), array_agg(r.result), array_agg(r.ttl)),
+    _skein_wake('results')
+FROM (SELECT DISTINCT ON (id) * FROM unnest(:ids::bigint[], :results::text[], :ttls::bigint[])
+    WITH ORDINALITY AS r (id, result, ttl, number) ORDER BY id, number DESC) AS r;
 
 -- name: get(id: int, clock: real?) -> one text
 SELECT result FROM skein_job_results

@@ -56,6 +56,9 @@ WHERE name = :name AND NOT _skein_has_expired(expires_at, _skein_now(:clock));
 -- name: send_signal(clock: real?, name: text, value: text, ttl: int) -> one bool
 SELECT _skein_send_signal(:clock, :name, :value, :ttl);
 
+-- name: send_signals(clock: real?, names: text[], new_values: text[], ttls: int[]) -> exists
+SELECT * FROM _skein_send_signals(:clock, :names, :new_values, :ttls);
+
 -- name: replace_signal(clock: real?, name: text, value: text, ttl: int) -> one bool
 SELECT _skein_replace_signal(:clock, :name, :value, :ttl);
 

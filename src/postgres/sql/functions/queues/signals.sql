@@ -13,45 +13,63 @@ RETURNS SETOF skein_steps LANGUAGE sql STABLE AS $$
         AND s.name = signal_name AND coalesce(s.deadline, _skein_max_bigint()) >= moment
 $$;
 
--- Leaves a copy of a signal to claims, and wakes those of the jobs that wait for it.
-CREATE OR REPLACE FUNCTION _skein_announce_signal(signal skein_signals) RETURNS VOID
+-- Leaves copies of signals to claims, and wakes those of the jobs that wait for them.
+CREATE OR REPLACE FUNCTION _skein_announce_signals(signals skein_signals[]) RETURNS VOID
 LANGUAGE plpgsql AS $$
 BEGIN
     INSERT INTO skein_signal_deliveries (name, value, sent_at, expires_at)
-    VALUES (signal.name, signal.value, signal.sent_at, signal.expires_at)
+    SELECT s.name, s.value, s.sent_at, s.expires_at FROM unnest(signals) AS s
     ON CONFLICT (name, sent_at) DO UPDATE
-    SET value = signal.value, expires_at = signal.expires_at, transaction_id = DEFAULT;
+    SET value = EXCLUDED.value, expires_at = EXCLUDED.expires_at, transaction_id = DEFAULT;
     PERFORM _skein_wake_queues('queue ', ARRAY(SELECT j.queue FROM skein_jobs j
-        WHERE j.id = ANY (ARRAY(SELECT s.job_id
-            FROM _skein_steps_awaiting(signal.name, signal.sent_at) AS s))));
+        WHERE j.id = ANY (ARRAY(SELECT step.job_id FROM unnest(signals) AS s,
+            LATERAL (SELECT * FROM _skein_steps_awaiting(s.name, s.sent_at) OFFSET 0) AS step))));
 END $$;
 
--- Stores a signal unless one of its name is kept, and returns whether it did. A `ttl` of 0 keeps it
--- forever. It also removes up to two expired signals, so that they never pile up.
+-- Stores each signal unless one of its name is kept or comes earlier in the call, and returns the
+-- indexes of those that it has stored. A `ttl` of 0 keeps a signal forever. Each new signal also
+-- removes up to two expired ones, so that they never pile up.
+CREATE OR REPLACE FUNCTION _skein_send_signals(clock DOUBLE PRECISION, names TEXT[],
+    new_values TEXT[], ttls BIGINT[])
+RETURNS SETOF BIGINT LANGUAGE plpgsql
+SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
+DECLARE
+    exact_now CONSTANT BIGINT := _skein_exact_now(clock);
+    now CONSTANT BIGINT := _skein_to_seconds(exact_now);
+    stored skein_signals[];
+BEGIN
+    -- The condition keeps a needless signal from locking the row of the one that is kept.
+    WITH inserted AS (
+        INSERT INTO skein_signals AS s (name, value, sent_at, expires_at)
+        SELECT DISTINCT ON (r.name) r.name, r.value, exact_now, _skein_add(now, nullif(r.ttl, 0))
+        FROM unnest(names, new_values, ttls) WITH ORDINALITY AS r (name, value, ttl, number)
+        WHERE NOT EXISTS (SELECT FROM skein_signals kept
+            WHERE kept.name = r.name AND NOT _skein_has_expired(kept.expires_at, now) OFFSET 0)
+        ORDER BY r.name, r.number
+        ON CONFLICT (name) DO UPDATE
+        SET value = EXCLUDED.value, sent_at = exact_now, expires_at = EXCLUDED.expires_at
+        WHERE _skein_has_expired(s.expires_at, now)
+        RETURNING s AS signal
+    )
+    SELECT array_agg(i.signal) INTO stored FROM inserted i;
+    IF stored IS NOT NULL THEN
+        PERFORM _skein_announce_signals(stored),
+            _skein_remove_expired_signals(now, 2 * cardinality(stored));
+        RETURN QUERY SELECT array_position(names, s.name)::bigint FROM unnest(stored) AS s
+        ORDER BY 1;
+    END IF;
+END $$;
+
+-- Sends one signal from a session with any search path, and returns whether it is stored.
 CREATE OR REPLACE FUNCTION _skein_send_signal(clock DOUBLE PRECISION, signal_name TEXT,
     new_value TEXT, ttl BIGINT, anchor REGCLASS = 'skein_parts')
-RETURNS BOOLEAN LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp
-SET enable_seqscan = off SET enable_bitmapscan = off SET jit = off AS $$
+RETURNS BOOLEAN LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET jit = off AS $$
 DECLARE
     own_path CONSTANT TEXT := set_config('search_path',
         (pg_identify_object('pg_class'::regclass, anchor, 0)).schema || ', pg_temp', true);
-    exact_now CONSTANT BIGINT := _skein_exact_now(clock);
-    now CONSTANT BIGINT := _skein_to_seconds(exact_now);
-    expiry CONSTANT BIGINT := _skein_add(now, nullif(ttl, 0));
 BEGIN
-    -- The condition keeps a needless signal from locking the row of the one that is kept.
-    INSERT INTO skein_signals AS s (name, value, sent_at, expires_at)
-    SELECT signal_name, new_value, exact_now, expiry
-    WHERE NOT EXISTS (SELECT FROM skein_signals kept
-        WHERE kept.name = signal_name AND NOT _skein_has_expired(kept.expires_at, now))
-    ON CONFLICT (name) DO UPDATE SET value = new_value, sent_at = exact_now, expires_at = expiry
-    WHERE _skein_has_expired(s.expires_at, now);
-    IF NOT FOUND THEN
-        RETURN false;
-    END IF;
-    PERFORM _skein_announce_signal(s) FROM skein_signals s WHERE s.name = signal_name;
-    PERFORM _skein_remove_expired_signals(now, 2);
-    RETURN true;
+    PERFORM FROM _skein_send_signals(clock, ARRAY[signal_name], ARRAY[new_value], ARRAY[ttl]);
+    RETURN FOUND;
 END $$;
 
 -- Gives a signal and its undelivered copies another value, or sends it if it is not kept. It keeps
@@ -67,7 +85,7 @@ BEGIN
         SET value = new_value, expires_at = _skein_add(_skein_now(clock), nullif(ttl, 0))
         WHERE s.name = signal_name RETURNING * INTO replaced;
         CONTINUE WHEN NOT FOUND; -- it has just expired
-        PERFORM _skein_announce_signal(replaced);
+        PERFORM _skein_announce_signals(ARRAY[replaced]);
         EXIT;
     END LOOP;
     UPDATE skein_signal_deliveries d SET value = new_value
