@@ -6,6 +6,7 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp ${PROJECT_SOURCE_DIR}/src/tran
 add_library(skein_postgres ${sources})
 add_library(skein::postgres ALIAS skein_postgres)
 target_include_directories(skein_postgres PRIVATE ${private_includes})
+target_compile_options(skein_postgres PRIVATE "${droppable_sections}")
 group_by_folder(skein_postgres ${sources})
 # The test of a rolling deploy links its own copy of this source, with a higher version.
 set_source_files_properties(engine/schema_module.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

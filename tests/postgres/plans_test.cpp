@@ -117,6 +117,7 @@ constexpr std::array calls_in_transactions{
     ("_skein_save_steps(1000, '{12,12}', '{w,w}', '{1,1}', '{1,1}', '{children,children}',"
      " '{c,c}', '{v,v}', '{0,0}', '{}', '{f,t}', '{1}', '{13}', '{t}')"),
     "_skein_send_signal(1000, 'new', '1', 60)",
+    "_skein_send_signals(1000, '{new,go,old}', '{1,1,1}', '{60,60,60}')",
     "_skein_change('f', 11, 1000, '2', NULL, NULL, starts_over => true)",
     "_skein_pass_on_result(13, '1')",
     "_skein_cancel('f', '{11}', 1000)",
@@ -153,6 +154,9 @@ constexpr std::array other_calls{
     "_skein_set_key_settings(1000, 's', 'tenant', 2)",
     "_skein_remove_dead_letters('{5}')",
     "_skein_find_end(1000, 1)",
+    "_skein_first_claimable_second('q', 1000)",
+    "_skein_first_claimable_second('f', 1000)",
+    "_skein_first_lapse('q', 1000, false)",
     "_skein_harel_claim(0, NULL, false, 1000, '{w}', '{300}')",
     "_skein_harel_claim_batches(0, NULL, false, 1000, '{w}', '{300}', '{3}')",
     "_skein_prune_rate_limits(1000, 500)",

@@ -25,6 +25,7 @@
 #include "postgres/sql/functions/queues/due_times.hpp"
 #include "postgres/sql/functions/queues/enqueue.hpp"
 #include "postgres/sql/functions/queues/finish.hpp"
+#include "postgres/sql/functions/queues/forecast.hpp"
 #include "postgres/sql/functions/queues/future_times.hpp"
 #include "postgres/sql/functions/queues/inspect.hpp"
 #include "postgres/sql/functions/queues/keys.hpp"
@@ -167,6 +168,7 @@ const shared_module& queue_schema()
                        functions::turns::statements,
                        functions::usage::statements,
                        functions::waiting_lists::statements,
+                       functions::forecast::statements,
                        functions::future_times::statements,
                        sql::functions::interface::enqueue::statements,
                        sql::functions::interface::leases::statements,

@@ -132,6 +132,10 @@ LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 1048576';
 CREATE OR REPLACE FUNCTION _skein_sweep_size() RETURNS INTEGER
 LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 1000';
 
+-- How many jobs that cannot run a prediction of the next claim passes over, in each index.
+CREATE OR REPLACE FUNCTION _skein_max_skipped_jobs() RETURNS INTEGER
+LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 64';
+
 -- The seconds for which the row of a unique key or a concurrency key is kept without a check.
 CREATE OR REPLACE FUNCTION _skein_key_lifetime() RETURNS INTEGER
 LANGUAGE sql IMMUTABLE PARALLEL SAFE AS 'SELECT 60';
