@@ -20,7 +20,8 @@ END;
 
 -- Under `trusted_schema = off`, SQLite 3.40 refuses JSON functions in a trigger, and every death
 -- with them. So this escapes the strings itself, and only glances at the payload. For the deaths
--- that skein writes, `store::write_dead_letters` checks it in full.
+-- that skein writes, `store::write_dead_letters` checks it in full. The loop over the control
+-- characters would take most of a death's time, so it runs only for texts that have one.
 CREATE TRIGGER IF NOT EXISTS _skein_enqueue_notice
 AFTER UPDATE OF new_death ON _skein_queues
 WHEN NOT EXISTS (SELECT 1 FROM _skein_jobs WHERE id = NEW.new_death AND is_notice)
@@ -38,7 +39,9 @@ BEGIN
         died_at, 10 /* DEFAULT_MAX_ATTEMPTS */, died_at
     FROM _honker_dead CROSS JOIN (
         WITH RECURSIVE texts (code, queue, error) AS (
-            SELECT 1, replace(replace(queue, '\', '\\'), '"', '\"'),
+            SELECT iif(queue || coalesce(last_error, '') GLOB
+                    '*[' || char(1) || '-' || char(31) || ']*', 1, 32),
+                replace(replace(queue, '\', '\\'), '"', '\"'),
                 replace(replace(coalesce(last_error, ''), '\', '\\'), '"', '\"')
             FROM _honker_dead WHERE id = NEW.new_death
             UNION ALL
