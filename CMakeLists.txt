@@ -97,6 +97,9 @@ if(absl_VERSION VERSION_LESS 20240722)
     add_compile_options(-Wno-cpp)
 endif()
 
+# Each folder is one object file, so a linker could otherwise leave out nothing of it.
+set(droppable_sections "$<$<NOT:$<CONFIG:Debug>>:-ffunction-sections;-fdata-sections>")
+
 # Where the sources find each other's headers, and those that are made from .sql files.
 set(private_includes ${PROJECT_SOURCE_DIR}/src ${PROJECT_BINARY_DIR}/embedded)
 
@@ -135,6 +138,7 @@ endif()
 get_target_property(skein_type skein TYPE)
 if(skein_type STREQUAL STATIC_LIBRARY)
     target_compile_definitions(skein PUBLIC SKEIN_STATIC_DEFINE)
+    target_link_options(skein INTERFACE LINKER:--gc-sections)
 endif()
 
 if(SKEIN_USE_BOOST_ASIO)
@@ -142,6 +146,7 @@ if(SKEIN_USE_BOOST_ASIO)
 endif()
 
 target_compile_features(skein PUBLIC cxx_std_20)
+target_compile_options(skein PRIVATE "${droppable_sections}")
 target_include_directories(skein PRIVATE ${private_includes})
 # One compiler builds without it, so that a source that forgets an include is noticed.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")

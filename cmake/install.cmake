@@ -153,7 +153,7 @@ if(skein_type STREQUAL STATIC_LIBRARY)
         message(STATUS "skein.pc is left out. It needs Abseil's absl_time.pc on PKG_CONFIG_PATH.")
         return()
     endif()
-    set(skein_pc_libs ${skein_absl_LDFLAGS})
+    set(skein_pc_libs ${skein_absl_LDFLAGS} -Wl,--gc-sections)
 endif()
 if(SKEIN_USE_BOOST_ASIO) # needs none of the above
     set(skein_pc_cflags -DSKEIN_USE_BOOST_ASIO)
