@@ -2,6 +2,8 @@
 
 #include <sqlite3.h>
 
+#include <algorithm>
+#include <array>
 #include <stdexcept>
 
 namespace skein::support {
@@ -61,6 +63,21 @@ std::vector<std::string> query_plans(sqlite3* connection)
             explain(connection, source, plans);
         }
     }
+    return plans;
+}
+
+std::vector<std::string> scans_among(std::vector<std::string> plans)
+{
+    // A subquery has lines of its own for its tables. So have the recursive `samples` and
+    // `seconds`.
+    constexpr std::array lists{"(subquery-", "CONSTANT ROW", "json_each",
+                               "listed",     "samples",      "seconds"};
+    std::erase_if(plans, [&](const std::string& plan) {
+        const auto is_scan_of = [&](const std::string& name) {
+            return plan.contains("=> SCAN " + name);
+        };
+        return !is_scan_of("") || std::ranges::any_of(lists, is_scan_of);
+    });
     return plans;
 }
 

@@ -27,4 +27,8 @@ long steps_of(sqlite3* connection, Function&& work)
 /// of EXPLAIN QUERY PLAN.
 [[nodiscard]] std::vector<std::string> query_plans(sqlite3* connection);
 
+/// Those of the plans that read something from its beginning to its end, unless that is a list of
+/// what is wanted. SQLite names a table by its alias, so no plan is recognized by its table.
+[[nodiscard]] std::vector<std::string> scans_among(std::vector<std::string> plans);
+
 } // namespace skein::support

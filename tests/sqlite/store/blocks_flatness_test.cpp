@@ -90,9 +90,10 @@ void expect_flat(const crowd& backlog, Work&& work)
     EXPECT_GE(many.plans().size(), 8U);
     for (const std::string& plan : many.plans()) {
         EXPECT_THAT(plan, Not(HasSubstr("TEMP B-TREE")));
+    }
+    for (const std::string& scan : skein::support::scans_among(many.plans())) {
         // Such a statement is meant to walk past the rows that it keeps.
-        const bool walks = plan.find("DESC LIMIT 1 OFFSET") != std::string::npos;
-        EXPECT_TRUE(walks || plan.find("=> SCAN _") == std::string::npos) << plan;
+        EXPECT_THAT(scan, HasSubstr("DESC LIMIT 1 OFFSET"));
     }
 }
 

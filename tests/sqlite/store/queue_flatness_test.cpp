@@ -459,8 +459,7 @@ TEST(QueuePlans, NeitherScanTheJobsNorSortWhereNoLeaseHasLapsed)
     const job_measurement all(directory / "test.db", job_crowds[0], 1'000);
     const auto plans = all.plans();
     EXPECT_GE(plans.size(), 40U);
-    EXPECT_THAT(plans, Each(Not(HasSubstr("=> SCAN _honker_live"))));
-    EXPECT_THAT(plans, Each(Not(HasSubstr("=> SCAN _honker_dead"))));
+    EXPECT_THAT(skein::support::scans_among(plans), ::testing::IsEmpty());
     // Lists sort jobs whose moment never comes by their ids, and jobs whose priority is not a whole
     // number by their moments.
     EXPECT_THAT(plans, Each(::testing::AnyOf(Not(HasSubstr("TEMP B-TREE")),

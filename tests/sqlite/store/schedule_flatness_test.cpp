@@ -115,8 +115,8 @@ TEST(ScheduleFlatness, CostDependsOnlyOnTheDueSchedules)
     EXPECT_GE(many.plans_.size(), 10U);
     for (const std::string& plan : many.plans_) {
         EXPECT_THAT(plan, Not(HasSubstr("TEMP B-TREE")));
-        EXPECT_THAT(plan, Not(HasSubstr("=> SCAN _")));
     }
+    EXPECT_THAT(skein::support::scans_among(many.plans_), ::testing::IsEmpty());
 }
 
 TEST(ScheduleFlatness, ListsWithoutSorting)

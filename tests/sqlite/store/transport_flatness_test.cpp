@@ -17,8 +17,6 @@ namespace {
 using namespace skein::core;
 using namespace skein::sqlite::store;
 using skein::support::steps_of;
-using ::testing::AnyOf;
-using ::testing::ContainsRegex;
 using ::testing::Each;
 using ::testing::HasSubstr;
 using ::testing::Not;
@@ -275,9 +273,7 @@ TEST(TransportPlans, QueriesNeitherScanNorSort)
     }
     const auto plans = skein::support::query_plans(file.handle());
     EXPECT_GE(plans.size(), 12U);
-    // Only a list of what is wanted is read from its beginning to its end.
-    EXPECT_THAT(plans, Each(AnyOf(Not(HasSubstr("=> SCAN")),
-                                  ContainsRegex("=> SCAN (listed|json_each|CONSTANT ROW)"))));
+    EXPECT_THAT(skein::support::scans_among(plans), ::testing::IsEmpty());
     EXPECT_THAT(plans, Each(Not(HasSubstr("TEMP B-TREE"))));
 }
 
