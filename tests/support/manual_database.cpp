@@ -72,6 +72,9 @@ void manual_database::poll(int steps)
 
 void manual_database::advance(duration step)
 {
+    if (awaits_server()) {
+        settle(); // a slow answer that spans the step would count as an outage, and renew leases
+    }
     // A double may be slightly less than the time that it was made from.
     clock_->advance(std::chrono::round<std::chrono::nanoseconds>(step));
     settle();

@@ -191,18 +191,18 @@ TEST_F(DeadHolder, DoesNotKeepItsScheduleFromGoingOn)
     db_.run(schedules.add("s", "q", "@every 1m", "null",
                           {.max_attempts = 1, .overlap = overlap_policy::skip}));
     auto ticking = db_.start(schedules.run());
-    db_.advance(1min);
-    const std::int64_t lost = claim({.visibility = 90s}).detach().id();
+    // A server passes over a schedule that meets a lock, and tries again only when time passes.
+    const auto claim_next_occurrence = [&] {
+        db_.advance(1min);
+        for (int tries = 0; db_.run(queue_.counts()).pending == 0 && tries != 20; ++tries) {
+            db_.advance(1s);
+        }
+        return db_.run(queue_.try_claim({.visibility = 90s})).value().detach().id();
+    };
+    const std::int64_t lost = claim_next_occurrence();
     db_.advance(1min);
     EXPECT_EQ(live_jobs(), 1U) << "it may still run";
-    db_.advance(1min);
-    // A server skips a schedule whose row is locked, and tries again only when time passes.
-    std::optional<job> next = db_.run(queue_.try_claim());
-    for (int tries = 0; !next && tries != 50; ++tries) {
-        db_.advance(1s);
-        next = db_.run(queue_.try_claim());
-    }
-    EXPECT_GT(next.value().id(), lost);
+    EXPECT_GT(claim_next_occurrence(), lost);
     ticking.cancel();
     db_.settle();
 }
