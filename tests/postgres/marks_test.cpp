@@ -228,6 +228,24 @@ TEST_F(PostgresMarks, LogTheTransactionThatHoldsThemBackOnceAMinute)
     other_.sql("ROLLBACK");
 }
 
+TEST_F(PostgresMarks, HorizonFromAnotherServerHidesNoRequest)
+{
+    const auto time = std::make_shared<skein::testing::manual_clock>();
+    const database db = open({.clock = time});
+    const queue jobs = db.queue("q");
+    for (const auto step : {0s, 1s}) { // without a sweep in between, and with one
+        const std::int64_t first = sync_wait(jobs.enqueue("1")).id;
+        const std::int64_t second = sync_wait(jobs.enqueue("2", {.after = {first}})).id;
+        job held = sync_wait(jobs.try_claim()).value();
+        other_.sql("UPDATE \"" + schema_ + "\".skein_sweeps SET horizon = 3e9");
+        sync_wait(held.ack());
+        time->advance(step);
+        held = sync_wait(jobs.try_claim()).value();
+        EXPECT_EQ(held.id(), second);
+        sync_wait(held.ack());
+    }
+}
+
 TEST_F(PostgresMarks, JobBelowAWrongWatermarkIsClaimableAfterAMinute)
 {
     const auto time = std::make_shared<skein::testing::manual_clock>(clock::wall_time(1000s));

@@ -1,10 +1,19 @@
 -- Finds the rows that are rewritten often. Like `_skein_find_watermark`, each function scans
 -- backward, and so meets the live version before the dead ones that an old snapshot keeps.
 
+-- The horizon that a row has stored. One that is later than its own row was restored from another
+-- server, and does not count.
+CREATE OR REPLACE FUNCTION _skein_own_horizon(horizon BIGINT, row_version XID) RETURNS BIGINT
+LANGUAGE sql STABLE AS $$
+    SELECT CASE WHEN horizon <= txid_snapshot_xmin(txid_current_snapshot())
+        AND age(horizon::text::xid8::xid) >= age(row_version) THEN horizon ELSE 0 END
+$$;
+
 CREATE OR REPLACE FUNCTION _skein_find_sweep(queue_name TEXT)
 RETURNS TABLE (tid TID, swept_at BIGINT, horizon BIGINT, keys_due_at BIGINT)
 LANGUAGE sql STABLE AS $$
-    SELECT s.ctid, s.swept_at, s.horizon, s.keys_due_at FROM skein_sweeps s
+    SELECT s.ctid, s.swept_at, _skein_own_horizon(s.horizon, s.xmin), s.keys_due_at
+    FROM skein_sweeps s
     WHERE s.queue BETWEEN queue_name AND queue_name ORDER BY s.queue DESC LIMIT 1
 $$;
 

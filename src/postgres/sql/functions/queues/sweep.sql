@@ -167,7 +167,7 @@ END $$;
 
 -- Writes the locked record of a queue's sweeps, and returns its `keys_due_at`. One statement
 -- computes the horizon, so each request is either visible to it, or not below its snapshot's
--- `xmin`. A full sweep ignores the old horizon, which may have been restored from another server.
+-- `xmin`. A full sweep ignores the old horizon.
 CREATE OR REPLACE FUNCTION _skein_record_sweep(queue_name TEXT, since BIGINT, now BIGINT,
     OUT first_look_at BIGINT)
 LANGUAGE plpgsql AS $$
@@ -187,7 +187,8 @@ BEGIN
                 (SELECT l.look_at FROM skein_job_limits l
                 WHERE l.queue COLLATE "C" = queue_name AND l.look_at BETWEEN start.second AND now
                 ORDER BY 1 LIMIT 1))
-        FROM (SELECT CASE WHEN since = _skein_min_bigint() THEN 0 ELSE s.horizon END,
+        FROM (SELECT CASE WHEN since = _skein_min_bigint() THEN 0
+                ELSE _skein_own_horizon(s.horizon, s.xmin) END,
             least(since, s.keys_due_at)) AS start (id, second))
     WHERE s.ctid = (SELECT tid FROM _skein_find_sweep(queue_name))
     RETURNING s.keys_due_at INTO first_look_at;

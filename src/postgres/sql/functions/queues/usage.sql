@@ -1,12 +1,10 @@
 -- Reads and writes `skein_usage`, in which capacity.sql keeps the totals of bounded queues.
 
 -- The lowest `transaction_id` that the rows of a queue's usage may have. Scans begin there, because
--- each change leaves a dead row. A horizon that is later than its own row was restored from another
--- server, and does not count.
+-- each change leaves a dead row.
 CREATE OR REPLACE FUNCTION _skein_usage_horizon(queue_name TEXT) RETURNS SETOF BIGINT
 LANGUAGE sql STABLE AS $$
-    SELECT CASE WHEN u.horizon <= txid_snapshot_xmin(txid_current_snapshot())
-        AND age(u.horizon::text::xid8::xid) >= age(u.xmin) THEN u.horizon ELSE 0 END
+    SELECT _skein_own_horizon(u.horizon, u.xmin)
     FROM skein_usage u WHERE u.queue = queue_name ORDER BY u.transaction_id DESC LIMIT 1
 $$;
 
