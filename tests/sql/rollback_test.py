@@ -17,7 +17,7 @@ from newer_release import column_of, imitate_newer_release, schema_of
 PREVIOUS_BUILD = os.environ.get("SKEIN_PREVIOUS_BUILD")
 PREVIOUS = f"{PREVIOUS_BUILD}/src/command/skein"
 PREVIOUS_EXTENSION = f"{PREVIOUS_BUILD}/src/extension/skein.so"
-IS_PREVIOUS_REFUSED = PREVIOUS_BUILD and not REFUSED_RELEASES.isdisjoint(
+IS_PREVIOUS_REFUSED = PREVIOUS_BUILD and not REFUSED_RELEASES[ENGINE].isdisjoint(
     subprocess.check_output([PREVIOUS, "--version"], text=True).split())
 
 USES_OF_EVERY_FEATURE = [
