@@ -410,4 +410,19 @@ TEST_F(PostgresWorkflows, LoseNoEndOfAJobThatAnOpenEnqueueWaitsFor)
     }
 }
 
+TEST_F(PostgresWorkflows, ResultReachesTheParentIfItsChildEndsWhileItIsBeingSaved)
+{
+    start_family(1);
+    // This stands for an ack that commits while the save waits for it.
+    other_.sql(R"sql(
+        CREATE FUNCTION end_child() RETURNS TRIGGER LANGUAGE plpgsql AS $$ BEGIN
+            PERFORM skein_ack(NEW.id, 'w', 1);
+            RETURN NEW;
+        END $$;
+        CREATE TRIGGER end_child BEFORE INSERT ON skein_job_results
+        FOR EACH ROW EXECUTE FUNCTION end_child())sql");
+    sync_wait(db_.results().save(ids_.front(), "8"));
+    EXPECT_EQ(other_.sql("SELECT result FROM skein_dependency_ends"), "8");
+}
+
 } // namespace

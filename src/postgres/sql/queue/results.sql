@@ -2,12 +2,14 @@
 -- NULL for the server's.
 
 -- name: save(clock: real?, ids: int[], results: text[], ttls: int[]) -> exists
--- Of several results of one job, the last one counts.
-SELECT count(_skein_pass_on_result(r.id, r.result)),
-    _skein_save_results(_skein_now(:clock), array_agg(r.id), array_agg(r.result), array_agg(r.ttl)),
-    _skein_wake('results')
-FROM (SELECT DISTINCT ON (id) * FROM unnest(:ids::bigint[], :results::text[], :ttls::bigint[])
-    WITH ORDINALITY AS r (id, result, ttl, number) ORDER BY id, number DESC) AS r;
+-- Of several results of one job, the last one counts. They are passed on after they are saved,
+-- because saving may wait for the ack that gives the dependents their copy.
+SELECT count(_skein_pass_on_result(r.id, r.result)), _skein_wake('results')
+FROM (SELECT array_agg(id) AS ids, array_agg(result) AS results,
+        _skein_save_results(_skein_now(:clock), array_agg(id), array_agg(result), array_agg(ttl))
+    FROM (SELECT DISTINCT ON (id) * FROM unnest(:ids::bigint[], :results::text[], :ttls::bigint[])
+        WITH ORDINALITY AS given (id, result, ttl, number) ORDER BY id, number DESC) AS latest
+    ) AS saved, unnest(saved.ids, saved.results) AS r (id, result);
 
 -- name: get(id: int, clock: real?) -> one text
 SELECT result FROM skein_job_results
