@@ -203,6 +203,30 @@ TEST_F(QueueInspection, ReportsWhenAClaimWillFindSomething)
     EXPECT_TRUE(db_.run(queue_.try_claim()));
 }
 
+TEST_F(QueueInspection, PredictsNoLaterTimeBehindManyUnclaimableJobs)
+{
+    const clock::wall_time start = db_.clock().wall_now();
+    const auto add_many = [&](const enqueue_options& options) {
+        db_.run(queue_.enqueue_many(std::vector<new_job>(100, new_job("1", options))));
+    };
+    add_many({.max_attempts = 1});
+    for (job& last_attempt : db_.run(queue_.claim_many(100, {.visibility = 1h}))) {
+        static_cast<void>(last_attempt.detach());
+    }
+    lease(2h);
+    EXPECT_LE(next_due().value(), start + 2h + 1s);
+
+    add_many({.due = 1min, .expires_in = 1s});
+    enqueue("1", {.due = 2min});
+    db_.advance(2s);
+    EXPECT_LE(next_due().value(), start + 2min);
+
+    add_many({.expires_in = 1s});
+    enqueue();
+    db_.advance(2s);
+    EXPECT_EQ(next_due(), start + 4s);
+}
+
 TEST_F(QueueInspection, ReportsNoDueTimeForUnclaimableJobs)
 {
     enqueue("null", {.expires_in = 5s});
