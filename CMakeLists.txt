@@ -6,7 +6,7 @@ project(
     DESCRIPTION "Durable queues in a SQLite file, awaited by coroutines"
     LANGUAGES CXX
 )
-set(skein_full_version ${PROJECT_VERSION}-rc.4-dev) # a final release has no suffix
+set(skein_full_version ${PROJECT_VERSION}-rc.4) # a final release has no suffix
 # For Debian and pkg-config, a release candidate sorts before its release only with a tilde.
 string(REPLACE "-" "~" skein_package_version ${skein_full_version})
 

@@ -7,7 +7,7 @@
 #define SKEIN_VERSION_MAJOR 1
 #define SKEIN_VERSION_MINOR 0
 #define SKEIN_VERSION_PATCH 0
-#define SKEIN_VERSION_STRING "1.0.0-rc.4-dev"
+#define SKEIN_VERSION_STRING "1.0.0-rc.4"
 
 /// The version as one number for `#if`: major * 10000 + minor * 100 + patch.
 #define SKEIN_VERSION                                                                              \

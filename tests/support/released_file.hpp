@@ -22,7 +22,7 @@ inline void restore_released_file(const plain_connection& file,
 }
 
 /// Oldest first.
-inline constexpr std::array stored_releases{"0.1.0",      "0.2.0",      "0.3.0",     "0.4.0",
-                                            "1.0.0-rc.1", "1.0.0-rc.2", "1.0.0-rc.3"};
+inline constexpr std::array stored_releases{"0.1.0",      "0.2.0",      "0.3.0",      "0.4.0",
+                                            "1.0.0-rc.1", "1.0.0-rc.2", "1.0.0-rc.3", "1.0.0-rc.4"};
 
 } // namespace skein::support

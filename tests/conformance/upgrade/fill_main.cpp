@@ -392,6 +392,25 @@ void add_job_details(const skein::database& db)
     sync_wait(second.skip("skipped", seq, skein::to_dead_letters{"skipped"}));
 }
 
+/// Leaves a notice of a death that nobody has handled.
+void add_notice(const skein::database& db)
+{
+    const skein::queue mortal = db.queue("mortal");
+    sync_wait(mortal.replace_settings({.on_death = "notices"}));
+    sync_wait(mortal.enqueue("1"));
+    sync_wait(sync_wait(mortal.claim()).fail("broken"));
+}
+
+/// Leaves a message with a unique key and an error, and returns a batch that is in flight.
+skein::message_batch add_group_details(const skein::database& db)
+{
+    const skein::transport second = db.transport({.prefix = "second", .fair_turns = true});
+    sync_wait(second.publish("deposits", "d1", {.unique = {.key = "d1"}}));
+    sync_wait(sync_wait(second.claim()).nack(20min, "no account"));
+    sync_wait(second.publish_many({{"batched", "b1"}, {"batched", "b2"}}));
+    return sync_wait(second.claim_batch(2, {.worker = "old", .visibility = 10min}));
+}
+
 void write_through(auto outbox)
 {
     outbox.enqueue("outbox", R"("job")");
@@ -400,7 +419,7 @@ void write_through(auto outbox)
     outbox.notify("outbox", R"("notification")");
 }
 
-/// Ends the process without releasing the lock "leader".
+/// Ends the process without releasing the lock "leader" or the batch.
 [[noreturn]] void fill(auto open, const std::shared_ptr<skein::testing::manual_clock>& clock,
                        auto use_outbox)
 {
@@ -420,6 +439,8 @@ void write_through(auto outbox)
     add_workflow_details(db);
     add_configured_queues(db);
     add_job_details(db);
+    add_notice(db);
+    const skein::message_batch batch = add_group_details(db);
     add_messages(db);
     add_events(db);
     take_permits(db);

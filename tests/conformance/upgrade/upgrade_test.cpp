@@ -451,6 +451,51 @@ TEST_P(StoredWorkers, FindTypedJobsAndNamesOfAnyBytes)
 INSTANTIATE_TEST_SUITE_P(Release, StoredWorkers, ::testing::ValuesIn(releases_since("0.3.0")),
                          support::named_by_text);
 
+class StoredDetails : public StoredDatabase {};
+
+TEST_P(StoredDetails, MessageKeepsItsUniqueKeyItsErrorAndItsAttempts)
+{
+    const transport second = database_.transport("second");
+    const message_info stored = db_.run(second.peek("deposits")).value();
+    EXPECT_EQ(stored.last_error, "no account");
+    EXPECT_EQ(stored.published_at, stored_at);
+    const published_message again = db_.run(second.publish("g", "d1", {.unique = {.key = "d1"}}));
+    EXPECT_FALSE(again.is_new);
+    EXPECT_EQ(again.seq, stored.seq);
+
+    db_.advance(10min + 1s);
+    EXPECT_THAT(deliver(second), UnorderedElementsAre("s1", "b1", "b2"));
+    db_.advance(10min);
+    EXPECT_EQ(db_.run(second.try_claim()).value().attempt(), 2);
+}
+
+TEST_P(StoredDetails, BatchComesBackWholeWhenItsLeaseLapses)
+{
+    const transport second = database_.transport("second");
+    EXPECT_THAT(deliver(second), ElementsAre("s1"));
+    db_.advance(10min + 1s);
+    EXPECT_THAT(deliver(second), ElementsAre("b1", "b2"));
+}
+
+TEST_P(StoredDetails, QueueKeepsItsNoticeAndSendsFurtherOnes)
+{
+    db_.run(database_.queue("mortal").enqueue("2"));
+    db_.run(claim("mortal").fail("also broken"));
+    for (const char* error : {"broken", "also broken"}) {
+        job notice = claim("notices");
+        EXPECT_EQ(notice.payload<death_notice>().error, error);
+        EXPECT_TRUE(db_.run(notice.ack()));
+    }
+}
+
+TEST_P(StoredDetails, ScheduledJobKeepsItsOccurrence)
+{
+    EXPECT_EQ(claim("ticks").occurrence(), stored_at);
+}
+
+INSTANTIATE_TEST_SUITE_P(Release, StoredDetails, ::testing::ValuesIn(releases_since("1.0.0-rc.4")),
+                         support::named_by_text);
+
 } // namespace
 
 } // namespace skein::conformance
