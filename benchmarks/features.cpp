@@ -85,7 +85,9 @@ asio::awaitable<void> enqueue_share(skein::queue jobs, feature used, int caller)
         const std::string key = used.key_of(number);
         skein::enqueue_options options;
         options.priority = used.has_own_priority ? number : 0;
-        options.headers = used.has_header ? &trace : nullptr;
+        if (used.has_header) {
+            options.headers = trace;
+        }
         if (used.is_unique) {
             options.unique = {.key = unique_key};
         }

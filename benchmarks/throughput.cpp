@@ -5,8 +5,6 @@
 // `waking`, beside a database on its own thread: `sets`, but after each commit it wakes a thread
 // that does nothing, and spins until that has run. One caller whose thread sleeps costs as much.
 //
-// With SKEIN_SYNC_DELAY_MS, each fdatasync takes so much longer, for skein and for the loops.
-//
 // read: one consumer takes so many events a call, beside one SELECT for as many.
 
 #include "support/operations.hpp"
@@ -18,13 +16,9 @@
 #include <asio/post.hpp>
 #include <asio/thread_pool.hpp>
 
-#include <sys/syscall.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <atomic>
 #include <chrono>
-#include <cstdlib>
 #include <map>
 #include <string>
 #include <thread>
@@ -160,17 +154,6 @@ void add(const std::string& name, void (*measure)(benchmark::State&, setting, Ta
 }
 
 } // namespace
-
-/// SQLite calls this one instead of the C library's.
-extern "C" int fdatasync(int descriptor)
-{
-    static const char* const delay = std::getenv("SKEIN_SYNC_DELAY_MS");
-    if (delay != nullptr) {
-        std::this_thread::sleep_for(
-            std::chrono::duration<double, std::milli>(std::strtod(delay, nullptr)));
-    }
-    return static_cast<int>(syscall(SYS_fdatasync, descriptor));
-}
 
 int main(int count, char** arguments)
 {

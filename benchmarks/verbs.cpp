@@ -93,14 +93,9 @@ skein::database open_new(const std::string& place, bool is_on_server)
     return db;
 }
 
-/// The arguments are the index of the verb, whether it runs on a server, and the callers.
-void time_verb(benchmark::State& state)
+void time_verb(benchmark::State& state, const timed_verb& timed, bool is_on_server)
 {
-    const timed_verb& timed = all_verbs()[static_cast<std::size_t>(state.range(0))];
-    const bool is_on_server = state.range(1) != 0;
-    const auto callers = static_cast<int>(state.range(2));
-    state.SetLabel(timed.name + std::string(is_on_server ? "/postgres/" : "/file/") +
-                   std::to_string(callers));
+    const auto callers = static_cast<int>(state.range(0));
     static const own_server server(own_server::syncs::on);
     const scratch_file file;
     const skein::database db =
@@ -111,9 +106,21 @@ void time_verb(benchmark::State& state)
         state.counters["items_per_second"] = rate_of(db, timed, callers, rounds);
     }
 }
-BENCHMARK(time_verb)
-    ->ArgsProduct({benchmark::CreateDenseRange(0, std::ssize(all_verbs()) - 1, 1), {0, 1}, {1, 64}})
-    ->Iterations(1)
-    ->Unit(benchmark::kSecond);
 
 } // namespace
+
+int main(int count, char** arguments)
+{
+    for (const timed_verb& timed : all_verbs()) {
+        for (const bool is_on_server : {false, true}) {
+            const std::string name = timed.name + std::string(is_on_server ? "/postgres" : "/file");
+            benchmark::RegisterBenchmark(name.c_str(), time_verb, timed, is_on_server)
+                ->Arg(1)
+                ->Arg(64)
+                ->Iterations(1)
+                ->Unit(benchmark::kSecond);
+        }
+    }
+    benchmark::Initialize(&count, arguments);
+    benchmark::RunSpecifiedBenchmarks();
+}
