@@ -109,6 +109,7 @@ void time_verb(benchmark::State& state, const timed_verb& timed, bool is_on_serv
 
 } // namespace
 
+// NOLINTBEGIN(clang-analyzer-cplusplus.NewDeleteLeaks): Google Benchmark owns the cases
 int main(int count, char** arguments)
 {
     for (const timed_verb& timed : all_verbs()) {
@@ -124,3 +125,4 @@ int main(int count, char** arguments)
     benchmark::Initialize(&count, arguments);
     benchmark::RunSpecifiedBenchmarks();
 }
+// NOLINTEND(clang-analyzer-cplusplus.NewDeleteLeaks)
