@@ -48,6 +48,7 @@ bool restores_non_finite(std::string_view text, const std::string& path)
 template <class Value>
 void require_finite(const nlohmann::json& document, std::string_view text)
 {
+    // NOLINTNEXTLINE(readability-container-contains): C++20 lacks it
     if (text.find("null") == std::string_view::npos) {
         return;
     }

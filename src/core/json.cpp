@@ -146,7 +146,7 @@ private:
         const std::string_view escape = remaining();
         if (!escape.starts_with("\\u")) {
             constexpr std::string_view letters = "\"\\/bfnrt";
-            return escape.size() > 1 && letters.find(escape[1]) != letters.npos ? 2 : 0;
+            return escape.size() > 1 && letters.contains(escape[1]) ? 2 : 0;
         }
         unsigned unit = 0;
         const bool is_whole =

@@ -208,7 +208,7 @@ const text::counted_state* requested_state(const form& query)
 
 bool job_command::applies_to(std::string_view state) const
 {
-    return state.empty() ? states.starts_with(' ') : states.find(state) != states.npos;
+    return state.empty() ? states.starts_with(' ') : states.contains(state);
 }
 
 std::string job_command::describe(const std::string& jobs, const form& fields) const
