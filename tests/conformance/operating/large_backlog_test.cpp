@@ -76,7 +76,7 @@ TEST_F(LargeBacklog, LargeCountsAreMarkedEstimatesAndSmallOnesStayExact)
 TEST_F(LargeBacklog, JobsOfKeysAreEstimatedAndTheLargestKeyComesFirst)
 {
     const auto add = [&](std::string_view key, std::size_t count) {
-        const skein::new_job job("0", {.due = 1h, .concurrency = {.key = key}});
+        const skein::new_job job("0", {.due = 1h, .concurrency = {.key = std::string(key)}});
         db_.run(queue_.enqueue_many(std::vector<skein::new_job>(count, job)));
     };
     add("small", 21'000);

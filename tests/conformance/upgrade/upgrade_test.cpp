@@ -252,7 +252,7 @@ TEST_P(StoredDatabase, RedrivesADeadLetterWithItsKeys)
 
 TEST_P(StoredDatabase, KeepsUniqueKeysTaken)
 {
-    const auto is_created = [&](std::string_view queue, std::string_view key) {
+    const auto is_created = [&](std::string_view queue, const std::string& key) {
         return db_.run(database_.queue(queue).enqueue("1", {.unique = {.key = key}})).is_created();
     };
     EXPECT_FALSE(is_created("unique", "daily"));
