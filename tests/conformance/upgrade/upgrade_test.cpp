@@ -347,11 +347,13 @@ TEST_P(StoredDatabase, ResumesConsumersAfterTheirOffsets)
 
 TEST_P(StoredDatabase, DeliversOnlyNewNotificationsToAListener)
 {
+    EXPECT_THAT(db_.run(database_.inspect()).channels,
+                ElementsAre(Pair("news", 1U), Pair("outbox", 1U)));
     listener news = db_.run(database_.channel("news").listen());
     EXPECT_GT(db_.run(database_.channel("news").notify("3")), 3);
     EXPECT_EQ(db_.run(news.next()).payload, "3");
-    EXPECT_THAT(db_.run(database_.inspect()).channels,
-                ElementsAre(Pair("news", 2U), Pair("outbox", 1U)));
+    // A server has dated the outbox's notification by its own clock, so this one may remove it.
+    EXPECT_EQ(db_.run(database_.inspect()).channels.at("news"), 2U);
 }
 
 TEST_P(StoredDatabase, FiresItsSchedules)
