@@ -99,7 +99,7 @@ void player::choose_keys(enqueue_options& options)
         }
     }
     if (has_concurrency_keys() && pick(3) != 0) {
-        options.concurrency.key = pick_name("key", 2);
+        options.concurrency.key = std::string(pick_name("key", 2));
         const int usual_limit = options.concurrency.key == "0" ? 1 : 2;
         options.concurrency.limit = pick(4) == 0 ? pick("limit", 1, 3) : usual_limit;
     }
