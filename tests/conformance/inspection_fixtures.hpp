@@ -1,5 +1,6 @@
 #pragma once
 
+#include "conformance/findings.hpp"
 #include "support/manual_database.hpp"
 #include "support/operation.hpp"
 
@@ -34,7 +35,7 @@ class check_fixture : public ::testing::Test {
 protected:
     std::vector<skein::finding> check()
     {
-        std::vector<skein::finding> all = db_.run(db_.database().check());
+        std::vector<skein::finding> all = skein::support::findings_of(db_);
         // Depends on the machine's SQLite.
         std::erase_if(all, [](const auto& problem) {
             return problem.what.find("WAL-reset") != problem.what.npos;

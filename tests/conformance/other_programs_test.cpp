@@ -1,5 +1,6 @@
 // Tables of a transport that another program has made, and that skein has never written to.
 
+#include "conformance/findings.hpp"
 #include "support/manual_fixture.hpp"
 
 #include <string>
@@ -74,7 +75,7 @@ TEST_F(ForeignTransport, KeepsThePublishTimesOfANewerProgram)
 TEST_F(ForeignTransport, IsChecked)
 {
     execute("DELETE FROM bus_transport_groups");
-    EXPECT_THAT(db_.run(db_.database().check()),
+    EXPECT_THAT(support::findings_of(db_),
                 Contains(Field(&finding::what, HasSubstr("1 group of the transport \"bus\""))));
 }
 

@@ -1,6 +1,7 @@
 // A device boots in 1970 and then gets the time, or its clock was a year ahead. Each test runs
 // with a process that works through the step, and with one that starts after it.
 
+#include "conformance/findings.hpp"
 #include "conformance/queue_fixture.hpp"
 
 #include <chrono>
@@ -40,7 +41,7 @@ protected:
     std::vector<std::string> subjects_of_wrong_clock()
     {
         std::vector<std::string> names;
-        for (const finding& problem : db_.run(db().check())) {
+        for (const finding& problem : support::findings_of(db_)) {
             if (problem.kind == finding_kind::wrong_clock && !problem.name.empty()) {
                 names.push_back(problem.name);
             }

@@ -11,12 +11,19 @@
 #include <optional>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 namespace {
 
 using namespace std::chrono_literals;
 using skein::sync_wait;
+
+skein::database open_on(const std::string& server, skein::database_options options = {})
+{
+    skein::support::allow_slow_server(options);
+    return skein::postgres::open(server, std::move(options));
+}
 
 /// The wall clock jumps between any two readings, also within an operation.
 class WildClock : public ::testing::TestWithParam<std::chrono::seconds> {
@@ -121,8 +128,8 @@ TEST_P(WildClock, LosesNothingOnAServer)
 {
     const std::string schema = skein::support::new_schema_name();
     expect_nothing_lost([&] {
-        return skein::postgres::open(skein::support::postgres_connection(),
-                                     {.clock = clock_, .postgres = {.schema = schema}});
+        return open_on(skein::support::postgres_connection(),
+                       {.clock = clock_, .postgres = {.schema = schema}});
     });
 }
 
@@ -155,7 +162,7 @@ TEST_P(WildClock, ClientAndServerClockJumpsLoseNothing)
             std::this_thread::sleep_for(5ms);
         }
     });
-    expect_nothing_lost([&] { return skein::postgres::open(server.connection()); },
+    expect_nothing_lost([&] { return open_on(server.connection()); },
                         [&] {
                             jumping = {};
                             jump();
@@ -167,5 +174,20 @@ INSTANTIATE_TEST_SUITE_P(, WildClock, ::testing::Values(0s, 1s, 1h, std::chrono:
                              return (
                                  std::array{"Frozen", "Second", "Hour", "TenYears"})[which.index];
                          });
+
+/// `check` looks at such a transaction several times, and must not time its pauses by that clock.
+TEST(FrozenServerClock, LetsCheckNameAnOpenTransaction)
+{
+    using skein::support::own_server;
+    const own_server server(own_server::with_settable_clock{});
+    server.set_clock(1'700'000'000s);
+    const skein::database db = open_on(server.connection());
+    sync_wait(db.queue("q").enqueue("1"));
+    const skein::support::plain_server_connection other(server.connection());
+    other.sql("BEGIN; SELECT FROM skein_jobs FOR UPDATE");
+    EXPECT_THAT(sync_wait(db.check()),
+                ::testing::Contains(::testing::Field(&skein::finding::kind,
+                                                     skein::finding_kind::open_transaction)));
+}
 
 } // namespace

@@ -12,6 +12,7 @@
 #include "postgres/sql/queue/capacity.hpp"
 #include "postgres/sql/schema.hpp"
 #include "postgres/sql/transport.hpp"
+#include "runtime/asio.hpp"
 #include "runtime/await.hpp"
 #include "runtime/errors.hpp"
 #include "runtime/time.hpp"
@@ -196,14 +197,19 @@ asio::awaitable<void> inspect_rate_limits(shared_engine engine, inventory* conte
 using transaction_descriptions = std::map<std::string, std::string>;
 
 /// The transactions that keep rows of skein's tables locked for a second. Only privileged roles can
-/// see when those of others began, so this looks several times.
+/// see when those of others began, so this looks several times. It pauses here, because a
+/// `pg_sleep` would occupy a connection, and last longer if the server's clock were set back.
 asio::awaitable<transaction_descriptions> find_lasting_writers(shared_engine engine)
 {
     constexpr int looks = 5;
-    constexpr double pause = 0.25;
+    const asio::any_io_executor executor = co_await asio::this_coro::executor;
     transaction_descriptions lasting;
     for (int look = 0; look != looks && (look == 0 || !lasting.empty()); ++look) {
-        auto request = sql::inventory::writers.unprepared({.pause = look == 0 ? 0.0 : pause});
+        if (look != 0) {
+            asio::steady_timer pause(executor, std::chrono::milliseconds{250});
+            co_await pause.async_wait(asio::use_awaitable);
+        }
+        auto request = sql::inventory::writers.unprepared();
         const auto found = co_await fetch_if_allowed(engine, std::move(request));
         transaction_descriptions writers;
         for (const auto& row : found) {

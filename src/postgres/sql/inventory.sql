@@ -61,17 +61,16 @@ SELECT key AS name, arrival FROM skein_paced_limits ORDER BY key LIMIT 1000;
 SELECT floor(extract(epoch FROM max(now() - xact_start)) / 3600)::bigint FROM pg_stat_activity
 WHERE datname = current_database() AND backend_xmin IS NOT NULL;
 
--- name: writers(pause: real) -> many (virtual_id: text, description: text)
--- After `:pause` seconds, lists the open transactions that may have locked rows of skein's tables.
--- A vacuum locks none, and a dump only reads.
+-- name: writers() -> many (virtual_id: text, description: text)
+-- Lists the open transactions that may have locked rows of skein's tables. A vacuum locks none, and
+-- a dump only reads.
 SELECT l.virtualtransaction AS virtual_id, format('%s has changed or locked %s',
     coalesce('the transaction of server process ' || l.pid, 'a prepared transaction')
         || coalesce((SELECT format(' (role %s, application "%s")', a.usename, a.application_name)
             FROM pg_stat_activity a WHERE a.pid = l.pid), ''),
     string_agg(DISTINCT c.relname, ', ')) AS description
 FROM pg_locks l JOIN pg_class c ON c.oid = l.relation
-WHERE (SELECT true FROM pg_sleep(:pause::float8)) AND l.granted
-    AND l.database = (SELECT oid FROM pg_database WHERE datname = current_database())
+WHERE l.granted AND l.database = (SELECT oid FROM pg_database WHERE datname = current_database())
     AND l.mode NOT IN ('AccessShareLock', 'ShareUpdateExclusiveLock') AND c.relkind IN ('r', 'p')
     AND c.relnamespace = (SELECT oid FROM pg_namespace WHERE nspname = current_schema())
     AND c.relname ~ '^skein_|_transport_(groups|messages)$'

@@ -1,5 +1,6 @@
 // Claim loops in the worker registry, the totals and the history.
 
+#include "conformance/findings.hpp"
 #include "conformance/queue_fixture.hpp"
 
 #include <gmock/gmock.h>
@@ -32,7 +33,7 @@ protected:
     {
         db_.run(db_.database().queue("q").enqueue("1"));
         db_.advance(1h);
-        return db_.run(db_.database().check());
+        return support::findings_of(db_);
     }
 };
 

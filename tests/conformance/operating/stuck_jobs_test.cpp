@@ -1,5 +1,6 @@
 // Each reason of `explain_job` becomes a warning once it has lasted too long, or is intended.
 
+#include "conformance/findings.hpp"
 #include "conformance/inspection_fixtures.hpp"
 #include "conformance/worker/handler_fixtures.hpp"
 #include "conformance/workflow/workflow_fixture.hpp"
@@ -33,7 +34,7 @@ protected:
     {
         db_.pass(time, worker_ ? duration(30s) : time);
         std::string lines;
-        for (const finding& problem : db_.run(db_.database().check())) {
+        for (const finding& problem : support::findings_of(db_)) {
             if (problem.level != log_level::info && problem.subject != finding_subject::database) {
                 lines += to_string(problem.kind) + ": " + problem.what + '\n';
             }

@@ -1,3 +1,4 @@
+#include "conformance/findings.hpp"
 #include "conformance/worker/handler_fixtures.hpp"
 #include "support/refusal.hpp"
 
@@ -221,7 +222,7 @@ protected:
     std::vector<std::string> check(const check_options& options = {})
     {
         std::vector<std::string> lines;
-        for (const finding& problem : db_.run(db_.database().check(options))) {
+        for (const finding& problem : support::findings_of(db_, options)) {
             if (problem.subject != finding_subject::database) {
                 lines.push_back(to_string(problem.level) + ": " + problem.what);
             }

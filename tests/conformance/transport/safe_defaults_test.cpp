@@ -1,5 +1,6 @@
 // No group starves, and no message fails unseen.
 
+#include "conformance/findings.hpp"
 #include "support/manual_fixture.hpp"
 
 #include <gmock/gmock.h>
@@ -45,7 +46,7 @@ protected:
 
     std::optional<finding> failing_message()
     {
-        const std::vector<finding> all = db_.run(db_.database().check());
+        const std::vector<finding> all = support::findings_of(db_);
         const auto found = std::ranges::find(all, finding_kind::failing_message, &finding::kind);
         return found == all.end() ? std::nullopt : std::optional(*found);
     }

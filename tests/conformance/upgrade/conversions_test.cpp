@@ -1,5 +1,6 @@
 // What becomes of the stored values that today's skein would not write; see README.md.
 
+#include "conformance/findings.hpp"
 #include "conformance/upgrade/stored_fixture.hpp"
 #include "support/test_name.hpp"
 
@@ -43,7 +44,7 @@ protected:
 
     std::vector<finding> errors_of_check()
     {
-        std::vector<finding> findings = db_.run(database_.check());
+        std::vector<finding> findings = skein::support::findings_of(db_);
         std::erase_if(findings, [](const finding& found) {
             return found.kind != finding_kind::paused || found.level != log_level::error;
         });

@@ -1,6 +1,7 @@
 // A database that an earlier release has filled is upgraded, and every feature goes on from what is
 // stored. The file fill_main.cpp shows what that is.
 
+#include "conformance/findings.hpp"
 #include "conformance/upgrade/stored_fixture.hpp"
 #include "support/manual_database.hpp"
 #include "support/test_name.hpp"
@@ -60,7 +61,7 @@ TEST_P(StoredDatabase, IsReadWithoutAChange)
     const job_info held =
         db_.run(database_.queue("limited").list({.state = live_state::held})).at(0);
     EXPECT_FALSE(db_.run(database_.explain_job(held.id)).reasons.empty());
-    for (const finding& found : db_.run(database_.check())) {
+    for (const finding& found : skein::support::findings_of(db_)) {
         EXPECT_NE(found.kind, finding_kind::altered_index);
     }
 

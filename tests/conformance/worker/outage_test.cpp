@@ -1,3 +1,4 @@
+#include "conformance/findings.hpp"
 #include "conformance/worker/batch_fixture.hpp"
 
 #include <functional>
@@ -129,7 +130,7 @@ TEST_F(DestinationOutage, IsNamedByWhyAndCheckWhileItLasts)
     auto run = start(send_);
     db_.pass(4s, 1s);
     EXPECT_THAT(db_.run(db_.database().explain_job(1)).reasons, names_outage);
-    EXPECT_THAT(db_.run(db_.database().check({.max_job_age = 1s})),
+    EXPECT_THAT(support::findings_of(db_, {.max_job_age = 1s}),
                 Contains(AllOf(Field(&finding::level, log_level::warning),
                                Field(&finding::what, HasSubstr("no uplink")))));
     go_online();

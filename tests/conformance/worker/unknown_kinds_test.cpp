@@ -1,3 +1,4 @@
+#include "conformance/findings.hpp"
 #include "conformance/worker/worker_fixture.hpp"
 
 #include <skein/skein.hpp>
@@ -29,7 +30,7 @@ protected:
     std::vector<std::string> findings_about_kinds()
     {
         std::vector<std::string> texts;
-        for (const finding& problem : db_.run(db_.database().check())) {
+        for (const finding& problem : support::findings_of(db_)) {
             if (problem.what.find("kind") != std::string::npos) {
                 texts.push_back(problem.what);
             }
