@@ -107,7 +107,7 @@ protected:
     std::int64_t add(std::string_view payload, std::string_view key, std::int64_t limit,
                      enqueue_options options = {})
     {
-        options.concurrency.key = key;
+        options.concurrency.key = std::string(key);
         options.concurrency.limit = limit;
         return enqueue(payload, options);
     }
