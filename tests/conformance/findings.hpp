@@ -8,8 +8,8 @@
 
 namespace skein::support {
 
-/// What `check` finds. If it happens to see a transaction of the server, such as a vacuum's, it
-/// pauses in real time and looks again. `manual_database::run` would not wait for that.
+/// What `check` finds. If it happens to see another connection's write on the server, it pauses in
+/// real time and looks again. `manual_database::run` would not wait for that.
 inline std::vector<finding> findings_of(manual_database& db, const check_options& options = {})
 {
     db.settle();
